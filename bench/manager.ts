@@ -21,10 +21,10 @@ const NODES = Number(process.argv[4] ?? 200)
 const REST = 15_000
 const MINUTE = 60_000
 const at = { namespace: 'tenantry' }
-/** Of a tenant's objects. */
+/** The namespace of a tenant's objects. */
 const HOME = { namespace: 'default' }
 
-/** What the manager has taken until some moment. */
+/** The manager's cumulative resource usage at a point in time. */
 interface Taken {
   /** Milliseconds of all threads. */
   readonly processor: number

@@ -108,7 +108,7 @@ async function measure(connection: Connection, atOnce: number, apart: Connection
   const name = `p99 of gets of one tenant, ${atOnce} at once, beside a loaded one, against alone`
   if (trips === undefined)
     return report({ name, value: ratio, unit: 'ratio', goal: { sign: '<=', value: 3 }, beside: all })
-  // What the same comparison gives where only the machine is shared.
+  // The baseline: the same comparison when only the machine is shared.
   const [a, b] = [trips.alone, trips.beside].map((times) => percentile(times, 0.99))
   // That it is less is chance: a load makes no machine faster.
   const shared = Math.max(1, b! / a!)

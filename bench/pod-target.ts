@@ -22,7 +22,7 @@ export async function deploy(client: Client, replicas: number): Promise<void> {
 }
 
 export interface PodTargetOptions {
-  /** What pods are but for their names. @default a small one, as users write it */
+  /** The template for the pods, apart from their names. @default a small, typical pod */
   readonly like?: KubeObject
   /** Distinguishes these pods from others in the namespace. @default the namespace has no other pods */
   readonly labelSelector?: string

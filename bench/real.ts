@@ -75,7 +75,7 @@ function apart(): void {
   for (const pid of [process.pid, nodes.pid!, manager.pid!]) put(pid, `${half}-${count - 1}`)
 }
 
-/** What was deleted before keeps a control plane busy for some time. */
+/** Waits for the control plane to become idle, because earlier deletions keep it busy for a while. */
 async function settled(): Promise<void> {
   let before = planeTime()
   await until(async () => {

@@ -5,9 +5,9 @@ export interface Result {
   readonly name: string
   readonly value: number
   readonly unit: string
-  /** What it should be: at most (`<=`) or at least (`>=`). */
+  /** The target value: at most (`<=`) or at least (`>=`). */
   readonly goal?: { readonly sign: '<=' | '>='; readonly value: number }
-  /** What it is compared with, measured in the same run. */
+  /** The reference value, measured in the same run. */
   readonly beside?: string
 }
 

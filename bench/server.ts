@@ -42,7 +42,7 @@ function cpuOf(pids: readonly number[]): number {
 async function course(name: ServerKind): Promise<Measured> {
   await using server = await startServer(name, flags)
   const figures = await measure(server.kubeconfig, Number(values.scale), () => cpuOf(server.pids))
-  // What is left to do after the load is not rest.
+  // Work left over from the load must not count as idle usage.
   await pause(Number(values.idle) > 0 ? 20_000 : 500)
   const rss = server.pids.reduce((sum, pid) => sum + readRss(pid), 0)
   const before = cpuOf(server.pids)

@@ -197,7 +197,7 @@ async function deleteAll(on: HostCluster): Promise<void> {
 /** Measures the cost of 100 idle tenants. */
 async function idle(): Promise<void> {
   await createAll(host, 100)
-  // What a load leaves is no part of this: V8 collects up to three times more, eight seconds apart, and then never again.
+  // Exclude the aftermath of the load: V8 runs up to three more collections, eight seconds apart, and then stops.
   await settledRss()
   await pause(40_000)
   const seconds = Number(process.env['BENCH_IDLE_SECONDS'] ?? 60)

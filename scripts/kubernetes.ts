@@ -71,7 +71,7 @@ const LDFLAGS = [
   `-X k8s.io/client-go/pkg/version.gitVersion=${KUBERNETES_VERSION}`,
 ].join(' ')
 
-/** What images of a real node need and is no Go. */
+/** The programs written in C that the images of a real node need. */
 const C_BUILDS: Record<string, (out: string) => boolean> = {
   pause: (out) => buildPause(join(TOOLS, 'kubernetes'), out),
   sh: buildShell,

@@ -18,7 +18,7 @@ import { startNode } from '../test/support/node/node.ts'
 import { findMissingRequirement } from '../test/support/node/requirements.ts'
 
 interface State {
-  /** Of the process that holds the node. */
+  /** The PID of the process that runs the node. */
   readonly pid: number
   readonly words: readonly string[]
   readonly env: NodeJS.ProcessEnv
@@ -42,7 +42,7 @@ async function main(): Promise<number> {
   return 2
 }
 
-/** What holds the node called `name`, if something does. */
+/** The state of the running node called `name`, if any. */
 function current(): State | undefined {
   const file = join(dir, 'state.json')
   if (!existsSync(file)) return undefined

@@ -56,7 +56,7 @@ const { values } = parseArgs({
     'by-group': { type: 'boolean', default: false },
   },
 })
-/** What the real server does by itself after a write. */
+/** Time for the real server's own background writes after a request. */
 const SETTLE_MILLISECONDS = 1500
 
 const say = (text: string) => process.stdout.write(`${text}\n`)

@@ -18,7 +18,7 @@ mkdirSync(join(dist, 'ui'), { recursive: true })
 for (const [name, file] of page) writeFileSync(join(dist, 'ui', name), file)
 cpSync(join(root, 'bin'), join(folder, 'bin'), { recursive: true })
 copyFileSync(join(root, 'package.json'), join(folder, 'package.json'))
-// Of earlier builds; another run may still use them.
+// Chunks of earlier builds, which another run may still use.
 for (const name of globSync('chunk-*.js', { cwd: dist })) {
   const file = join(dist, name)
   if (Date.now() - statSync(file).mtimeMs > HOUR_MS) rmSync(file, { force: true })

@@ -47,7 +47,7 @@ export function programs(root: string, outdir = 'dist'): BuildOptions[] {
   return [
     {
       ...own,
-      // What is started by name: the library, the command, threads.
+      // The entry points: the library, the CLI and the worker threads.
       entryPoints: ['src/index.ts', 'src/cli/main.ts', ...globSync('src/**/worker.ts', { cwd: root }).sort()],
       splitting: true,
       format: 'esm',

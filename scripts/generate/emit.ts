@@ -23,7 +23,7 @@ const EXTRAS = [
   'default',
 ] as const
 
-/** What the generated file holds. */
+/** The content of the generated file. */
 export interface Table {
   types: readonly TypeFacts[]
   /** Names of types that are kinds. */

@@ -51,7 +51,7 @@ const SCALARS: Readonly<Record<string, ValueKind>> = {
   float32: 'double',
 }
 
-/** What a Go type means in JSON. */
+/** The JSON shape of a Go type. */
 interface Shape {
   kind: ValueKind
   container: 'none' | 'list' | 'map'

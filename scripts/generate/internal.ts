@@ -7,7 +7,7 @@ import { type GoDeclaration, type GoField, type GoPackage, type GoType, parsePac
 import { literal } from './emit.ts'
 import type { Modules } from './modules.ts'
 
-/** What upstream shows whole, by group and version. */
+/** The types that upstream prints in full, by group and version. */
 const ROOTS: readonly (readonly [folder: string, version: string, types: readonly string[]])[] = [
   ['batch', 'v1', ['PodFailurePolicy', 'SuccessPolicy']],
   ['core', 'v1', ['PersistentVolumeClaim', 'PodTemplateSpec', 'VolumeNodeAffinity']],

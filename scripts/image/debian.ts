@@ -14,12 +14,12 @@ export interface PinnedFile {
   readonly sha256: string
 }
 
-/** What scripts/debian.ts writes. */
+/** The content of the file that scripts/debian.ts writes. */
 export interface Pins {
   /** Debian's major version, and its name. */
   readonly release: string
   readonly codename: string
-  /** When the packages were the newest ones; what mirrors have replaced since is kept under this time. */
+  /** The snapshot timestamp of the packages, under which versions that the mirrors have replaced remain available. */
   readonly snapshot: string
   readonly packages: Readonly<Record<string, Readonly<Record<Architecture, PinnedFile>>>>
 }

@@ -13,13 +13,13 @@ export interface ImageOptions {
   readonly architecture: string
   /** Seconds since 1970. */
   readonly created: number
-  /** What runs, as the specification calls it. */
+  /** The container's execution parameters, with the field names of the OCI specification. */
   readonly config: Readonly<Record<string, unknown>>
 }
 
 export interface Image {
   readonly file: Buffer
-  /** Of the manifest: by which a registry knows it. */
+  /** The manifest digest, which identifies the image in a registry. */
   readonly digest: string
   /** Compressed bytes, by layer. */
   readonly sizes: ReadonlyMap<string, number>

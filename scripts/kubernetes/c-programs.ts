@@ -19,7 +19,7 @@ Components: main
 Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
 `
 
-/** Of busybox nothing but the shell. */
+/** The busybox configuration that builds only the shell. */
 const SHELL = [
   ...[
     'SHELL_ASH', 'ASH', 'SH_IS_ASH', 'BASH_IS_NONE', 'ASH_INTERNAL_GLOB', 'ASH_BASH_COMPAT', 'ASH_JOB_CONTROL', 'ASH_ALIAS',

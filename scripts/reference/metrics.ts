@@ -32,7 +32,7 @@ class Recorder extends Registry {
   }
 }
 
-/** Those of the manager's process. */
+/** The metrics of the manager's process. */
 export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
@@ -43,7 +43,7 @@ export function ofProcess(): readonly Metric[] {
   return sorted(registry.metrics)
 }
 
-/** Those of each cluster, under the names of a kube-apiserver. */
+/** The per-cluster metrics, which use kube-apiserver's names. */
 export async function ofClusters(): Promise<readonly Metric[]> {
   const registry = new Recorder()
   for (const Part of [RequestMetrics, AccessMetrics, AdmissionMetrics, FlowMetrics, WatchMetrics, AccountMetrics, ConversionMetrics]) new Part(registry) // prettier-ignore

@@ -11,7 +11,7 @@ const MANAGERS = ',"managedFields":['
 const NEXT = ']},"'
 const CLOSED = 0x7d
 
-/** Of metadata: its managed fields, or the bytes that they are in. */
+/** The key under which metadata holds its managed fields, or the bytes that contain them. */
 const HELD = Symbol('managedFields')
 
 interface Held {
@@ -44,8 +44,8 @@ export function decodeStored(bytes: Buffer): KubeObject {
 }
 
 /**
- * Where they stand, with the comma before them. Undefined: there are none, or not at the end of metadata, where a server writes
- * them. In no text is a quote without a backslash, so that what is found is a key.
+ * Locates managedFields, including the preceding comma. Returns undefined unless they are at the end of metadata, where
+ * the server writes them. Quotes inside strings are always escaped, so a match is always a key.
  */
 function managersIn(bytes: Buffer): readonly [from: number, to: number] | undefined {
   const from = bytes.indexOf(MANAGERS)

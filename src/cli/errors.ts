@@ -27,7 +27,7 @@ export const exitCodeDescriptions: Readonly<Record<keyof typeof exitCodes, strin
 
 export class CliError extends Error {
   readonly code: number
-  /** What to do about it, a sentence of its own. */
+  /** A full sentence that suggests a fix. */
   readonly hint: string | undefined
 
   constructor(message: string, code: number = exitCodes.failed, hint?: string) {

@@ -13,9 +13,9 @@ export interface Claimant {
   readonly selector: LabelSelector
   /** The reference that an adopted object gets. */
   readonly reference: OwnerReference
-  /** What is claimed. */
+  /** The resource to adopt. */
   readonly resource: Resource
-  /** What adopted objects get and released ones lose. @default none */
+  /** Finalizers to add on adoption and remove on release. @default none */
   readonly finalizers?: readonly string[]
 }
 

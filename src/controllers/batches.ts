@@ -8,8 +8,8 @@ export interface BatchResult {
 }
 
 /**
- * Runs `act` `count` times: first once, then in batches that double as long as all goes well, at most `largest` at
- * once. What is left after a failing batch is not tried.
+ * Runs `act` `count` times in batches that start at one and double after each success, up to `largest`. A failing batch
+ * skips the remaining calls.
  */
 export async function slowStart(count: number, act: () => Promise<void>, largest = 128): Promise<BatchResult> {
   let done = 0

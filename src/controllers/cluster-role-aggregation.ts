@@ -44,7 +44,7 @@ export function clusterRoleAggregationController(context: ControllerContext): Co
     } catch (error) {
       if (!signal.aborted) context.log.debug('watch of roles ended', { error: String(error) })
     }
-    // What happened in between shows in the next reading.
+    // The next list picks up any changes that were missed.
     context.enqueue(AGGREGATE, 1000)
     context.enqueue(WATCH, 1000)
   }

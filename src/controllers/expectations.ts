@@ -3,7 +3,7 @@
  * does not act on counts from the cache, so that a stale cache causes no duplicates.
  */
 
-/** What a lost event may cost, in milliseconds: after this, nothing is awaited any more. */
+/** Milliseconds after which an expectation expires, which bounds the delay that a lost event can cause. */
 const TIMEOUT = 5 * 60_000
 
 interface Awaited {

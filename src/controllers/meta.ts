@@ -54,8 +54,8 @@ export function label(object: KubeObject, name: string): string | undefined {
 }
 
 /**
- * Whether two JSON values mean the same to the API: key order does not matter, and absent, null and an empty list are
- * one. Unlike with `equalJson`, that is: what a controller computes has empty lists where a stored object has none.
+ * Whether two JSON values are semantically equal: key order is ignored, and absent, null and an empty list are the
+ * same. This differs from `equalJson`, because a controller computes empty lists that a stored object omits.
  */
 export function sameValue(a: unknown, b: unknown): boolean {
   if (a === b) return true

@@ -14,9 +14,9 @@ export interface PodOwner {
   readonly client: Pick<Client, 'create' | 'delete'>
   readonly recorder: EventRecorder
   readonly expectations: Expectations
-  /** What wants the pods: events are about it, and they are in its namespace. */
+  /** The owner of the pods. Events refer to it, and the pods are in its namespace. */
   readonly owner: KubeObject
-  /** Of the owner, for the expectations. */
+  /** The owner's key in the expectations. */
   readonly key: string
 }
 

@@ -43,7 +43,7 @@ export function equalMembers(a: Members, b: Members, ignored: ReadonlySet<string
   return members === 0
 }
 
-/** Of two values that are not both containers. */
+/** Compares two values that are not both containers. */
 function equalNumbers(a: unknown, b: unknown): boolean {
   if (typeof a !== 'number' && typeof b !== 'number') return false
   return (JSON.isRawJSON(a) || JSON.isRawJSON(b)) && JSON.stringify(a) === JSON.stringify(b)

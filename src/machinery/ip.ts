@@ -139,7 +139,7 @@ export function isInRange(text: string, range: string): boolean {
   return want!.length === have!.length && want!.every((byte, i) => byte === have![i])
 }
 
-/** The address behind the network's own: `10.96.0.0/16` → `10.96.0.1`. Of several ranges (`a,b`) that of the first. */
+/** The address after the network address: `10.96.0.0/16` → `10.96.0.1`. For several ranges (`a,b`), uses the first. */
 export function firstAddress(ranges: string): string {
   const prefix = parsePrefix(ranges.split(',', 1)[0]!)
   if (prefix === undefined) throw new TypeError(`${JSON.stringify(ranges)} is no address range, such as 10.96.0.0/16`)

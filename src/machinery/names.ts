@@ -122,7 +122,9 @@ export function isDns1035Label(value: string): string[] {
   return out
 }
 
-/** Names that are right: the same few stand on most objects. Bounded, also in bytes, for they are tenants' words. */
+/**
+ * Cache of valid names, because most objects use the same few. Bounded in count and bytes, since tenants choose them.
+ */
 const qualified = new Set<string>()
 const MAX_QUALIFIED = 1024
 const MAX_QUALIFIED_LENGTH = 64
@@ -257,7 +259,7 @@ export function isPathSegmentName(value: string, prefix = false): string[] {
   return ['/', '%'].filter((c) => value.includes(c)).map((c) => `may not contain '${c}'`)
 }
 
-/** What a name rule sees of a `generateName`: its last character may be a dash, since more follows. */
+/** Prepares a `generateName` for name validation. It may end with a dash, because a suffix follows. */
 export function maskTrailingDash(base: string): string {
   return base.length > 1 && base.endsWith('-') ? `${base.slice(0, -2)}a` : base
 }

@@ -54,14 +54,14 @@ export interface KubeList<T extends KubeObject = KubeObject> {
   items: T[]
 }
 
-/** What names a kind. `group` is `''` for core. */
+/** Identifies a kind. `group` is `''` for core. */
 export interface GroupVersionKind {
   group: string
   version: string
   kind: string
 }
 
-/** What names a resource (the plural in a URL). `group` is `''` for core. */
+/** Identifies a resource (the plural in a URL). `group` is `''` for core. */
 export interface GroupVersionResource {
   group: string
   version: string

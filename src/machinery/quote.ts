@@ -3,7 +3,7 @@
 const PLAIN = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/
 const PRINTABLE = /[\p{L}\p{M}\p{N}\p{P}\p{S}]/u
 
-/** Go's `%q`: what cannot be printed is escaped as in a Go literal, `\x01`, `\u00a0`. */
+/** Go's `%q`: unprintable characters are escaped as in a Go literal, such as `\x01` and `\u00a0`. */
 export function goQuote(text: string): string {
   if (PLAIN.test(text)) return `"${text}"`
   let out = '"'
@@ -11,7 +11,7 @@ export function goQuote(text: string): string {
   return `${out}"`
 }
 
-/** What stands between the quotes for one code point; a quote itself is left as it is. */
+/** Escapes one code point for a quoted string. A quote character is left unchanged. */
 export function goEscape(c: string): string {
   const code = c.codePointAt(0)!
   if (c === '\\') return '\\\\'

@@ -21,7 +21,7 @@ export function hasMember<T extends object>(few: SmallSet<T>, one: T): boolean {
   return few === one || (few instanceof Set && few.has(one))
 }
 
-/** Those of now, whatever is done to the set meanwhile. */
+/** Returns a snapshot of the members, which later changes to the set do not affect. */
 export function listMembers<T extends object>(few: SmallSet<T>): readonly T[] {
   return few === undefined ? [] : few instanceof Set ? Array.from(few) : [few]
 }

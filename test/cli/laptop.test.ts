@@ -46,7 +46,7 @@ suite('over the host’s API server alone', { skip }, () => {
     await balancer.start()
     const host = parseKubeconfig(world.host.kubeconfig)
     writeFileSync(file, formatKubeconfig('host', { ...host, server: `https://127.0.0.1:${balancer.port}` }))
-    // Its address is the pod's; what its pod has of ports is this machine's.
+    // The manager uses the pod's address, but the pod's ports are on this machine.
     const words = `manager --kubeconfig ${file} --data-dir ${cli.home}/data --store memory --address 127.0.0.1`
     manager = (await cli.start(`${words} --advertise-address 10.1.2.3`)).child
     const { code, stderr } = await cli.run(`create team-a --kubeconfig ${file}`)

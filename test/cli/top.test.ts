@@ -9,7 +9,7 @@ import { eventually } from '../support/eventually.ts'
 import { ManagedHost, running, type RunningManager } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
-/** What metrics-server serves, as a custom resource. */
+/** The metrics-server API, simulated by a custom resource. */
 const metrics: Resource = {
   group: 'metrics.k8s.io',
   version: 'v1beta1',

@@ -20,7 +20,7 @@ suite('up and down', () => {
     const { code, stdout, stderr } = await up('one')
     assert.deepEqual([code, stderr], [0, 'stop it with "tenantry down"\n'])
     assert.match(stdout, /^tenantry is ready: host https:/)
-    // What the README applies goes there.
+    // The README's manifests are applied to this host.
     const host = new HttpsClient(await loadKubeconfig({ path: join(cli.home, 'one', 'host.kubeconfig') }))
     assert.equal((await host.get(resources.namespaces, 'tenantry')).kind, 'Namespace')
     await host.close()

@@ -89,7 +89,7 @@ function suite(start: () => Promise<Running>): void {
     await kubectl.run('rollout status deployment/web --timeout=170s')
     assert.match(await kubectl.run('rollout history deployment/web'), /\n2 .*\n3 /)
     await kubectl.run('delete deployment web --cascade=foreground --timeout=170s')
-    // What it was not known to have yet follows.
+    // Dependents that the garbage collector had not seen yet are deleted later.
     await eventually('all of it gone', async () => (await count('replicasets,pods -l app=web')) === 0)
     await kubectl.run('delete service web')
     await eventually('slices gone', async () => (await count('endpointslices -l kubernetes.io/service-name=web')) === 0)

@@ -60,7 +60,7 @@ export const conformanceImages: Recipe = {
   },
 }
 
-/** What tests expect in agnhost's image: users, a certificate, a directory for uploads, its name a second time, CoreDNS. */
+/** The files that tests expect in agnhost's image: users, a certificate, an upload directory, an alias and CoreDNS. */
 function besideAgnhost() {
   const now = Date.now()
   const ca = createCa({ commonName: 'localhost', now })

@@ -24,7 +24,7 @@ export const lists = {
   knownGreenTrusted: join(import.meta.dirname, 'known-green-trusted.txt'),
   /** The same in a virtual cluster with nodes of its own. */
   knownGreenOwn: join(import.meta.dirname, 'known-green-own.txt'),
-  /** Those that pass only where the tenant is trusted, with the reason. */
+  /** Tests that pass only for a trusted tenant, each with the reason. */
   redVirtual: join(import.meta.dirname, 'red-virtual.txt'),
   /** Tests of admission webhooks, whose server runs as a local process. All of them pass. */
   webhooks: join(import.meta.dirname, 'webhooks.txt'),

@@ -4,7 +4,7 @@ export interface Result {
   readonly name: string
   readonly passed: boolean
   readonly seconds: number
-  /** What it failed with and where; empty when it passed. */
+  /** The failure message and location. Empty if the test passed. */
   readonly failure: string
 }
 

@@ -282,7 +282,7 @@ export async function kubectlSuite(t: TestContext, program: string, tenant: stri
   })
 
   await part('cordon and drain', async () => {
-    // What was changed of it last is there.
+    // The latest change has been rolled out.
     assert.match(await ok('rollout status deployment/web --timeout=300s'), /successfully rolled out/)
     const node = (await ok('get pods -l app=web -o jsonpath={.items[0].spec.nodeName}')).trim()
     assert.equal(await ok(`cordon ${node}`), `node/${node} cordoned\n`)

@@ -22,7 +22,7 @@ const CONTAINERS: Readonly<Record<string, readonly [container: object, says: Reg
   'a role of SELinux': [{ securityContext: { seLinuxOptions: { role: 'system_r' } } }, /seLinuxOptions \(.*role/],
 }
 
-/** Lists in which a container is tried: what one forbids, all do. */
+/** The container lists to test. A restriction must apply to all of them. */
 const LISTS = ['containers', 'initContainers'] as const
 
 const PODS: Readonly<Record<string, readonly [spec: object, says: RegExp]>> = {

@@ -154,7 +154,7 @@ function rights(programs: string | undefined, current: boolean): void {
     return lines.slice(0, -1).map((line) => JSON.parse(line) as AuditEvent)
   }
 
-  /** Those that no request needed. */
+  /** Returns the permissions that no request used. */
   function idleRights(): unknown[] {
     const asked = logged().flatMap(({ verb, objectRef, requestURI, responseStatus }): Attributes[] => {
       if (objectRef === undefined) return []

@@ -25,7 +25,7 @@ const where = { namespace: 'default' }
 
 for (const engine of ['packed', 'dedicated'] as const) {
   suite(`a ${engine} virtual cluster`, () => {
-    // Of what is the same code for both.
+    // Skips tests of code that both engines share.
     const skip = engine === 'dedicated' && 'the packed one shows it'
     const cli = new Tenantry()
     const file = join(cli.home, 'red.backup')

@@ -84,7 +84,7 @@ suite('a provider of the Cluster API', () => {
     await host.client.delete(kinds.controlPlanes, 'still', at)
     const alone = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'TenantryControlPlane', metadata: { name: 'alone' }, spec: { version: '1.37.1' } } // prettier-ignore
     await host.client.create(kinds.controlPlanes, alone, at)
-    // What comes later is worked on later.
+    // Objects are processed in order, so a later one being ready shows that the earlier ones were handled.
     await management.create('later')
     await management.condition('later', 'Available', 'True')
     assert.equal((await virtualCluster('still')).spec.weight, 1)

@@ -14,7 +14,7 @@ const NODES = { 'katacontainers.io/kata-runtime': 'true' }
 const SHIMS = { qemu: ['320Mi', '250m'], clh: ['130Mi', '250m'], fc: ['130Mi', '250m'], 'qemu-snp': ['2048Mi', '1.0'] }
 /** Chosen by the host administrator. */
 const MEMORY = 'io.katacontainers.config.hypervisor.default_memory'
-/** What would choose programs and files of the node, or weaken the sandbox. */
+/** Annotations that would select programs or files on the node, or weaken the sandbox. */
 const DANGEROUS = {
   'io.katacontainers.config_path': '/tmp/mine.toml',
   'io.katacontainers.config.hypervisor.path': '/bin/sh',

@@ -29,7 +29,7 @@ const at = { namespace: NAMESPACE }
 const IMAGE = 'registry.example/tenantry:1'
 /** The number of pods that fit in the innermost cluster. */
 const ROOM = 3
-/** Of the outermost, with all that is in it: two managers are, too. */
+/** The outermost cluster's quota, which covers everything nested in it, including two managers. */
 const QUOTA = ROOM + 2
 
 interface Level {

@@ -30,7 +30,7 @@ import { goProgram } from '../support/programs.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
 const version = readOwnVersion()
-/** What its Deployment names. */
+/** The image in the Cluster API's Deployment. */
 const CORE = 'gcr.io/k8s-staging-cluster-api/cluster-api-controller:main'
 /** The next version of the same series. */
 const NEXT = `v${version.replace(/\d+$/, (patch) => String(Number(patch) + 1))}`
@@ -38,7 +38,7 @@ const uidOfManager = 'get pods -n tenantry tenantry-0 --ignore-not-found -o json
 /** Longer than kubectl's own timeout. */
 const patient = { timeout: 310_000 }
 
-/** What the manager's claim finds, and the sandbox. */
+/** The storage for the manager's claim, and the sandbox. */
 const HOST = `
 apiVersion: v1
 kind: PersistentVolume

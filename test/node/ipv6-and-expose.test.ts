@@ -23,7 +23,7 @@ import { Tenantry } from '../support/tenantry.ts'
 
 const at = { namespace: 'tenantry' }
 const PORT = 30_443
-/** What a cloud gives a load balancer: others on the node's network. */
+/** Load balancer addresses as a cloud would assign them: other addresses on the node's network. */
 const BALANCERS = { IPv4: '10.88.0.7', IPv6: 'fd88::7' } as const
 
 const LABELS = { app: 'web' }

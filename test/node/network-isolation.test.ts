@@ -77,7 +77,7 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
     return (await who.try(words)).code === 0
   }
   const at = (address: string, port = PORT) => `http://${address}:${port}/hostname`
-  /** What the tenant's pod gets to, and what not. */
+  /** Checks which destinations the tenant's pod can and cannot reach. */
   const holds = async (): Promise<void> => {
     for (const where of ['http://web/hostname', at(mine), 'https://kubernetes.default/version', at(WORLD)])
       await eventually(`it reaches ${where}`, () => reaches(walled, 'shell', where))

@@ -46,7 +46,7 @@ const pod = (name: string, command: string): object => ({
   },
 })
 
-/** What is in the one file of all volumes. */
+/** Returns the content of the single file in all volumes. */
 function readable(volumes: string): string | undefined {
   const [file] = globSync(join(volumes, '*/file'))
   return file && readFileSync(file, 'utf8')

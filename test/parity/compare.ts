@@ -72,7 +72,7 @@ function causes(details: JsonObject): JsonObject[] {
   return Array.isArray(list) ? (list as JsonObject[]) : []
 }
 
-/** What follows is a difference of Go values, in the form of a library's debugging output. */
+/** Drops the rest of the message, which is a library's debug diff of Go values. */
 function untilDiff(text: string): string {
   return text.split('\n', 1)[0]!
 }

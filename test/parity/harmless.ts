@@ -8,13 +8,13 @@ import { CLASSES, type Difference } from './compare.ts'
 export interface HarmlessText {
   /** Kinds: `v1/Pod`; absent: all. */
   kinds?: string[]
-  /** Of the case's id. */
+  /** Matches the case's ID. */
   case?: string
   class: string
   path?: string
   real?: string
   ours?: string
-  /** Whether a whole run may come without it. @default no */
+  /** Whether the difference may be absent from a full run. @default no */
   sometimes?: true
   reason: string
 }

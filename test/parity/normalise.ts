@@ -20,7 +20,7 @@ export interface RawAnswer {
   readonly text: string
 }
 
-/** `request` is the text of the request before anything was put in: what it holds is kept. */
+/** `request` is the request before substitution. Values that occur in it are not normalised. */
 export function normalise(raw: RawAnswer, request: string): Answer {
   const headers: Record<string, string> = {}
   for (const name of COMPARED) {

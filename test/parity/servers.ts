@@ -39,7 +39,7 @@ export async function startEmbedded(): Promise<Server> {
     runtime,
     id: 'cluster',
     name: 'parity',
-    // What kube-apiserver does by itself.
+    // The controllers that kube-apiserver runs itself.
     controllers: () => [flowSchemaStatusController],
     logs: () => {
       throw new Error('no logs')

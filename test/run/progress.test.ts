@@ -7,7 +7,7 @@ import { Progress } from './progress.ts'
 
 const FIXTURE = join(import.meta.dirname, 'fixture')
 
-/** What the reporter writes where there is no terminal, without what depends on the machine. */
+/** Returns the reporter's output without a terminal, with machine-dependent parts removed. */
 function run(
   files: readonly string[],
   env: NodeJS.ProcessEnv = {},

@@ -36,7 +36,7 @@ const CLEAR = '\r\u001b[K'
 
 export class Progress {
   readonly #options: ProgressOptions
-  /** Those that run, in the order of their start. */
+  /** The running files, in start order. */
   readonly #running = new Map<string, File>()
   /** Failed tests, held until their output is complete. The runner delivers output file by file. */
   readonly #failed = new Map<string, File>()

@@ -267,7 +267,7 @@ function suite(start: () => Promise<Server>): void {
     await eventually('the namespace goes', gone, LONG)
   })
 
-  /** Of its versions, in aggregated discovery. */
+  /** The freshness of the group's versions in aggregated discovery. */
   async function freshness(): Promise<(string | undefined)[]> {
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
     const { body } = await ask('/apis', { headers: { accept } })

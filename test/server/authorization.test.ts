@@ -331,7 +331,9 @@ const CASES: readonly [Who, object][] = [
   ...nodes,
 ]
 
-/** What the last objects of each kind allow: a real server's authorizers hear of them in the background, in their order. */
+/**
+ * Requests that the last object of each kind allows. A real server's authorizers see objects asynchronously, in order.
+ */
 const LAST: readonly [Who, object][] = [
   [{ user: 'path' }, path('post', '/anything')],
   [{ user: 'ben' }, resource('update configmaps a m')],
@@ -392,7 +394,7 @@ async function decisions(kubeconfig: string): Promise<unknown[]> {
   const out = await Promise.all(
     CASES.map(async (one) => {
       const status = await decision(one)
-      // Of several bindings that allow it a real server names any.
+      // If several bindings allow a request, a real server may name any of them.
       if (/system:(?:discovery|public-info-viewer)/.test(status.reason ?? ''))
         status.reason = 'RBAC: allowed by one of them'
       return status

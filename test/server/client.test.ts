@@ -70,7 +70,7 @@ const refusal = async (call: Promise<unknown>): Promise<string> => {
   return `${error.code} ${error.reason}: ${error.message}`
 }
 
-/** What every client does the same. */
+/** Behaviour that all clients share. */
 function clientSuite(name: string, open: () => Promise<Client>): void {
   describe(`${name}: verbs`, () => {
     const namespace = `client-${process.pid}`

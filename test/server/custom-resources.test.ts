@@ -1,6 +1,6 @@
 /**
- * Custom resources in two versions with a real HTTPS conversion webhook, used with kubectl: what upstream's conformance
- * tests of conversion webhooks and field selectors do, whose webhook is a pod there.
+ * Custom resources in two versions with a real HTTPS conversion webhook, used with kubectl. Mirrors upstream's
+ * conformance tests for conversion webhooks and field selectors, which run the webhook in a pod.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -23,7 +23,7 @@ const SEED = Number(process.env['TENANTRY_FUZZ_SEED'] ?? 1)
 /** The CPU milliseconds that one event-loop tick may take. The first requests of a family include compilation. */
 const STALL = 50
 const WARM = 5
-/** MiB by which a family may leave the process larger: what is remembered is bounded, what is stored grows with the rounds. */
+/** MiB by which a family may grow the process. Caches are bounded, but stored data grows with the rounds. */
 const GROWTH = 48 * Math.max(1, ROUNDS / 24)
 
 interface Stats {

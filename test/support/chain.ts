@@ -23,7 +23,7 @@ export interface Chain extends AsyncDisposable {
   readonly hostAt: { readonly namespace: string }
   /** The host object of a tenant's object, once there is one. */
   getHostObject(resource: Resource, name: string): Promise<KubeObject>
-  /** Those of the tenant that the host has now. */
+  /** Lists the tenant's current objects on the host. */
   onHost(resource: Resource): Promise<KubeObject[]>
   /** Creates a tenant pod and waits until it runs. */
   run(name: string, spec?: object, metadata?: object): Promise<KubeObject>

@@ -160,7 +160,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     let serving = start('kube-apiserver', apiserver)
     const answers = (path: string) => answering(`${url}${path}`, ca.certificate, admin, processes)
     await site?.open(secure)
-    /** Those that end when they lose the API server, as they may. */
+    /** The components that are allowed to exit when they lose the API server. */
     const controllers = new Map<string, { readonly args: readonly string[]; child: ReturnType<typeof start> }>()
     const restart = async () => {
       for (const child of [serving, ...[...controllers.values()].map((one) => one.child)]) await processes.kill(child)

@@ -15,7 +15,7 @@ export interface EarlierBuild {
   readonly bin: string
 }
 
-/** Of the images' names. */
+/** The repository of the images. */
 export const REPOSITORY = 'registry.example/tenantry'
 
 const tagOf = (commit: string): string => commit.slice(0, 12)

@@ -5,7 +5,7 @@ import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
 export const KUBERNETES_VERSION = 'v1.37.1'
-/** Of hosts that are behind: scripts/older-kubernetes.ts fetches them. */
+/** Kubernetes versions for older hosts. scripts/older-kubernetes.ts fetches them. */
 export const OLDER_VERSIONS = ['v1.31.4', 'v1.34.3'] as const
 
 /** True in `npm test`, which uses none of these programs but kubectl: it runs the same wherever it runs. */

@@ -36,7 +36,7 @@ export class Management implements AsyncDisposable {
     this.#parts = parts
   }
 
-  /** Of its admin. */
+  /** The admin kubeconfig. */
   get kubeconfig(): string {
     return this.kubectl.kubeconfig
   }

@@ -9,7 +9,7 @@ import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.
 import { ownAddress } from '../server/aggregation/sample-apiserver.ts'
 
 export interface Metrics {
-  /** What each container of a pod uses, by the pod's label `app`. */
+  /** The resource usage of each container, by the pod's `app` label. */
   readonly usage: Readonly<Record<string, Readonly<Record<string, string>>>>
   /** Custom metrics by `resource/name of the metric`, external ones by name. */
   readonly values: Readonly<Record<string, string>>
@@ -22,7 +22,7 @@ const GROUPS = [
 ] as const
 
 export interface MetricsServer extends AsyncDisposable {
-  /** What registers it. */
+  /** The manifests that register the server. */
   readonly manifests: readonly object[]
   /** Paths and queries that were requested. */
   readonly asked: ReadonlySet<string>

@@ -78,7 +78,7 @@ export function goProgram(name: ProgramName): string | undefined {
   })
   if (go.status !== 0) throw new Error(`${module} does not build:\n${go.stderr}`)
   renameSync(partial, built)
-  // What other trees use stays for a while.
+  // Other checkouts may still use older builds, so keep those for a while.
   for (const old of globSync(`${name}-*`, { cwd: cache }))
     if (Date.now() - statSync(join(cache, old)).mtimeMs > WEEK) rmSync(join(cache, old))
   return built

@@ -15,7 +15,7 @@ const apiServices: Resource = {
 }
 const METRICS = 'v1beta1.metrics.k8s.io'
 
-/** What both tests do on a host and in its virtual cluster. */
+/** The steps that both tests run on a host and in its virtual cluster. */
 function story({ host, tenant, place }: Chain) {
   return {
     async outage(): Promise<void> {

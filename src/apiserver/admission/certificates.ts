@@ -15,7 +15,7 @@ const GROUP = 'certificates.k8s.io'
 const isRequest = (info: { group: string; resource: string }): boolean =>
   info.group === GROUP && info.resource === 'certificatesigningrequests'
 
-/** What upstream's strategy does on create: the identity of the asker goes into the spec, the status is empty. */
+/** Like upstream's create strategy, writes the caller's identity into the spec and clears the status. */
 export const certificateRequester: AdmissionPlugin = {
   name: 'CertificateRequester',
   handles: (operation, info, subresource) => operation === 'CREATE' && subresource === '' && isRequest(info),

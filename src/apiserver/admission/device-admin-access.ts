@@ -36,7 +36,7 @@ function asked(object: KubeObject): string | undefined {
   return i < 0 ? undefined : `spec.devices.requests[${i}].adminAccess`
 }
 
-/** What an allocation had before it keeps. */
+/** An allocation keeps the admin access that it already had. */
 function granted({ object, old }: AdmissionRequest): string | undefined {
   if (old !== undefined && firstGrant(old) >= 0) return undefined
   const i = firstGrant(object)

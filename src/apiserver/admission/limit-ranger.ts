@@ -26,7 +26,7 @@ interface Container {
 const ANNOTATION = 'kubernetes.io/limit-ranger'
 const NONE: Quantities = new Map()
 
-/** @param more limits of an object in any namespace, whatever its own LimitRanges say */
+/** @param more limits of an object in any namespace, regardless of its LimitRanges */
 export const limitRanger = (
   more: (object: KubeObject) => readonly Limit[] | undefined = () => undefined,
 ): AdmissionPlugin => ({

@@ -75,7 +75,7 @@ function resolved(found: KubeObject | undefined, name: string): Resolved {
   return { name: found.metadata.name ?? name, value: found['value'] ?? 0, policy: found['preemptionPolicy'] ?? LOWER }
 }
 
-/** Of several defaults, as a race may leave them, the one of the lowest value counts. */
+/** A race can leave several default classes. The one with the lowest value wins. */
 function defaultClass(state: ClusterState): KubeObject | undefined {
   let chosen: KubeObject | undefined
   for (const candidate of state.list(GROUP, CLASSES, '')) {

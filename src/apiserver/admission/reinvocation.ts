@@ -9,7 +9,7 @@ export class Reinvocation {
   again = false
   readonly #memories = new Map<string, unknown>()
 
-  /** What a plug-in keeps from the first run to the second. */
+  /** Returns the state that a plug-in keeps between its first invocation and the reinvocation. */
   memory<T>(plugin: string, make: () => T): T {
     let memory = this.#memories.get(plugin) as T | undefined
     if (memory === undefined) this.#memories.set(plugin, (memory = make()))

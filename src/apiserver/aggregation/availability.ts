@@ -26,7 +26,7 @@ interface Slice {
 
 const missing = (reason: string, message: string): Availability => ({ status: 'False', reason, message })
 
-/** What is wrong with the Service of a remote APIService; undefined: nothing that is stored. */
+/** Checks the Service of a remote APIService. Returns undefined if the stored objects show no problem. */
 export function checkService(
   remote: RemoteService,
   service: KubeObject | undefined,

@@ -50,7 +50,7 @@ test('a large document comes in pieces that are one', () => {
   assert.ok([...converted.body()].length > 4)
   assert.deepEqual(parsed(converted.body()), expected)
   const encoded = bytes(converted.protobuf())
-  // What is before a member is the length of its message, which is in parts.
+  // A member is preceded by the length of its message, which is encoded in parts.
   const member = (part: object) => assert.ok(encoded.includes(encodeV3(part).subarray(6)), JSON.stringify(part))
   for (const path of Object.entries(expected.paths)) member({ paths: Object.fromEntries([path]) })
   for (const schema of Object.entries(expected.components.schemas))

@@ -10,7 +10,7 @@ import type { RemoteService } from './apiservice.ts'
 import type { VersionDiscovery } from './remote-discovery.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** What is merged: grows in `generation` with each change. */
+/** The remote groups to merge. `generation` increases with each change. */
 export interface RemoteGroups {
   readonly empty: boolean
   readonly generation: number

@@ -37,7 +37,7 @@ interface Kept {
   converted: ConvertedSpec | undefined
   /** Belongs to the response from which `spec` was extracted. */
   answered: string
-  /** What `spec` was cut out for, and whether it was to be converted. */
+  /** The group versions that `spec` was filtered for, and whether conversion was requested. */
   wanted: string
   size: number
 }

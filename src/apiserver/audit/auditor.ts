@@ -80,7 +80,7 @@ export function triedBy(exchange: Exchange): string[] {
   return methods
 }
 
-/** How the one who could not be authenticated tried: upstream's text in the event's status. */
+/** Describes the methods of a failed authentication, as upstream does in the audit event's status. */
 export function attempted(exchange: Exchange): string {
   const methods = triedBy(exchange)
   return methods.length === 0

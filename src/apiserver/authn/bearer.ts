@@ -11,7 +11,7 @@ export type TokenResult =
 export interface TokenObserver {
   /** For the audit log. */
   annotate(key: string, value: string): void
-  /** For who uses it. */
+  /** Adds a warning for the client that uses the token. */
   warn(text: string): void
 }
 

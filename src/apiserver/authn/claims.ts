@@ -137,7 +137,7 @@ function isGone(meta: ObjectMeta, now: number): boolean {
   return meta.deletionTimestamp !== undefined && Date.parse(meta.deletionTimestamp) / 1000 < now - LEEWAY
 }
 
-/** Whom a checked token stands for. */
+/** Returns the user of a verified token. */
 export function userOf(claims: TokenClaims): UserInfo {
   const { namespace, serviceaccount, pod, node } = claims['kubernetes.io']
   const extra: Record<string, readonly string[]> = { [CREDENTIAL_ID_EXTRA]: [`JTI=${claims.jti}`] }

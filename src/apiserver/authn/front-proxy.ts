@@ -15,7 +15,7 @@ export interface FrontProxyOptions {
 
 export const FRONT_PROXY_NAME = 'front-proxy-client'
 
-/** What clusters set up by kubeadm have. */
+/** The defaults of clusters that kubeadm sets up. */
 export const frontProxyDefaults: FrontProxyOptions = {
   allowedNames: [FRONT_PROXY_NAME],
   usernameHeaders: ['x-remote-user'],

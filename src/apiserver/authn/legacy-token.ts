@@ -39,7 +39,7 @@ export function legacyToken(key: TokenKey, { namespace, name, uid, secret }: Leg
   })
 }
 
-/** What becomes of the use of a token. */
+/** Receives the uses of a legacy token. */
 export interface LegacyUse {
   /** It was shown; `invalid-legacy-auto`: though it had been marked invalid. */
   used(what: 'legacy' | 'legacy-auto' | 'legacy-manual' | 'invalid-legacy-auto'): void

@@ -66,7 +66,7 @@ export class ServiceAccountTokens implements TokenSource {
     return { user: userOf(claims), audiences }
   }
 
-  /** Tokens that live on only for those who do not renew them are counted. */
+  /** Counts the use of tokens whose lifetime was extended for clients that do not renew them. */
   #track(
     { sub, 'kubernetes.io': { warnafter = 0 } }: TokenClaims,
     now: number,

@@ -20,7 +20,7 @@ export interface EscalationCheck {
   /** The name in the URL: '' on create. */
   readonly urlName: string
   readonly object: KubeObject
-  /** On update: what is stored. */
+  /** The stored object, for an update. */
   readonly old?: KubeObject
   readonly authorizer: Authorizer
   readonly source: RuleSource

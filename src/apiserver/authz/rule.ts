@@ -14,7 +14,7 @@ export interface PolicyRule {
 
 const none: readonly string[] = []
 
-/** Rules of a role as stored; what is not a list of strings there counts as empty. */
+/** The rules of a stored role. A field that is not a list of strings counts as empty. */
 export function rulesOf(rules: unknown): readonly PolicyRule[] {
   return Array.isArray(rules) ? (rules as PolicyRule[]) : []
 }

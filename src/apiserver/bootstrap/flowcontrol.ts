@@ -85,7 +85,7 @@ const metadata = (name: string): KubeObject['metadata'] => ({
   annotations: { 'apf.kubernetes.io/autoupdate-spec': 'true' },
 })
 
-/** @param time what stands where the cluster's birth time belongs */
+/** @param time the value to use for the cluster's creation time */
 export function flowSchemas(time: string): KubeObject[] {
   return schemas.map(([name, level, matchingPrecedence, by, subjects, asked]) => ({
     kind: 'FlowSchema',

@@ -114,7 +114,7 @@ test('many objects that were there already are counted in slices, and writes wai
   ledger.set({ quota: { pods: '351' } })
   const both = ['x', 'y'].map((name) => captureStatusError(cluster.create('v1/pods', pod(name, 'b'))))
   assert.match((await Promise.all(both)).join(), /^no error,.*used: pods=351, limited: pods=351$/)
-  // Less than there is: what runs stays.
+  // Lowering the quota below the usage does not affect running pods.
   ledger.set({ quota: { pods: '10' } })
   assert.match(await captureStatusError(cluster.create('v1/pods', pod('z', 'b'))), /used: pods=351, limited: pods=10/)
 })

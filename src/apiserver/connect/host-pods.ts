@@ -16,7 +16,7 @@ export interface HostPodAccess {
   /** The pod's first address there; '' while it has none. */
   address(pod: KubeObject): Promise<string> | string
   readonly services: ServiceResolver
-  /** What its pods and nodes use there. */
+  /** The resource usage of the cluster's pods and nodes on the host. */
   readonly usage: UsageSource
 }
 

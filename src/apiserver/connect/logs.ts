@@ -73,7 +73,7 @@ export async function serveLog(
   })
 }
 
-/** As fast as the client takes it; as messages to those who open a WebSocket. @throws StatusError 400 */
+/** Streams a log with backpressure, as messages if the client opens a WebSocket. @throws StatusError 400 */
 export async function sendLog(log: PodLog, reply: Reply): Promise<void> {
   if (wantsWebSocket(reply.exchange)) {
     const stream = messages(reply)
@@ -104,7 +104,7 @@ interface Kubelet {
   readonly place: ConnectLocation
   /** The path with its query. */
   readonly target: string
-  /** Of the pod. */
+  /** The pod's name. */
   readonly name: string
   readonly signal: AbortSignal
 }

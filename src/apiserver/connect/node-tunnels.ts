@@ -32,7 +32,7 @@ const SILENT = 20_000
 /** Characters of a reason that a node gives. */
 const MAX_WHY = 200
 
-/** Whether a user who may offer tunnels may offer that of this node. Pure. */
+/** Whether a user with permission to open tunnels may open this node's tunnel. Pure. */
 export function belongsToNode(node: string, user: UserInfo): boolean {
   if (accountOf(user.name) !== undefined) return user.extra?.[NODE_NAME_EXTRA]?.[0] === node
   const own = nodeOf(user.name)

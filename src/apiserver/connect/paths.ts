@@ -24,7 +24,7 @@ export function escapePath(path: string): string {
 
 /** The URL under which a proxied page was requested, and the URL that it came from. */
 export interface Mount {
-  /** What stands before the other server's own paths. */
+  /** The prefix of the backend's own paths. */
   readonly prefix: string
   /** Host and port that were dialled. */
   readonly source: string

@@ -26,7 +26,7 @@ export interface ProxyTarget {
   readonly place: ConnectLocation
   /** Decoded. */
   readonly path: string
-  /** Of upgrades, instead of the client's. */
+  /** The query for upgrade requests, which replaces the client's. */
   readonly query: string
   /** Accepts only upgrades. @default false: plain HTTP is proxied, and URLs in responses are rewritten */
   readonly upgradeOnly?: boolean

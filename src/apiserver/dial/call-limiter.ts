@@ -4,7 +4,7 @@
  */
 
 export interface CallLimiterOptions {
-  /** Calls of a cluster that are always let in. @default 4 */
+  /** Concurrent calls that a cluster is always allowed. @default 4 */
   readonly own?: number
   /** Calls of a cluster at a time, with its own. @default 64 */
   readonly each?: number
@@ -19,7 +19,7 @@ export const DEFAULT_CALL_LIMITS = { own: 4, each: 64, shared: 1024, queue: 256 
 
 interface Cluster {
   running: number
-  /** Those that wait, by time of arrival. */
+  /** The waiting calls, in order of arrival. */
   readonly waiting: Set<() => void>
 }
 
@@ -94,7 +94,7 @@ export class CallLimiter {
     const shared = --cluster.running >= this.#own
     if (shared) this.#taken--
     if (!shared) return this.#next(cluster)
-    // What becomes free of the shared ones goes to the one with the fewest calls.
+    // A freed shared slot goes to the cluster with the fewest calls.
     let best: Cluster | undefined
     for (const other of this.#clusters.values()) {
       if (other.waiting.size > 0 && this.#fits(other) && other.running < (best?.running ?? Infinity)) best = other

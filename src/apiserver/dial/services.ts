@@ -66,7 +66,7 @@ export function endpointResolver(
   }
 }
 
-/** Those of the preferred family, if there are any. */
+/** Returns the ready addresses, restricted to the preferred IP family if it has any. */
 function readyAddresses(
   slices: readonly KubeObject[],
   service: string,
@@ -94,7 +94,7 @@ export function* readyEndpoints(
     if (port === undefined) continue
     for (const { addresses, conditions, targetRef } of (slice['endpoints'] ?? []) as Endpoint[]) {
       const [host] = addresses ?? []
-      // An endpoint is an address and no name: what would be looked up is for ExternalName alone.
+      // An endpoint must be an IP address. Only ExternalName Services may cause a DNS lookup.
       if (host !== undefined && conditions?.ready !== false && isIP(host) !== 0) yield { slice, host, port, targetRef }
     }
   }

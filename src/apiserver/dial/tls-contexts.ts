@@ -8,7 +8,7 @@ export interface ClientIdentity {
   readonly key: string
 }
 
-/** `id` is part of the key of a pool: connections are shared only among those who trust alike. */
+/** `id` is part of a pool's key, so that only callers with the same trust settings share connections. */
 export interface TlsContext {
   readonly id: number
   readonly context: SecureContext
@@ -18,7 +18,7 @@ export interface TlsContext {
 const MAX = 64
 /** Characters of bundles remembered, of all clusters together. */
 const MAX_TEXT = 16 * 1024 * 1024
-/** What a bundle counts for at least: a context has a size of its own. */
+/** The minimum size charged for a bundle, which covers the TLS context's own overhead. */
 const LEAST = 16 * 1024
 /** Bytes of a bundle: reading certificates takes time that all clusters of the process share. */
 const MAX_BUNDLE = 512 * 1024

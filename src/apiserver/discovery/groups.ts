@@ -29,7 +29,7 @@ export function groupsOf(all: readonly ServedResource[]): ServedGroup[] {
   const out = [...groups].map(([group, versions]) => ({ group, versions: [...versions].map(servedVersion(group)) }))
   for (const { versions } of out) versions.sort(byVersionPriority)
   const priority = (g: ServedGroup) => g.versions[0]!.resources[0]!.info.groupPriority
-  // Equal priorities keep the table's order for built-in groups; custom groups stand behind them, by name.
+  // Equal priorities keep the table's order for built-in groups; custom groups follow them, by name.
   return out.toSorted(
     (a, b) => priority(b) - priority(a) || (isCustom(a) && isCustom(b) ? compare(a.group, b.group) : 0),
   )

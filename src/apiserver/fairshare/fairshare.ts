@@ -55,7 +55,7 @@ export interface SeatRequest {
   readonly signal?: AbortSignal
 }
 
-/** A request that was let in. */
+/** The seat of an admitted request. */
 export interface HeldSeat extends Seat {
   /** Gives its seats back. Calling it again does nothing. */
   release(): void
@@ -80,7 +80,7 @@ export const FAIR_SHARE_DEFAULTS = {
 
 const RETRY_AFTER = 1
 const ADMITTED = 'no longer waiting'
-/** All that may wait have been let in already; they wait as long as it takes. */
+/** Every waiter has already been admitted, so the wait has no limit. */
 const HELPERS = { seats: Math.max(1, availableParallelism() - 1), reserve: 0, quantum: 1, queue: 1e6, maxWait: 300_000 }
 
 export class FairShare {

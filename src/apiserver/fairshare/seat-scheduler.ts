@@ -26,7 +26,7 @@ interface Waiting<T> {
 interface Tenant<T> {
   readonly id: string
   readonly queue: Waiting<T>[]
-  /** Index of the queue's head: what is before it has gone. */
+  /** The index of the queue's head. Earlier entries have left the queue. */
   head: number
   deficit: number
   /** Whether the running round has given it its quantum. */
@@ -146,7 +146,7 @@ export class SeatScheduler<T> {
     tenant.queue.splice(at, 1)
     this.#waiting--
     if (tenant.queue.length === tenant.head) this.#leave(tenant)
-    // What comes next may fit where this did not.
+    // The next request may fit where this one did not.
     else this.#freed.add(id)
     return true
   }

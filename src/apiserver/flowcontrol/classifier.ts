@@ -24,7 +24,7 @@ const FIRST: ReadonlySet<string> = new Set(['exempt', 'leader-election', 'node-h
 
 let shared: readonly FlowSchema[] | undefined
 
-/** Those of the bootstrap, once for the process. */
+/** The bootstrap FlowSchemas, built once per process. */
 function bootstrapSchemas(): readonly FlowSchema[] {
   return (shared ??= flowSchemas('').map(flowSchemaOf).toSorted(compareSchemas))
 }

@@ -29,7 +29,7 @@ interface Rule {
   readonly nonResourceRules?: readonly NonResourceRule[]
 }
 
-/** What classification needs of a FlowSchema. */
+/** The fields of a FlowSchema that classification needs. */
 export interface FlowSchema {
   readonly name: string
   readonly precedence: number

@@ -62,7 +62,7 @@ const thing = (spec: unknown, version = 'v1') => ({ apiVersion: `example.com/${v
 const pod = (extra: object = {}) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i', ...extra }] } }) // prettier-ignore
 const strict = { fieldValidation: 'Strict' } as const
 
-/** Of each verb some that go well and some that do not. */
+/** Successful and failing requests for each verb. */
 const STEPS: readonly Step[] = [
   ['create', CM, '', map({ a: 'b' }, { labels: { x: 'y' } })],
   ['create', CM, '', map({ 'a b': 'c' }, { name: 'n', labels: { '-': '-' } })],

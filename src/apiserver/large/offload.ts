@@ -60,7 +60,7 @@ export async function parseLarge<T>(text: string, seat: Seat | undefined): Promi
 /** Immutable objects, mapped to the entry that holds their JSON. */
 const stored = new WeakMap<object, Entry>()
 
-/** What `JSON.stringify` writes of a value. */
+/** Serializes a value like `JSON.stringify`. */
 export async function stringifyLarge(value: unknown, seat: Seat | undefined): Promise<string> {
   const entry = typeof value === 'object' && value !== null ? stored.get(value) : undefined
   return entry === undefined ? runStepsForTenant(seat, stringifyInSteps(value)) : entry.bytes.toString('utf8')

@@ -15,13 +15,13 @@ const SERIES = 500
 const WHERE = ['component', 'group', 'resource', 'scope', 'subresource', 'verb', 'version'] as const
 const DETAILED = ['component', 'dry_run', 'group', 'resource', 'scope', 'subresource', 'verb', 'version'] as const
 
-/** What requests of one kind are about. All of it comes from the catalog and from what the server itself knows. */
+/** The labels of one kind of request. All values come from the catalog or the server, never from the client. */
 export interface Route {
   /** Undefined for paths. */
   readonly info: Pick<ResourceInfo, 'group' | 'version' | 'resource'> | undefined
   /** `GET`, `LIST`, `WATCH`, `POST`, `PUT`, `PATCH`, `APPLY`, `DELETE`, `CONNECT`. */
   readonly verb: string
-  /** Of paths: the path. */
+  /** For non-resource requests, the path. */
   readonly subresource: string
   readonly scope: '' | 'resource' | 'namespace' | 'cluster'
   /** Whether the request is long-running, such as a watch. */

@@ -58,7 +58,7 @@ interface Shares {
   readonly lendablePercent?: number
 }
 
-/** What each level would have by its shares: as upstream's configuration is read. Nothing is lent here. */
+/** Reports each priority level's nominal seats, computed from its shares as upstream does. Seats are never lent. */
 function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly Text[] {
   const levels = range.list(LEVELS_PREFIX).entries.map((entry) => {
     const { metadata, spec } = objectOf(entry) as { metadata: { name?: string }; spec?: LevelSpec }

@@ -11,7 +11,7 @@ import { DocumentV2, renderV3 } from './rendered.ts'
 
 type Headers = Readonly<Record<string, string>>
 
-/** What one state of a catalog publishes. */
+/** The documents that one state of a catalog publishes. */
 interface State {
   /** Resources by `api/v1`, `apis/apps/v1`. */
   readonly groupVersions: ReadonlyMap<string, readonly ServedResource[]>
@@ -102,7 +102,7 @@ export function serveV3(path: string, query: Query, headers: Headers, document: 
   return cached(headers, type, forms, { 'cache-control': FOREVER })
 }
 
-/** The OpenAPI paths of a cluster, and its version 2 document for those who add to it. */
+/** The OpenAPI paths of a cluster, and its v2 document for callers that extend it. */
 export interface OpenApiDocuments extends Documents {
   hasDefinition(name: string): boolean
   specV2(more: AdditionalV2): Iterable<Buffer>

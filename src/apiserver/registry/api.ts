@@ -50,7 +50,7 @@ export interface ApiOptions {
   readonly resources?: readonly ResourceInfo[]
   /** @default upstream's chain without escalation check: see `defaultPlugins` */
   readonly plugins?: readonly AdmissionPlugin[]
-  /** By `group/resource`: `authorization.k8s.io/subjectaccessreviews`. What has none is answered with 404. */
+  /** By `group/resource`: `authorization.k8s.io/subjectaccessreviews`. A resource without a reviewer returns 404. */
   readonly reviewers?: ReadonlyMap<string, Reviewer>
   /** @default none: serviceaccounts/token is answered with 404 */
   readonly issueToken?: TokenIssuer

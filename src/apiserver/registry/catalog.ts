@@ -6,8 +6,8 @@ import { prefixOf } from './key.ts'
 /** A catalog whose custom resources can change. */
 export interface LiveCatalog extends Catalog {
   /**
-   * Replaces the custom resources under a prefix. What is not in the list any more is not served, and its watches end.
-   * Costs the same however many others there are.
+   * Replaces the custom resources under a prefix. Resources missing from the list are no longer served, and their
+   * watches end. The cost does not depend on the number of other resources.
    */
   replace(prefix: string, custom: readonly ServedResource[]): void
   /** Calls `listener` after each change. Returns a function that unsubscribes. */

@@ -125,7 +125,7 @@ export class StoreLimiter implements WriteLimiter {
   }
 }
 
-/** What controllers create so that existing Services and new namespaces work. */
+/** The resources that controllers create so that existing Services and new namespaces work. */
 const SUPPORTING: ReadonlySet<string> = new Set([
   'core/endpoints/',
   'discovery.k8s.io/endpointslices/',

@@ -32,7 +32,7 @@ type Texts = Map<string, { readonly of: unknown; readonly text: string }>
 const made = new WeakMap<KubeObject, Texts>()
 
 /**
- * The text of an object of many members. Its parts are kept for the write: what a member holds must not change any more.
+ * Serializes an object with many members. The parts are cached for the write, so their values must no longer change.
  */
 export async function prepareJson(object: KubeObject, seat: Seat | undefined): Promise<string> {
   let texts = made.get(object)

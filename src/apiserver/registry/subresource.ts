@@ -14,7 +14,7 @@ export interface Subresource {
   merge?(parent: KubeObject, view: KubeObject, target: Target): KubeObject
   /** Puts back what this subresource may not change. Storage version. `now` returns the current timestamp. */
   restrict?(object: KubeObject, old: KubeObject, target: Target, now: () => string): void
-  /** Of custom resources: only the status may change. */
+  /** For custom resources: only the status may change. */
   readonly part?: 'status'
   /**
    * Everything wrong with the change of a built-in. Storage version. `now` returns the current timestamp.

@@ -12,7 +12,7 @@ import { reviewSelf, reviewToken } from './identity.ts'
 
 export interface ReviewContext {
   readonly user: UserInfo
-  /** Of the URL, '' if it has none. */
+  /** The namespace in the URL, or ''. */
   readonly namespace: string
   readonly authorizer: Authorizer
   readonly tokens: TokenSource

@@ -109,7 +109,9 @@ function selectorProblems(name: 'fieldSelector' | 'labelSelector', selector: Sel
   return out
 }
 
-/** Operators of later versions are let through. Keys and values of fields can be any text, those of labels cannot. */
+/**
+ * Unknown operators are accepted for forward compatibility. Field keys and values, unlike labels, can be any string.
+ */
 function requirementProblems(requirement: Requirement, path: string, labels: boolean, out: FieldError[]): void {
   const { key = '', operator = '', values = [] } = requirement
   if ((operator === 'In' || operator === 'NotIn') && values.length === 0) {

@@ -19,9 +19,9 @@ const EXTENDED_FROM = 3607
 const EXTENDED_TO = 365 * 24 * 3600
 
 export interface TokenRequestContext {
-  /** Of the URL. */
+  /** The namespace in the URL. */
   readonly namespace: string
-  /** Of the service account in the URL. */
+  /** The name of the service account in the URL. */
   readonly name: string
   readonly tokens: ServiceAccountTokens
   /** Milliseconds since the epoch. */

@@ -61,13 +61,13 @@ function check(view: KubeObject, replicas: unknown, target: Target): void {
   if (typeof replicas !== 'number' || !Number.isInteger(replicas)) {
     throw errors.invalid(groupKind(target.resource), target.name, [required('spec.replicas')])
   }
-  // Of a custom resource the object itself is checked.
+  // For a custom resource, the object's own validation checks this.
   if (replicas < 0 && target.resource.custom === undefined) {
     throw errors.invalid(kind, target.name, [invalid('spec.replicas', replicas, 'must be greater than or equal to 0')])
   }
 }
 
-/** Of a ReplicationController a plain map, of the others a LabelSelector. */
+/** A ReplicationController's selector is a plain map. Other workloads have a LabelSelector. */
 function workloadSelector(parent: KubeObject): string {
   const selector = parent['spec']?.selector
   if (selector === undefined) return ''

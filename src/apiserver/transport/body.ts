@@ -19,7 +19,7 @@ export function bodyTimeout(): StatusError {
 }
 
 /**
- * Collects what `source` gives, at most `limit` bytes; what comes behind that is not kept.
+ * Reads at most `limit` bytes from `source` and discards the rest.
  *
  * @param isWhole called at the end: a stream that was cut off also ends
  */

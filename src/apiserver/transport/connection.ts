@@ -15,7 +15,7 @@ export interface Connection extends Sweepable {
 /** What a connection needs from its listener. */
 export interface ConnectionContext {
   readonly limits: Limits
-  /** What signs certificates of clients, and of front proxies; absent where proxies are not known. */
+  /** The CAs for client and front proxy certificates. Absent if no front proxy is configured. */
   readonly authorities?: ClientCas | undefined
   run(exchange: OpenExchange): void
   closed(connection: Connection): void

@@ -124,7 +124,7 @@ function headOf(request: IncomingMessage): RequestHead {
   return { method: (request.method ?? 'GET').toUpperCase(), target: originForm(request.url ?? '/'), headers }
 }
 
-/** Proxies' clients send whole URLs; what counts is the path. */
+/** Proxy clients send absolute URLs, of which only the path is used. */
 function originForm(target: string): string {
   if (target.startsWith('/') || target === '*') return target
   const scheme = target.indexOf('://')

@@ -155,7 +155,7 @@ test('heads and bodies in pieces, with padding, priority and trailers', async ()
 test('a body in many small pieces is the same', async () => {
   const body = Array.from({ length: 9000 }, (_, i) => String(i % 10)).join('')
   const pieces: Buffer[] = []
-  // Those of one letter, and now and then a larger one.
+  // Mostly one-byte chunks, with an occasional larger one.
   for (let at = 0, size = 1; at < body.length; at += size, size = at % 7 === 0 ? 3000 : 1)
     pieces.push(frame(TYPE.data, 0, 1, Buffer.from(body.slice(at, at + size))))
   const frames = await answers([...hello, open(1), ...pieces, frame(TYPE.data, FLAG.endStream, 1)], isEnd)

@@ -213,7 +213,7 @@ function testListener(implementation: Http2Implementation): void {
 
   test('a client gets the key exchange that it came with', async () => {
     const listener = await serve(show)
-    // Those of Go, of OpenSSL before there was ML-KEM, and of Node.
+    // The key exchange groups of Go, of OpenSSL before ML-KEM, and of Node.
     for (const [ecdhCurve, agreed] of [
       ['*X25519MLKEM768:*X25519:P-256:P-384:P-521', 'X25519MLKEM768'],
       ['X25519:P-256:P-384:P-521', 'X25519'],

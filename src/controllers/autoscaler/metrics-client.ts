@@ -26,7 +26,7 @@ interface PodUsage {
   readonly containers?: readonly { readonly name: string; readonly usage: Readonly<Record<string, string>> }[]
 }
 
-/** Of custom metrics in both of their versions, and of external ones. */
+/** A value of a custom metric, in either API version, or of an external metric. */
 interface MetricValue {
   readonly describedObject?: { readonly name?: string }
   readonly timestamp?: string

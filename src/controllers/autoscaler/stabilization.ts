@@ -8,7 +8,7 @@ interface Sample {
   readonly time: number
 }
 
-/** What one autoscaler proposed and did lately. Lost with the process, as upstream's. */
+/** An autoscaler's recent recommendations and scale events. As upstream, they are lost on restart. */
 export interface History {
   proposals: Sample[]
   /** Replicas that were added and taken away, both positive. */
@@ -31,7 +31,7 @@ interface Reason {
 
 /** The default scale-down stabilization window in seconds. */
 const SHRINK_WINDOW = 300
-/** Of whose spec changes all the time the oldest samples are forgotten. */
+/** Bounds the history of an autoscaler whose spec changes constantly. The oldest samples are dropped. */
 const MOST_SAMPLES = 1000
 
 const READY: Reason = { reason: 'ReadyForNewScale', message: 'recommended size matches current size' }

@@ -1,4 +1,4 @@
-/** What a DaemonSet does next: pods that are missing, too many or outdated; and its status. Pure. */
+/** Computes a DaemonSet's missing, surplus and outdated pods, and its status. Pure. */
 import { scaledValue } from '../deployment/replica-math.ts'
 import { label } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'

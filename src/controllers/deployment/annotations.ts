@@ -1,4 +1,4 @@
-/** What a Deployment writes into its ReplicaSets' annotations. Pure. */
+/** Computes the annotations that a Deployment sets on its ReplicaSets. Pure. */
 import type { StringMap } from '../../machinery/object.ts'
 import type { Deployment, ReplicaSet } from '../objects.ts'
 import {

@@ -35,7 +35,7 @@ interface Limits {
   readonly unavailable: number
 }
 
-/** Resolves maxSurge and maxUnavailable. They are never both 0, because the rollout could not progress. */
+/** Resolves maxSurge and maxUnavailable. In a rolling update they are never both 0, which would block progress. */
 export function fenceposts(deployment: Deployment): Limits {
   if (!isRolling(deployment)) return { surge: 0, unavailable: 0 }
   const desired = desiredReplicas(deployment)

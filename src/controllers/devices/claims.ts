@@ -14,7 +14,7 @@ import { createRecorder } from '../recorder.ts'
 const { pods: POD, resourceclaims, resourceclaimtemplates } = resources
 /** Which of a pod's claims one is. */
 const MARK = 'resource.kubernetes.io/pod-claim-name'
-/** What the server adds to `generateName` fits behind it. */
+/** Leaves room for the suffix that the server appends to `generateName`. */
 const LONGEST = 57
 
 const templatedBy = ({ spec }: Pod): readonly PodResourceClaim[] =>

@@ -1,4 +1,4 @@
-/** What a PodDisruptionBudget allows, from the pods that it selects. Pure. */
+/** Computes the disruptions that a PodDisruptionBudget allows from the pods that it selects. Pure. */
 import { findCondition, withCondition } from '../conditions.ts'
 import { scaledValue } from '../deployment/replica-math.ts'
 import { parseTime } from '../meta.ts'
@@ -39,7 +39,7 @@ export function needsScale({ spec = {} }: Budget): boolean {
   return spec.maxUnavailable !== undefined || typeof spec.minAvailable === 'string'
 }
 
-/** `scale`: what the controllers of the pods want together; only read when {@link needsScale}. */
+/** `scale` is the total desired replica count of the pods' controllers. It is read only when {@link needsScale}. */
 export function expectedCounts(budget: Budget, pods: number, scale: number): { expected: number; desired: number } {
   const { minAvailable, maxUnavailable } = budget.spec ?? {}
   if (maxUnavailable !== undefined) {
@@ -52,7 +52,7 @@ export function expectedCounts(budget: Budget, pods: number, scale: number): { e
 export interface Disrupted {
   /** Evictions that are still to be seen, by pod. */
   readonly awaited: StringMap
-  /** Pods whose eviction came to nothing. */
+  /** Pods that were evicted but never deleted. */
   readonly forgotten: readonly Pod[]
   /** Milliseconds until the next one is given up. */
   readonly recheck?: number

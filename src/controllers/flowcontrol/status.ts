@@ -31,7 +31,7 @@ interface FlowSchema extends KubeObject {
 /** That has the first revision. */
 const isBootstrap = ({ metadata }: KubeObject): boolean => metadata.resourceVersion === '1'
 
-/** Keys are names of schemas. Those of the bootstrap have their status from the start. */
+/** Keys are FlowSchema names. The bootstrap schemas are created with their status. */
 export function flowSchemaStatusController(context: ControllerContext): Controller {
   const { client } = context
   const schemas = client.informer<FlowSchema>(SCHEMAS)

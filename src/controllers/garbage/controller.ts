@@ -20,7 +20,7 @@ const COMPLETE = 'complete'
 export interface GarbageCollectorOptions {
   /** The cluster's resources other than custom resources. @default read from discovery */
   readonly builtin?: readonly DiscoveredResource[]
-  /** What other servers serve behind the cluster's own. @default nothing */
+  /** The resources of aggregated API servers. @default none */
   readonly aggregated?: AggregatedResources
 }
 

@@ -77,7 +77,7 @@ export class ObjectFeed {
     for (const [key, source] of this.#sources) {
       const now = wanted.get(key)
       if (now?.version === source.resource.version && now.kind === source.resource.kind) continue
-      // What is built in does not go: a version that could not be read today is read tomorrow.
+      // Built-in resources never disappear, so a failed discovery of one is temporary.
       if (now === undefined && source.from === 'builtin') continue
       source.stop()
       this.#sources.delete(key)

@@ -18,7 +18,7 @@ export interface Item {
   readonly orphaning: boolean
 }
 
-/** What a change calls for. */
+/** The work that a change requires. */
 export interface Work {
   /** Items to check, because their owners or dependents may be gone. */
   readonly check: ReadonlySet<string>

@@ -18,7 +18,7 @@ export class Indexes {
     return new Indexes(joined(sorted.map((index) => ({ first: index, last: index }))))
   }
 
-  /** What is below `completions` in a text; parts that cannot be read are left out. */
+  /** Parses the indexes below `completions`. Malformed parts are skipped. */
   static parse(text: string | undefined, completions: number): Indexes {
     if (text === undefined || text === '') return Indexes.NONE
     const intervals: Interval[] = []

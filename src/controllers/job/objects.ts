@@ -52,7 +52,7 @@ export interface Job extends KubeObject {
 
 export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking'
 export const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index'
-/** What Jobs without `managedBy` have; any other value is another controller's. */
+/** The default `managedBy`. Any other value belongs to another controller. */
 const OWN_NAME = 'kubernetes.io/job-controller'
 
 export function isIndexed(job: Job): boolean {

@@ -121,7 +121,7 @@ function indexesOf({ job, active }: Pick<JobSummary, 'job' | 'active'>, fresh: r
   return { previous, succeededIndexes, failedIndexes, delayed }
 }
 
-/** An earlier decision stands. Otherwise failure is checked before success. */
+/** An earlier decision is final. Otherwise failure is checked before success. */
 function ending(
   job: Job,
   pods: readonly Pod[],

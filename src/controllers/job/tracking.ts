@@ -52,7 +52,7 @@ export function track(view: JobSummary, base: JobStatus, finish: Condition | und
         if (index !== undefined && !view.previous!.has(index)) indexes.push(index)
       } else if (!uncounted.succeeded.has(uid)) won.push(uid)
     } else if (failed || (finish !== undefined && finish.type !== 'SuccessCriteriaMet')) {
-      // Of a job that has failed, every pod that has not ended counts as failed.
+      // In a failed Job, every unfinished pod counts as failed.
       const counts = !uncounted.failed.has(uid) && (!indexed || validIndexOf(pod, job) !== undefined)
       if (counts && matchFailurePolicy(pod, job).counts) lost.push(uid)
     }

@@ -164,7 +164,7 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
     await save({ ...migration, status: { ...migration.status, resourceVersion: metadata.resourceVersion } })
   }
 
-  /** What was written after `until` is stored in the version of today already. */
+  /** Objects written after `until` are already stored in the current version. */
   async function migrate(migration: Migration, served: Served, until: number): Promise<void> {
     const candidates: KubeObject[] = []
     let total = 0

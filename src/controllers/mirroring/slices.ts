@@ -80,7 +80,7 @@ export function mirrorChanges(endpoints: Endpoints | undefined, existing: readon
   return changes
 }
 
-/** What may not change in a slice, and what tells slices of one object apart. */
+/** The immutable part of a slice, which also distinguishes the slices of one object. */
 function keyOf({ addressType, ports }: MirrorSlice): string {
   const keys = (ports ?? []).map((one) => JSON.stringify([one.name ?? '', one.port, one.protocol, one.appProtocol]))
   return `${addressType} ${keys.toSorted().join()}`

@@ -2,7 +2,7 @@
 import type { Condition } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** What one pass over the contents found. */
+/** The result of one pass over a namespace's contents. */
 export interface Findings {
   discovery: string | undefined
   /** Messages of failed deletions. */

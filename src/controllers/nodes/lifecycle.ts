@@ -121,7 +121,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   }
 }
 
-/** What the cluster itself simulates lives as long as it does. */
+/** Nodes that the cluster itself simulates cannot fail independently of it. */
 const isNeverSilent = (node: Node): boolean => isSimulated(node) && annotation(node, BY) !== 'joined'
 
 const readiness = (node: Node): string | undefined => findCondition(node.status?.conditions, 'Ready')?.status

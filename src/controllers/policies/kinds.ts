@@ -36,7 +36,7 @@ export class Kinds {
     this.#client = client
   }
 
-  /** Reads the definitions of the groups that the table does not know. Those of the table cost nothing. */
+  /** Loads the CRDs of groups that are not in the type table. Built-in groups need no request. */
   async load(groups: Iterable<string>): Promise<void> {
     const foreign = [...groups].some((group) => !typeTable.resources.some((one) => one.group === group))
     if (!foreign) return
@@ -85,7 +85,7 @@ function schemaType({ spec }: Definition, version: string): CelType | undefined 
   return type?.kind === 'object' ? withMetadata(type) : type
 }
 
-/** Rules of schemas see little of the metadata; what is published of a custom resource has all of it. */
+/** Schema rules see only part of the metadata, but a custom resource's published type has all of it. */
 function withMetadata(type: CelType & { readonly kind: 'object' }): CelType {
   const metadata = typeOfBuiltin(typeTable, 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
   return { kind: 'object', name: type.name, field: (name) => (name === 'metadata' ? metadata : type.field(name)) }

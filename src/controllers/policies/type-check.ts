@@ -45,7 +45,7 @@ export interface ResourceVersion {
 /** Kinds that one rule may bring. */
 const MOST_KINDS = 10
 
-/** What a policy is about, as far as its rules name it: stars and subresources are left out. Sorted. */
+/** The resources that a policy's rules name, sorted. Wildcards and subresources are omitted. */
 export function namedResources({ matchConstraints }: CheckedSpec): readonly (readonly ResourceVersion[])[] {
   const plain = (list: readonly string[] = []): string[] =>
     list.some((one) => one.includes('*')) ? [] : list.toSorted()

@@ -9,11 +9,11 @@ export interface Replicas {
   readonly active: readonly Pod[]
   /** Pods that are being deleted and have not finished; absent for kinds that do not count them. */
   readonly terminating?: readonly Pod[]
-  /** What went wrong when pods were created or deleted. */
+  /** The error from creating or deleting pods. */
   readonly failure?: Error
 }
 
-/** What the status should be. `ReplicaFailure` appears with a failure and goes with the next success. */
+/** Computes the status. `ReplicaFailure` is set on a failure and removed after the next success. */
 export function replicaSetStatus(set: ReplicaSet, replicas: Replicas, now: number): ReplicaSetStatus {
   const labels = Object.entries(set.spec.template.metadata?.labels ?? {})
   const minReady = set.spec.minReadySeconds ?? 0

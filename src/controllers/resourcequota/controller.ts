@@ -81,7 +81,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     },
   }
 
-  /** What is used of each name that something is counted by, 0 where there is nothing. */
+  /** Computes the usage of each resource name that has an evaluator, which is 0 if no object counts. */
   async function usedOf(quota: Quota, names: readonly string[]): Promise<Quantities> {
     const used = new Map<string, Quantity>()
     const now = context.now()

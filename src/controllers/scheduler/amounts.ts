@@ -36,8 +36,8 @@ function raise(to: Map<string, number>, amounts: Amounts): void {
 }
 
 /**
- * What a pod needs of a node: all containers and sidecars at once, or, if that is more, one init container plus the
- * sidecars before it; with the pod's own requests above those, and the overhead.
+ * A pod's effective requests: the sum of its containers and sidecars or, if larger, one init container plus the
+ * sidecars before it. Pod-level requests override these, and the overhead is added.
  */
 export function requestsOf(pod: Pod): Map<string, number> {
   const total = new Map<string, number>()

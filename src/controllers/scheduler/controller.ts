@@ -195,7 +195,7 @@ class Scheduler implements Controller {
     }
     const waiting = this.#line.get(uid)
     if (waiting !== undefined && sameValue(waiting.pod.spec, pod.spec) && sameLabels(waiting.pod, pod)) {
-      // Only its status: what the scheduler wrote itself.
+      // Only the status changed, which the scheduler wrote itself.
       this.#line.renew(pod)
       return
     }
@@ -288,7 +288,7 @@ class Scheduler implements Controller {
     this.#context.enqueue(VOLUMES)
   }
 
-  /** Pods whose volumes have come go to their nodes; those that get none there look for another one. */
+  /** Binds pods whose volumes are ready, and reschedules pods whose volumes cannot be provided on their node. */
   #lookAtVolumes(): void {
     const now = this.#context.steady()
     let next = Infinity

@@ -1,4 +1,4 @@
-/** What the scheduler needs to know of a pod, worked out once per pod object. */
+/** The pod properties that the scheduler needs, computed once per pod object. */
 import type { StringMap } from '../../machinery/object.ts'
 import { type LabelSelector, labelSelectorOf, matchesLabels, nothing } from '../../machinery/selector/labels.ts'
 import { controllerOf } from '../meta.ts'

@@ -14,7 +14,7 @@ import type { NodeState } from './node-state.ts'
 import type { PodInfo } from './pod-info.ts'
 import { topologyView } from './topology.ts'
 
-/** What of a PodDisruptionBudget counts here. Budgets are kept where possible, and broken rather than nothing done. */
+/** The relevant part of a PodDisruptionBudget. Preemption respects budgets if it can, and otherwise violates them. */
 export interface Guard {
   readonly namespace: string
   readonly selector: LabelSelector
@@ -90,7 +90,7 @@ export function planPreemption(
   return best
 }
 
-/** Takes all less important pods away, then lets stay who may: those with budgets first, the important first. */
+/** Removes all lower-priority pods, then reprieves as many as fit: pods with budgets first, then by priority. */
 function victimsOn(
   facts: PodInfo,
   state: NodeState,

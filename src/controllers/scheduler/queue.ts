@@ -90,7 +90,7 @@ export class SchedulingQueue {
     return this.#changed ? next - now : undefined
   }
 
-  /** Those that are ready: higher priority first, then older. */
+  /** The pods that are ready to schedule: higher priority first, then older. */
   inOrder(): QueuedPod[] {
     const all = [...this.#ready.values()]
     const priority = ({ pod }: QueuedPod): number => pod.spec.priority ?? 0

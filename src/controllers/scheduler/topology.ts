@@ -13,7 +13,7 @@ export function domainOf(state: NodeState, key: string): string | undefined {
   return labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined
 }
 
-/** What the pods that are there mean for one incoming pod. Computed once per pod and queried once per node. */
+/** The constraints that existing pods place on one incoming pod. Computed once per pod and queried once per node. */
 export interface TopologyView {
   /** The first rule that a node breaks. */
   problem(state: NodeState): string | undefined

@@ -3,7 +3,7 @@
 /** Nodes with a large range; the others have a small one. The two kinds lie apart. */
 const LARGE = 512
 
-/** Of nodes, and of pods. */
+/** The address ranges for nodes and for pods. */
 export const SPACES: readonly string[] = ['100.64.0.0/10', '10.128.0.0/9']
 
 /** Hosts' addresses come from 100.64.0.0/10 (shared address space): no real node has one of these. */

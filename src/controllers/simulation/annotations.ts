@@ -39,8 +39,8 @@ export function isSimulated(node: KubeObject): boolean {
 }
 
 /**
- * Whether the node is one of this simulator's. Those of earlier versions do not name theirs, and are recognized by
- * their range.
+ * Whether the node belongs to this simulator. Nodes from earlier versions name no simulator and are recognized by their
+ * range.
  */
 export function isSimulatedBy({ by, claimsRange }: Simulator, node: Node): boolean {
   if (!isSimulated(node)) return false

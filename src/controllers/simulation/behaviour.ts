@@ -1,4 +1,4 @@
-/** What a container would do, read from its command. Pure. */
+/** Derives a container's simulated behaviour from its command. Pure. */
 import type { Container, Pod } from '../objects.ts'
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
 

@@ -19,7 +19,7 @@ export interface SimulatedNodesOptions {
   readonly taken?: ReadonlySet<string>
   /** Names are this and a number from 1. @default 'node-' */
   readonly prefix?: string
-  /** What each node has. @default 256 CPUs, 2 TiB of memory, 8000 pods */
+  /** The capacity of each node. @default 256 CPUs, 2 TiB of memory, 8000 pods */
   readonly capacity?: StringMap
   /** More labels for every node. @default none */
   readonly labels?: StringMap

@@ -150,7 +150,7 @@ function containerAt(
     const own = { terminated: terminated(state.run, id) }
     if (state.until === Infinity) {
       const status = containerStatus(container, own, restarts, id, lastState)
-      // What an init container leaves behind counts as ready when it went well.
+      // A terminated init container counts as ready if it succeeded.
       return { status: { ...status, ready: init && state.run.code === 0 }, moment, next: moment.next }
     }
     const pause = Math.round((state.until - state.run.end) / 1000)

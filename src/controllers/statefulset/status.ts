@@ -64,7 +64,7 @@ export function outdated(set: StatefulSet, replicas: readonly Pod[], update: str
   const old = replicas.slice(partition).toReversed().filter(isOld)
   const budget = most - missing.length
   if (!isParallel(set)) return budget <= 0 ? [] : old.slice(0, budget)
-  // What does not run anyway costs nothing.
+  // A pod that is already unavailable does not use up the budget.
   if (budget <= 0 && !missing.some(isOld)) return []
   const broken = old.filter((pod) => isUnavailable(pod, set, now))
   const running = old.filter((pod) => !isUnavailable(pod, set, now))

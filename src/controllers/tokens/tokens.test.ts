@@ -92,7 +92,7 @@ describe('tokens', () => {
   })
 
   test('signatures are those of kubeadm', () => {
-    // Of upstream's own tests.
+    // The content is taken from upstream's tests.
     const content = 'Hello from the other side. I must have called a thousand times.'
     const head = 'eyJhbGciOiJIUzI1NiIsImtpZCI6Impvc2h1YSJ9..'
     const sign = (text: string) => detachedSignature(text, 'joshua', 'my voice is my passcode')

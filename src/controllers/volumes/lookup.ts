@@ -15,7 +15,7 @@ export function indexByClaim(volumes: Informer<Volume>, pods: Informer<Pod>): vo
   pods.addIndex(BY_CLAIM, (pod) => claimsOf(pod).map((name) => `${pod.metadata.namespace}/${name}`))
 }
 
-/** What is meant for a claim, or has it. */
+/** The volumes or pods that refer to a claim. */
 export const ofClaim = <T extends Volume | Pod>(objects: Informer<T>, key: string): readonly T[] =>
   objects.byIndex(BY_CLAIM, key)
 

@@ -20,7 +20,7 @@ import {
   type Volume,
 } from './objects.ts'
 
-/** What classes name as `provisioner`. */
+/** The `provisioner` of simulated StorageClasses. */
 const PROVISIONER = 'simulated.tenantry.dev'
 const FIRST_CLASS = 'class'
 

@@ -24,7 +24,7 @@ const volume = (name: string, storage: string, more: object = {}): object => ({
   spec: { accessModes: ['ReadWriteOnce'], capacity: { storage }, hostPath: { path: `/data/${name}` }, ...more },
 })
 
-/** What shows how claims, volumes and pods are. */
+/** Helpers that read the state of claims, volumes and pods. */
 function looks(cluster: LoopCluster) {
   const one = (resource: Parameters<typeof cluster.find>[0], name: string) =>
     cluster.find(resource, resource.namespaced ? 'default' : '', name)

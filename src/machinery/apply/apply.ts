@@ -80,7 +80,7 @@ function titleOf({ apiVersion = '', kind = '', metadata }: KubeObject): string {
   return `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}; ${kindOf({ apiVersion, kind })}`
 }
 
-/** `apps/v1, Kind=Deployment`. What is no text counts as empty, and with a broken apiVersion everything does. */
+/** `apps/v1, Kind=Deployment`. A non-string field counts as empty, and a malformed apiVersion empties all parts. */
 function kindOf(config: { readonly apiVersion?: unknown; readonly kind?: unknown }): string {
   const [apiVersion, kind] = [config.apiVersion, config.kind].map((text) => (typeof text === 'string' ? text : ''))
   const slashes = apiVersion!.split('/').length - 1

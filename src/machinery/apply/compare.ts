@@ -208,7 +208,7 @@ function aligned(below: Level, a: readonly unknown[], b: readonly unknown[], lis
 
 const MAX_ALIGNED = 16
 
-/** All that lies in a value that stands on one side only. */
+/** All fields of a value that exists on only one side. */
 function everythingIn(value: unknown, schema: Schema): FieldSet | undefined {
   const form = formOf(schema, value)
   if (form === 'map') {

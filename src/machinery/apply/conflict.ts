@@ -7,7 +7,7 @@ import { goQuote } from '../quote.ts'
 import { compareText } from './go-format.ts'
 import type { Manager } from './managed.ts'
 
-/** What one manager manages of what would change. */
+/** The fields of one manager that an apply would change. */
 export interface Conflict {
   /** Its id. */
   readonly id: string

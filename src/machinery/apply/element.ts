@@ -98,7 +98,7 @@ export function parseElement(text: string): PathElement | undefined {
   }
 }
 
-/** Keys are scalars, or little more: what is in this text does not count for the depth of its document. */
+/** Keys are mostly scalars. Their nesting is limited here because the document's depth limit does not cover it. */
 const MAX_KEY_DEPTH = 100
 
 function parseKey(text: string): unknown {

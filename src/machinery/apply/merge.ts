@@ -6,8 +6,8 @@ import { UNTYPED, fieldSchema } from './schema.ts'
 import { elementAt, formOf, listOf, mapOf, member } from './walk.ts'
 
 /**
- * The live value with the applied one on top: maps field by field, map lists and sets item by item, everything else
- * as a whole. What the applied value does not mention is shared with the live one.
+ * Merges the applied value into the live one: maps field by field, map lists and sets item by item, and everything else
+ * atomically. Parts that the applied value omits are shared with the live one.
  * @throws TypedError when an item of a map list has no key
  */
 export function merge(live: unknown, applied: unknown, schema: Schema): unknown {
@@ -54,7 +54,7 @@ function items(a: readonly unknown[], b: readonly unknown[], list: ListSchema): 
   const aElements = a.map((_, i) => elementAt(list, a, i))
   const applied = new Map<string, unknown>()
   for (const [i, { text }] of bElements.entries()) if (!applied.has(text)) applied.set(text, b[i])
-  // A live item that stands there more than once is not merged: the applied one replaces all of them.
+  // Duplicate live items are not merged: the applied item replaces all of them.
   const live = new Map<string, unknown>()
   for (const [i, { text }] of aElements.entries()) live.set(text, live.has(text) ? null : a[i])
 

@@ -133,7 +133,7 @@ function shown(object: KubeObject, ordered: boolean): unknown {
   return out
 }
 
-/** Go escapes more in JSON text; the members stay as they stand. Those of custom resources have no order. */
+/** Go escapes more characters in JSON. Members keep their order, except in custom resources, which are unordered. */
 function expected(object: KubeObject, ordered: boolean): unknown {
   for (const entry of (object.metadata.managedFields ?? []) as Record<string, unknown>[]) {
     const fields: unknown = JSON.parse(entry['fieldsV1'] as string)

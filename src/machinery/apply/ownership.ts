@@ -36,9 +36,8 @@ export function reconciled(managers: Managers, live: Typed, versions: Versions):
 }
 
 /**
- * Takes from all managers but `self` what the change took from them: what was removed, and what was modified or
- * added under their names.
- * @throws ApplyConflictError without force, when the change touches what they manage
+ * Removes the changed fields (removed, modified or added) from all managers except `self`.
+ * @throws ApplyConflictError without force, when another manager owns a changed field
  */
 export function removeOwnership(
   managers: Managers,

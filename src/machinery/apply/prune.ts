@@ -77,7 +77,7 @@ function withOwned(start: Typed, removed: Typed, first: string, managers: Manage
   return pruned
 }
 
-/** Puts back what was not the applier's to remove: what it did not manage itself. */
+/** Restores the fields that the applier did not own and therefore may not remove. */
 function withDangling(merged: Typed, pruned: Typed, last: Manager, versions: Versions): Typed {
   const what = 'failed add back dangling items: failed to convert pruned object to last applied version: '
   const p = versionOf(pruned, last.apiVersion, versions, what)

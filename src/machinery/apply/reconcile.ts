@@ -6,7 +6,7 @@ import { formOfSchema } from './walk.ts'
 
 const known = new WeakMap<FieldSet, WeakMap<Schema, FieldSet>>()
 
-/** What was owned part by part and is owned as a whole now becomes one field. Returns the same set if nothing changed. */
+/** Collapses fields that were granular and are now atomic into one field. Returns the same set if nothing changed. */
 export function reconcile(set: FieldSet, schema: Schema): FieldSet {
   let bySchema = known.get(set)
   if (bySchema === undefined) known.set(set, (bySchema = new WeakMap<Schema, FieldSet>()))
@@ -26,7 +26,7 @@ function level(set: FieldSet, schema: Schema): FieldSet {
   return changed ? new FieldSet(nodes) : set
 }
 
-/** The type of what a node stands for; undefined when the schema does not specify it. */
+/** The type of a node's value, or undefined if the schema does not specify it. */
 function schemaBelow({ element }: FieldNode, schema: Schema): Schema | undefined {
   const form = formOfSchema(schema)
   if (form === 'list') return schema.list!.item

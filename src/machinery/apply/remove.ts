@@ -6,7 +6,7 @@ import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, elementOf, fieldSchema } from './schema.ts'
 import { elementAt, formOf } from './walk.ts'
 
-/** The value without these fields. What held nothing else becomes null, as upstream has it. */
+/** Returns the value without these fields. As upstream, a container that ends up empty becomes null. */
 export function removeFields(value: unknown, fields: FieldSet, schema: Schema): unknown {
   return fields.isEmpty ? value : remove(value, fields, schema)
 }

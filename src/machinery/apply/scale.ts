@@ -13,7 +13,7 @@ export type ReplicasPaths = (apiVersion: string) => readonly string[] | null | u
 
 const elements = (path: readonly string[]): readonly PathElement[] => path.map(fieldElement)
 
-/** Those of the parent's managers who manage its replicas, as managers of a Scale. */
+/** Converts the parent's managers that own its replicas into managers of a Scale. */
 export function scaleManagers(parent: Managers, paths: ReplicasPaths): Managers {
   const out = new Map<string, Manager>()
   for (const manager of parent.values()) {

@@ -62,7 +62,7 @@ function mapShape(
   const names = Object.keys(now)
   if (names.length > budget.left) return undefined
   const before = mapOf(old)
-  // What stands only in the old value would be a removal.
+  // A field that exists only in the old value would be a removal.
   if (before !== undefined) for (const key of Object.keys(before)) if (member(now, key) === undefined) return undefined
   const keys: string[] = []
   const members: Shape[] = []

@@ -106,7 +106,7 @@ test('merging is idempotent and brings all that was applied', () => {
       const owned = fieldsOf(applied, schema)
       const { added, modified, removed } = compare(live, once, schema)
       assert.ok(removed.intersection(owned).isEmpty)
-      // Only what is applied changes; what a leaf of another form replaced is gone with it.
+      // Only applied fields change. A leaf of another type replaces the whole old subtree.
       assert.ok(added.union(modified).leaves().difference(owned).isEmpty || 'free' in applied)
       assert.ok(owned.difference(fieldsOf(once, schema)).isEmpty)
     }),

@@ -38,7 +38,7 @@ export interface Tracking {
   /** @default '' */
   readonly subresource?: string
   readonly versions: Versions
-  /** What a write through this endpoint cannot change. */
+  /** The fields that a write through this endpoint cannot change. */
   readonly ignored: Ignored
   /** The present time as metadata has it; undefined for writes whose time is not kept. */
   readonly now: string | undefined

@@ -12,7 +12,7 @@ import { hasForms, itemElement, listOf, mapOf, member } from './walk.ts'
 
 type Members = { readonly [key: string]: unknown }
 
-/** What a walk has to know at one place. */
+/** The state of the walk at one path. */
 interface Place {
   readonly mine: FieldSet | undefined
   readonly others: readonly FieldSet[]

@@ -11,7 +11,7 @@ export interface Typed {
 
 /** How objects of one kind come into another version. */
 export interface Versions {
-  /** Undefined when the version does not exist any more: what was managed in it is forgotten. */
+  /** Returns undefined if the version no longer exists, in which case its managed fields are dropped. */
   convert(typed: Typed, apiVersion: string): Typed | undefined
 }
 

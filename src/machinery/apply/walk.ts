@@ -35,7 +35,7 @@ export function formOf(schema: Schema, value: unknown): Form {
 
 export type Form = 'map' | 'scalar' | 'list'
 
-/** Of several forms the first counts. */
+/** If a schema allows several forms, the first one wins. */
 export function formOfSchema(schema: Schema): Form {
   if (schema.map !== undefined) return 'map'
   return schema.scalar === undefined ? 'list' : 'scalar'

@@ -29,7 +29,7 @@ function typeKey(type: CelType): string {
   return simpleKind(type) ?? String(idOf(type))
 }
 
-/** Of types that are the same wherever they are declared. */
+/** The cache key of a type that is the same wherever it is declared. */
 function simpleKind(type: CelType): string | undefined {
   return 'name' in type || 'item' in type || 'value' in type || ('maxLength' in type && type.maxLength !== undefined)
     ? undefined

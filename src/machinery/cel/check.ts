@@ -21,7 +21,7 @@ import {
 import { Bindings, fitAll, mostGeneral, substitute } from './unify.ts'
 import { Double, Uint } from './values.ts'
 
-/** What an expression may name. */
+/** The names that an expression may refer to. */
 export interface Scope {
   readonly variables: ReadonlyMap<string, Type>
   function(name: string): FunctionDecl | undefined

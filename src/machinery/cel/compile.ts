@@ -121,7 +121,7 @@ class Program implements CelProgram {
       const wraps = type.kind === 'opaque' && type.name === AUTHORIZER && !(given instanceof AuthorizerValue)
       return wraps ? new AuthorizerValue(given as CelAuthorizer) : adapt(given, type)
     }
-    // What it costs counts here, not twice.
+    // A separate budget, so that the cost is charged only once.
     const inner: CelBudget = { ...budget, left: Math.max(c.limit - c.cost, 0) }
     const made = given.read(inner)
     c.charge(made.cost)

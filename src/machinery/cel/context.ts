@@ -1,4 +1,4 @@
-/** One evaluation: what it may still cost, and its variables. */
+/** The state of one evaluation: its remaining budget and its variables. */
 
 /** Thrown, never seen by expressions: nothing absorbs the end of the budget. */
 export class LimitReachedError {}

@@ -7,7 +7,7 @@ import { Bytes, CelMap, Duration, Failure, List, Opaque, Optional, Timestamp, Ty
 
 const NO_SUCH_OVERLOAD = new Failure('no such overload')
 
-/** `a == b`. What is compared is charged as work. */
+/** `a == b`. The compared values are charged as work. */
 export function equals(c: Context, a: unknown, b: unknown): boolean | Failure {
   if (a === b) {
     if (typeof a === 'string' && a.length > 64) c.labour(a.length >> 6)

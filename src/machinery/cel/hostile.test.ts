@@ -1,4 +1,4 @@
-/** What tenants may write: expressions that try to be slow, deep, large or wrong. */
+/** Expressions that a malicious tenant could write: slow, deep, large or invalid. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -107,7 +107,7 @@ for (const [name, expression] of LARGE) {
     const before = process.cpuUsage()
     compile(expression, options)
     const { user, system } = process.cpuUsage(before)
-    // A quarter of a second is what the longest take; what must not be is a growth beyond the length.
+    // The slowest cases take a quarter of a second. The bound detects superlinear growth.
     assert.ok(user + system < 3_000_000, `${(user + system) / 1000} ms`)
   })
 }

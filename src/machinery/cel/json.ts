@@ -50,7 +50,7 @@ export class JsonMap extends CelMap {
 
 export type ObjectType = CelType & { readonly kind: 'object' }
 
-/** An object of JSON with declared fields. What is not declared cannot be seen. */
+/** A JSON object with declared fields. Undeclared fields are invisible. */
 export class JsonObject extends CelMap {
   readonly raw: Readonly<Record<string, unknown>>
   readonly type: ObjectType

@@ -57,7 +57,7 @@ function isAccu(e: Expr | undefined): boolean {
   return e?.kind === 'ident' && e.name === ACCU
 }
 
-/** What a loop is, by how macros write it, and the part that the text gave. */
+/** Recognizes the macro that a comprehension was expanded from, and returns the user's body expression. */
 export function shapeOf(e: Comprehension): { readonly kind: Shape; readonly body: Expr } | undefined {
   const { step, init, condition } = e
   if (step.kind !== 'call' || e.iter2 !== '') return undefined

@@ -10,7 +10,7 @@ export type Implementation = (context: Context, ...args: any[]) => unknown
 
 export interface Overload {
   readonly id: string
-  /** Of the function. */
+  /** The function's name. */
   readonly name: string
   readonly method: boolean
   readonly args: readonly Type[]

@@ -172,7 +172,7 @@ function listType(schema: SchemaProps, items: SchemaProps, name: string): CelTyp
 const roots = new WeakMap<SchemaProps, Map<boolean, CelType | undefined>>()
 
 /**
- * The type of `self` where a schema stands; undefined when rules cannot see such values. The same schema object has the
+ * The type of `self` for a schema; undefined when rules cannot see such values. The same schema object has the
  * same type.
  *
  * @param resource whether the schema is the root of a custom resource or an embedded one

@@ -1,7 +1,7 @@
 /** Strings as sequences of code points, which is how CEL counts and orders them. */
 import type { Context } from './context.ts'
 
-/** Code points; what is a surrogate alone counts as one. */
+/** Counts code points. A lone surrogate counts as one. */
 export function pointsIn(text: string): number {
   let count = text.length
   for (let i = 0; i < text.length - 1; i++) {
@@ -33,7 +33,7 @@ export function compareStrings(a: string, b: string): number {
     const x = a.charCodeAt(i)
     const y = b.charCodeAt(i)
     if (x === y) continue
-    // Surrogates stand above everything else.
+    // Surrogates sort above all other code units.
     const highX = (x & 0xf800) === 0xd800
     const highY = (y & 0xf800) === 0xd800
     if (highX !== highY) return highX ? 1 : -1

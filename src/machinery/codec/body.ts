@@ -13,7 +13,7 @@ import { decodeEnvelope, decodeMessage, specOf, withoutSpec } from './protobuf.t
 import { specIn, withKnownSpec } from './spec-cache.ts'
 import { decodeYaml } from './yaml/read.ts'
 
-/** What a request must hold. */
+/** The kind that a request body must contain. */
 export interface ExpectedKind {
   readonly apiVersion: string
   readonly kind: string
@@ -40,7 +40,7 @@ export interface DecodedBody {
 
 const NONE: readonly string[] = []
 const SCHEME = 'pkg/runtime/scheme.go:111'
-/** Bytes of a body whose spec may have come before. */
+/** Maximum size in bytes of a body whose spec is looked up in the cache. */
 const MOST_KNOWN = 16 * 1024
 
 /**

@@ -24,7 +24,7 @@ interface Fixture {
   kind: string
   style: string
   protobuf: string
-  /** What Go's JSON encoder writes. */
+  /** The output of Go's JSON encoder. */
   json: JsonObject
   /** The same after upstream's storage. */
   stored: JsonObject

@@ -9,7 +9,9 @@ const FORMATS: ReadonlyMap<string, BodyFormat> = new Map([
   ['application/vnd.kubernetes.protobuf', 'protobuf'],
 ])
 
-/** What a request may be written in, in the order in which errors list it. Custom resources are no protobuf. */
+/**
+ * The media types of request bodies, in the order in which errors list them. Custom resources do not support protobuf.
+ */
 export const BODY_MEDIA_TYPES: readonly string[] = [...FORMATS.keys()]
 export const CUSTOM_BODY_MEDIA_TYPES: readonly string[] = ['application/json', 'application/yaml']
 

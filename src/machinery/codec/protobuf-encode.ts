@@ -90,7 +90,7 @@ function writeItems(out: ReverseWriter, number: number, items: readonly unknown[
   out.message(number, before)
 }
 
-/** A value; what is absent is zero. */
+/** Writes a value. An absent value is written as zero. */
 function writeValue(out: ReverseWriter, number: number, value: unknown, slot: Slot): void {
   switch (slot.info.kind) {
     case 'string':

@@ -116,7 +116,7 @@ const PARTS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Z|[+-]\d\d:\d\d)/, 'Z07:00'],
 ]
 
-/** What is left of the text where it stops fitting, and the part of the layout it should fit. */
+/** Returns the remaining input at the first mismatch, and the part of the layout that it should match. */
 function firstMismatch(text: string): readonly [string, string] {
   let rest = text
   for (const [pattern, part] of PARTS) {

@@ -2,7 +2,7 @@
 import type { TypeInfo } from '../types/table.ts'
 import { type Plan, type Slot, planOf } from './plan.ts'
 
-/** What a field number means. */
+/** The field that a field number denotes. */
 export type WireField =
   | { readonly slot: Slot; readonly index: number; readonly inline?: undefined }
   | { readonly inline: WirePlan; readonly slot?: undefined }

@@ -5,7 +5,7 @@ import { isDns1123Label, isDns1123Subdomain, isInRange, isQualifiedName } from '
 import { same } from './json.ts'
 import type { Json } from './json.ts'
 
-/** What is wrong, in upstream's order. */
+/** Validation errors, in upstream's order. */
 export type Errors = FieldError[]
 
 /** One `Invalid value` per message of a format check. */

@@ -1,5 +1,5 @@
 /**
- * What is written by hand per kind: defaulting, preparation and validation.
+ * The handwritten rules of each kind: defaulting, preparation and validation.
  *
  * All functions are pure. `object` arguments of `defaults`, `prepareCreate` and
  * `prepareUpdate` are private copies that the function changes in place; `old` is

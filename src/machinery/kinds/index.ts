@@ -134,7 +134,7 @@ const RULES: ReadonlyMap<string, KindRules> = new Map<string, KindRules>([
   ['storagemigration.k8s.io/StorageVersionMigration', storageVersionMigrationRules],
 ])
 
-/** What is written by hand for a built-in kind; kinds without an entry follow the type table alone. */
+/** Returns the handwritten rules of a built-in kind. Kinds without an entry follow the type table alone. */
 export function rulesFor(group: string, kind: string): KindRules {
   return RULES.get(`${group}/${kind}`) ?? NONE
 }

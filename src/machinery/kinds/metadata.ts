@@ -77,9 +77,9 @@ export function validateMetadata(meta: ObjectMeta, rules: MetadataRules): FieldE
 }
 
 /**
- * What an update may not do to metadata, and the parts that are checked again.
+ * Validates a metadata update, and revalidates some parts of the new metadata.
  *
- * @param isRight whether {@link validateMetadata} found nothing: then those parts are right
+ * @param isRight whether {@link validateMetadata} found nothing: then those parts are valid
  */
 export function validateMetadataUpdate(
   meta: ObjectMeta,

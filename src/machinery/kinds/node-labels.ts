@@ -8,7 +8,7 @@ interface Old {
   readonly since: string
   /** The label that took its place. */
   readonly stable?: string
-  /** What else is used now. */
+  /** The label that replaces the deprecated one. */
   readonly instead?: string
 }
 const OLD_LABELS: ReadonlyMap<string, Old> = new Map<string, Old>([

@@ -57,7 +57,7 @@ function groupOf(object: KubeObject): string {
   return parseApiVersion(object.apiVersion ?? '')?.group ?? ''
 }
 
-/** What the registry does around the rules of a kind. */
+/** The metadata validation that the registry adds to a kind's rules. */
 function metadataErrors(object: KubeObject, old: KubeObject | undefined): FieldError[] {
   const rules = rulesFor(groupOf(object), object.kind ?? '')
   const { name: rule } = rules
@@ -131,7 +131,7 @@ function normalized(object: KubeObject): KubeObject {
   return normalize(object, type).object as unknown as KubeObject
 }
 
-/** What other code or the clock fills in: IP allocation and times. */
+/** Removes the values that come from IP allocation or the clock. */
 function comparable(value: Json, service: boolean): Json {
   if (Array.isArray(value)) return value.map((item) => comparable(item, service))
   if (typeof value !== 'object' || value === null) return value

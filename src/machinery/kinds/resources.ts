@@ -107,7 +107,7 @@ export function quantityIn(list: Json, name: string): Quantity | undefined {
   return text === undefined ? undefined : parseQuantity(String(text))
 }
 
-/** Resource lists hold nothing finer than a milli unit; what is finer is rounded up. `text` is canonical. */
+/** Rounds a quantity up to milli-units, the precision of resource lists. `text` is canonical. */
 export function roundedToMilli(text: string): string {
   if (!text.endsWith('n') && !text.endsWith('u')) return text
   const quantity = parseQuantity(text)
@@ -123,7 +123,7 @@ export function roundList(list: Json): void {
   }
 }
 
-/** What a requirements check depends on. */
+/** Options for validating resource requirements. */
 export interface RequirementsRules {
   readonly name: (name: string, path: string, out: Errors) => void
   /** The names of `spec.resourceClaims`. */

@@ -3,7 +3,7 @@ import { invalid } from '../field.ts'
 import { isDns1123Subdomain } from '../names.ts'
 import type { Errors } from './checks.ts'
 
-/** What is wrong with `text`, a URL's path, which is the field `path`. */
+/** Validates the URL path `text`. Errors are reported for the field `path`. */
 export function servicePath(text: string, path: string, out: Errors): void {
   if (text === '' || text === '/') return
   if (text === '//') {

@@ -223,7 +223,7 @@ const COMMON: Readonly<Record<string, string>> = {
   readOnly: 'Whether nothing can be written to it.',
 }
 
-/** Of a type; undefined for most that are no kinds. */
+/** A type's description. Undefined for most types that are not kinds. */
 export function typeDescription(type: string): string | undefined {
   return DESCRIPTIONS[type]?.about ?? findDescriptions(type)
 }
@@ -234,7 +234,7 @@ const FIELDS: readonly (readonly [prefix: string, types: Readonly<Record<string,
   [META, metaFields],
 ]
 
-/** Of a field; undefined for what no built-in type has. */
+/** A field's description. Undefined if no built-in type has the field. */
 export function fieldDescription(type: string, field: string): string | undefined {
   const more = FIELDS.map(([prefix, types]) => (type.startsWith(prefix) ? types[type.slice(prefix.length)] : undefined))
   const has = (one: Fields | undefined) => one !== undefined && Object.hasOwn(one, field)

@@ -23,7 +23,7 @@ interface Parts {
   readonly paths: Record<string, Schema>
 }
 
-/** Of built-in resources. */
+/** The document parts for built-in resources. */
 function parts(table: TypeTable, resources: readonly Published[], dialect: Dialect): Parts {
   const kinds = new Map<string, GroupVersionKind[]>()
   const add = (type: string | undefined, gvk: GroupVersionKind) => {
@@ -55,7 +55,9 @@ function parts(table: TypeTable, resources: readonly Published[], dialect: Diale
   return { schemas, paths }
 }
 
-/** What custom resources of one server publish, resource by resource: there may be thousands of large ones. */
+/**
+ * The document parts for one server's custom resources, built one by one because there may be thousands of large ones.
+ */
 export interface CustomParts {
   /** Built-in types that they refer to. */
   readonly common: Readonly<Record<string, Schema>>

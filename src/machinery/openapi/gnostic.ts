@@ -1,7 +1,7 @@
 /**
  * OpenAPI documents in protobuf, as client-go's discovery client requests them: the messages of gnostic
- * (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), as far as the documents here have such fields. What other
- * servers publish may be anything: values that a field cannot have are left out.
+ * (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), as far as the documents here have such fields. Other servers
+ * may publish anything, so values that a field cannot have are left out.
  */
 import { ReverseWriter } from '../codec/reverse-writer.ts'
 import { WireType } from '../codec/wire.ts'
@@ -225,7 +225,7 @@ function encode(w: ReverseWriter, messages: Messages, type: string, value: unkno
   if (typeof message === 'function') {
     const field = message(value)
     if (field === undefined) return
-    // A list stands for itself, one value for a list of one. What was chosen is written even if it is empty.
+    // A single value is treated as a list of one. The selected alternative is written even if it is empty.
     const values = field[1].startsWith('[]') && !Array.isArray(value) ? [value] : value
     writeField(w, messages, field, values, true)
     return

@@ -65,7 +65,7 @@ interface Operation {
   readonly answer?: string | undefined
 }
 
-/** What the operations of a path are about. */
+/** The resource that a path's operations act on. */
 interface About {
   readonly info: ResourceInfo
   readonly subresource?: string
@@ -86,7 +86,7 @@ function capitals(text: string): string {
   return words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('')
 }
 
-/** What generators of clients call an operation: `readCoreV1NamespacedPodLog`. */
+/** The operation ID that client generators use, such as `readCoreV1NamespacedPodLog`. */
 function operationId(method: string, action: string, { info, subresource = '', everywhere }: About): string {
   const group = info.group === '' ? 'Core' : capitals(info.group.replace(/\.k8s\.io$/, ''))
   const what = action === 'connect' ? capitals(method) : action === 'deletecollection' ? 'Collection' : ''

@@ -5,7 +5,7 @@ import { isObject, own, put } from './value.ts'
 import type { JsonObject } from './value.ts'
 
 const MAX_OPERATIONS = 10_000
-/** What all copy operations of a patch may add together, in bytes of JSON. */
+/** Maximum total size that a patch's copy operations may add, in bytes of JSON. */
 const MAX_COPIED = 3 * 1024 * 1024
 
 type Container = JsonObject | unknown[]

@@ -3,7 +3,7 @@ import { PatchError } from './error.ts'
 import { goText, goType, isObject, jsonType, own } from './value.ts'
 import type { JsonObject } from './value.ts'
 
-/** What identifies an element: the merge key's value of a map, or the scalar itself. */
+/** An element's identity: the merge key's value for a map, or the scalar itself. */
 export function identity(item: unknown, mergeKey: string): unknown {
   return mergeKey !== '' && isObject(item) ? scalar(own(item, mergeKey)) : scalar(item)
 }

@@ -31,7 +31,7 @@ function frozen<T>(value: T): T {
   return value
 }
 
-/** A copy in which nothing stands twice, unlike that of structuredClone. */
+/** A copy without shared references, which structuredClone would preserve. */
 const copied = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T
 
 function typeOf({ apiVersion, kind }: Case): string {

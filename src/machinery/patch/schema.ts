@@ -1,4 +1,4 @@
-/** What strategic merge knows of a place in an object: from the type table. */
+/** The strategic merge metadata of a path in an object, from the type table. */
 import type { TypeInfo, TypeTable } from '../types/table.ts'
 import { PatchError } from './error.ts'
 

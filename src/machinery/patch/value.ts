@@ -18,7 +18,7 @@ export function put(object: JsonObject, key: string, value: unknown): void {
   else Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true })
 }
 
-/** What tells apart JSON types; exact numbers count as numbers. */
+/** Returns a value's JSON type. Raw JSON numbers count as numbers. */
 export function jsonType(value: unknown): string {
   if (value === null || value === undefined) return 'null'
   if (Array.isArray(value)) return 'array'

@@ -1,7 +1,7 @@
-/** What the checks share. */
+/** Helpers shared by the Pod Security checks. */
 import type { KubeObject } from '../object.ts'
 
-/** Of a pod or a pod template; what is absent is undefined. */
+/** The checked parts of a pod or pod template. Absent fields are undefined. */
 export interface PodSecurityInput {
   readonly annotations: Readonly<Record<string, string>>
   readonly spec: KubeObject['spec']

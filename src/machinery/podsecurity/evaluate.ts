@@ -1,6 +1,6 @@
 /**
- * The Pod Security Standards (kubernetes.io/docs/concepts/security/pod-security-standards) by version: what a pod, or
- * the template of one, does that a standard does not allow. Pure.
+ * Evaluates a pod or template against a version of the Pod Security Standards
+ * (kubernetes.io/docs/concepts/security/pod-security-standards). Pure.
  */
 import * as baseline from './baseline.ts'
 import type { Check } from './baseline.ts'
@@ -115,7 +115,7 @@ function checkAt({ versions }: Entry, minor: number): Check | undefined {
   return versions.findLast(([since]) => since <= minor)?.[1]
 }
 
-/** Of the newest standards, which nearly all go by. */
+/** Cached checks of the latest standards, which nearly all namespaces use. */
 const newest = new Map<Standard['level'], readonly Check[]>()
 
 function checksOf(standard: Standard): readonly Check[] {
@@ -135,7 +135,7 @@ function checksAt({ level, minor }: Standard): Check[] {
   return entries.flatMap((entry) => checkAt(entry, minor) ?? [])
 }
 
-/** What of the pod (or template) the standard does not allow, in the order of upstream's messages. */
+/** Returns the violations of a pod or template, in the order of upstream's messages. */
 export function evaluate(
   standard: Standard,
   pod: { metadata?: { annotations?: Record<string, string> }; spec?: unknown },

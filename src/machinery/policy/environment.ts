@@ -4,7 +4,7 @@ import type { CelType } from '../cel/contract.ts'
 
 const DYN: CelType = { kind: 'dyn' }
 
-/** What an expression sees in addition to the request and its objects. */
+/** The variables that an expression sees in addition to the request and its objects. */
 export interface Scope {
   /** `params`: the policy names a kind of parameters. */
   readonly params: boolean

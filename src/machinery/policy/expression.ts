@@ -5,7 +5,7 @@ import type { Steps } from '../schema/steps.ts'
 import type { Scope } from './environment.ts'
 import { declarations } from './environment.ts'
 
-/** What an expression may result in. */
+/** The allowed result type of an expression. */
 export type ResultRule = 'bool' | 'string' | 'string or null' | 'any' | 'apply configuration' | 'json patch'
 
 export type Expression =
@@ -22,7 +22,7 @@ const EXPECTED: Readonly<Record<ResultRule, readonly string[]>> = {
   'json patch': ['list(JSONPatch)'],
 }
 
-/** `text` is compiled as it stands: columns in messages count its leading blanks. */
+/** `text` is not trimmed, so columns in messages include its leading whitespace. */
 export function* compileExpression(text: string, scope: Scope, rule: ResultRule): Steps<Expression> {
   const patches = rule === 'apply configuration' || rule === 'json patch'
   const profile = patches ? 'mutation' : 'admission'

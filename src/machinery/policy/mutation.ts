@@ -1,4 +1,4 @@
-/** What the expressions of mutations evaluate to, as JSON. */
+/** Converts the results of mutation expressions to JSON. */
 import { ObjectValue, misnamedObjects } from '../cel/library/mutation.ts'
 import { toJson } from '../cel/output.ts'
 import { List } from '../cel/values.ts'

@@ -233,7 +233,7 @@ function claimStorage(claim: KubeObject): Quantity | undefined {
 
 const DEVICE_CLAIMS = 'count/resourceclaims.resource.k8s.io'
 const DEVICE_SUFFIX = '.deviceclass.resource.k8s.io/devices'
-/** What a request for all devices is charged: as many as one claim can be given. */
+/** A request for all devices is charged the maximum that one claim can be allocated. */
 const MOST_DEVICES = 32
 
 interface DeviceRequest {

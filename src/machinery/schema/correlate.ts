@@ -1,6 +1,6 @@
 /**
- * What a value was before an update, as upstream correlates: members of objects by name, items of lists by the keys of
- * list type map, nothing in sets and atomic lists (k8s.io/apiserver/pkg/cel/common).
+ * Correlates a value with its old value as upstream does: object members by name, map list items by their keys, and
+ * nothing in sets and atomic lists (k8s.io/apiserver/pkg/cel/common).
  */
 import { equalJson } from '../equality.ts'
 import { isObject, own } from './props.ts'

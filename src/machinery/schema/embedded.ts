@@ -1,4 +1,4 @@
-/** What every embedded resource needs: a type, and metadata as Kubernetes has it. */
+/** Validates the type and metadata that every embedded resource needs. */
 import { child, index, invalid, key, required } from '../field.ts'
 import { validateEmbeddedMetadata } from '../kinds/metadata.ts'
 import { isDns1035Label } from '../names.ts'

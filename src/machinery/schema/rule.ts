@@ -20,7 +20,7 @@ export interface CompiledRule {
   readonly fieldPath: string
 }
 
-/** `self`: the type of what the rule stands on. */
+/** `self` is the type of the value that the rule applies to. */
 export function* compileRule(rule: ValidationRule, schema: SchemaProps, self: CelType): Steps<CompiledRule> {
   const source = rule
   const none = { source, usesOldSelf: false, fieldPath: '' }

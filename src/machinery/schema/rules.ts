@@ -35,7 +35,7 @@ export interface RuleTree {
   type: CelType | undefined
 }
 
-/** Undefined when there is no rule. What rules cannot see (data without a type) has none. */
+/** Returns undefined if the schema has no rules. Untyped data is invisible to rules and has none. */
 export function ruleTree(schema: SchemaProps, root: boolean): RuleTree | undefined {
   const rules = schema['x-kubernetes-validations'] ?? []
   const below = (inner: SchemaProps): RuleTree | undefined =>
@@ -78,15 +78,15 @@ function memberOf(place: Place, name: string): Place {
 }
 
 export interface RuleOptions {
-  /** Where the value stands. '' for the root of an object. */
+  /** The value's path, or '' for the root of an object. */
   readonly path: string
   readonly value: unknown
   /** Before an update; undefined for a create. */
   readonly old: unknown
-  /** Whether failures of what has not changed are let through. */
+  /** Whether failures on unchanged values are ignored (ratcheting). */
   readonly ratchet: boolean
   readonly report: Report
-  /** Hears what was let through. */
+  /** Called for each ignored failure. */
   readonly ratcheted?: ((error: FieldError) => void) | undefined
 }
 
@@ -236,7 +236,7 @@ function valuesOf(self: unknown, old: unknown): Record<string, unknown> {
   return old === undefined ? { self } : { self, oldSelf: old }
 }
 
-/** What an optional `oldSelf` is. */
+/** Builds the value of an optional `oldSelf`. */
 function maybe(old: unknown, type: CelType): Optional {
   return old === undefined ? NONE : new Optional(true, adapt(old, type))
 }

@@ -167,7 +167,7 @@ describe('hostile patterns', () => {
     assert.ok(longest < 250 * slowness(), `${longest} ms`)
     const [refused] = finish(large.validate({ s: 'a'.repeat(100_000) }))
     assert.equal(refused?.message, 'Invalid value: is too long to be matched against its pattern')
-    // What was there before stays.
+    // An unchanged value is accepted.
     const old = { s: 'a'.repeat(100_000) }
     assert.deepEqual(finish(large.validate(old, { old })), [])
   })

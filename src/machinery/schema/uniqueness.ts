@@ -72,7 +72,7 @@ function ownCheck(schema: SchemaProps): ListCheck | undefined {
   }
 }
 
-/** Where an item stands for the second time. */
+/** Returns the position of each item's second occurrence. */
 function* repeated(list: readonly unknown[], keyOf: (item: unknown) => unknown): Steps<number[]> {
   const times = new Map<string, number>()
   const out: number[] = []

@@ -67,7 +67,7 @@ function cpuFirst(object: KubeObject): KubeObject {
   return { ...object, spec: { ...object['spec'], metrics: [last, ...metrics.slice(0, -1)] } }
 }
 
-/** Of autoscaling/v2, which v1 is converted to. */
+/** The table of autoscaling/v2. v1 objects are converted first. */
 export const autoscalerTable: TableDefinition = {
   internal: (object) =>
     object.apiVersion === 'autoscaling/v1' && object['spec'] !== undefined ? cpuFirst(autoscalerV2Of(object)) : object,

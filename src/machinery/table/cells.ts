@@ -23,7 +23,7 @@ export function labelsText(labels: StringMap | null | undefined): string {
   return pairs.length === 0 ? '<none>' : pairs.map(([key, value]) => `${key}=${value}`).join(',')
 }
 
-/** A metav1.LabelSelector as text; what cannot be read gives `bad`. */
+/** Formats a metav1.LabelSelector. An invalid selector yields `bad`. */
 export function selectorText(selector: LabelSelectorObject | undefined, none = '<none>', bad = '<error>'): string {
   try {
     const formatted = formatLabelSelector(labelSelectorOf(selector))
@@ -83,7 +83,7 @@ export function hasEntry(map: StringMap | undefined, key: string, value: string)
   return map !== undefined && Object.hasOwn(map, key) && map[key] === value
 }
 
-/** Name, some fields, age: what most small kinds show. */
+/** The columns of most simple kinds: name, some fields and age. */
 export function simple(...fields: readonly ((object: KubeObject) => Cell)[]) {
   return (object: KubeObject, now: number): Cell[] => [
     nameOf(object),

@@ -12,7 +12,7 @@ import * as workloads from './workloads.ts'
 
 export type { TableDefinition } from './contract.ts'
 
-/** What kinds without columns of their own show: name, and the moment of creation. */
+/** The table for kinds without their own columns: name and creation time. */
 export const defaultTable: TableDefinition = {
   nullable: true,
   columns: columns('Name', ['Created At', 'date']),

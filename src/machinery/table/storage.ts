@@ -96,7 +96,7 @@ const isDefaultClass = (object: KubeObject): boolean =>
   hasEntry(object.metadata.annotations, 'storageclass.kubernetes.io/is-default-class', 'true') ||
   hasEntry(object.metadata.annotations, 'storageclass.beta.kubernetes.io/is-default-class', 'true')
 
-/** Of several default classes the newest counts, then the first by name. */
+/** Among several default classes, the newest wins, then the first by name. */
 function effectiveDefault(classes: readonly KubeObject[]): KubeObject | undefined {
   let best: KubeObject | undefined
   for (const one of classes) {

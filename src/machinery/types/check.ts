@@ -1,6 +1,6 @@
 /**
- * Validation by the type table: required fields, enums, limits and name formats, in upstream's words. It is what
- * kinds without rules of their own get; `metadata` and `status` are not looked at.
+ * Validation by the type table: required fields, enums, limits and name formats, with upstream's messages. It applies
+ * to kinds without their own rules, and skips `metadata` and `status`.
  */
 import { type FieldError, child, index, invalid, key, notSupported, required, tooLong, tooMany } from '../field.ts'
 import { isDns1123Label, isDns1123Subdomain, isPathSegmentName, isQualifiedName } from '../names.ts'
@@ -20,7 +20,7 @@ const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
 ])
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
-/** What is wrong with a normalised object of a built-in kind. */
+/** Validates a normalised object of a built-in kind. */
 export function validateByTable(object: JsonObject, typeName: string): FieldError[] {
   const out: FieldError[] = []
   const type = typeTable.type(typeName)

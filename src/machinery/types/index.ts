@@ -128,5 +128,5 @@ class GeneratedTable implements TypeTable {
   }
 }
 
-/** What is known of every built-in type of the Kubernetes version that Tenantry speaks. */
+/** The built-in types of the Kubernetes version that Tenantry implements. */
 export const typeTable: TypeTable = new GeneratedTable()

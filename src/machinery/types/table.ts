@@ -1,5 +1,5 @@
 /**
- * The type table: what is known of every built-in type. It is generated (npm run generate) from the published Go
+ * The type table: the metadata of every built-in type. It is generated (npm run generate) from the published Go
  * modules and read lazily; everything that needs to know a field (strict decoding, protobuf, strategic merge, apply,
  * OpenAPI) reads it from here.
  */

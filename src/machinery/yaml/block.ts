@@ -30,7 +30,7 @@ export function readBlock(c: Cursor, parent: number): string {
   return chomping === '+' ? text + breaks : text
 }
 
-/** Chomping and indentation, in either order, and what may stand behind them. */
+/** Reads the chomping and indentation indicators, in either order, and the rest of the line. */
 function readHeader(c: Cursor): { readonly chomping: string; readonly increment: number } {
   let chomping = ''
   let increment = 0

@@ -71,7 +71,7 @@ export class Cursor {
     this.column++
   }
 
-  /** Passes what stands up to `end` in the same line. */
+  /** Advances to `end` within the same line. */
   skipTo(end: number): void {
     let low = 0
     for (let i = this.at; i < end; i++) if ((this.text.charCodeAt(i) & 0xfc00) === 0xdc00) low++

@@ -61,7 +61,7 @@ export function readAnchor(c: Cursor): string {
   return name
 }
 
-/** A tag: what its handle stands for is not known here. */
+/** A tag whose handle has not been resolved yet. */
 export interface Tag {
   /** `` of a verbatim tag, `!`, `!!` or `!name!`. */
   readonly handle: string

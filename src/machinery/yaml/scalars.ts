@@ -27,7 +27,7 @@ class Gap {
     }
   }
 
-  /** What it stands for; then it is empty. */
+  /** Returns the accumulated string and clears the buffer. */
   take(): string {
     const { blanks, first, more } = this
     this.blanks = this.first = this.more = ''

@@ -46,8 +46,8 @@ export interface PackedOptions {
   /** Returns the access to a tenant's pods on the host. */
   connections(stateId: StateId): HostPodAccess
   /**
-   * The egress policy of tenants' API servers. See {@link SENSITIVE_RANGES} for the addresses that are denied unless allowed
-   * here.
+   * The egress policy of tenants' API servers. See {@link SENSITIVE_RANGES} for the addresses that are denied unless
+   * allowed here.
    * @default this machine and cloud metadata services are denied
    */
   readonly reach?: ReachOptions

@@ -1,6 +1,7 @@
 /**
  * The CEL expressions of the escalation policy. They compare three specs: `new` (the request), `old` (the stored object, or
- * an empty spec on create) and `default` (an empty spec), each resolved against `variables.defaults` as `resolveIsolation` resolves it.
+ * an empty spec on create) and `default` (an empty spec), each resolved against `variables.defaults` as
+ * `resolveIsolation` resolves it.
  *
  * Every expression must compile on Kubernetes 1.30, fit on one line, and contain neither `{{` (Helm) nor `${` or a
  * backslash (clusterctl).

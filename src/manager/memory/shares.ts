@@ -55,7 +55,7 @@ const MEASURED_SHARE = 0.8
 
 export interface Totals {
   readonly usableBytes: number
-  /** Of all clusters. */
+  /** The total over all clusters. */
   readonly totalBytes: number
   readonly processes: number
   /** What the dedicated control planes hold in their own processes. */

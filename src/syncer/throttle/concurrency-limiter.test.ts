@@ -10,8 +10,8 @@ function limiter(options: { initial?: number; min?: number; max?: number } = {})
 }
 
 /**
- * A host that always has more to do, for so many answers. `takes`: milliseconds of a write that begins beside so many
- * others. Gives the limit after each answer.
+ * Simulates a saturated host for the given number of responses, and returns the limit after each one. `takes` gives a
+ * write's duration in milliseconds from the number of concurrent writes.
  */
 async function load(l: ConcurrencyLimiter, clock: { now: number }, answers: number, takes: (beside: number) => number) {
   const running: { readonly ends: number; readonly took: number }[] = []

@@ -25,7 +25,7 @@ const WRITERS_PER_TENANT = 8
 /** `created`: the work put a new object on the host. Undefined: nothing is left to do. */
 export type Outcome = Blocker | 'created' | undefined
 
-/** What is known of work that has not succeeded. Times are steady milliseconds. */
+/** The state of work that has not succeeded yet. Times are monotonic milliseconds. */
 export interface Pending {
   readonly since: number
   readonly blocker: Blocker | undefined

@@ -7,9 +7,9 @@ import { createInterface } from 'node:readline'
 import { createCa, issueCertificate } from '../../../src/machinery/pki/certificate.ts'
 
 export interface TestKubelet extends AsyncDisposable {
-  /** Of the kubelet. */
+  /** The kubelet's port. */
   readonly port: number
-  /** Of a server without TLS. */
+  /** The port of a plain HTTP server. */
   readonly page: number
 }
 

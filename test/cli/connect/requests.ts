@@ -168,7 +168,7 @@ export function requests(kubelet: TestKubelet, address: string): readonly Scene[
     'text/plain',
     '/containerLogs/x/web/main?sinceTime=2026-01-01T00%3A00%3A00Z&timestamps=true\n',
   ])
-  // One that does not end: what comes together with the end is lost by kube-apiserver.
+  // Use an endless log, because kube-apiserver loses data that arrives together with the end of the stream.
   const log = `/containerLogs/x/long/slow?follow=true\n${'x'.repeat(1023)}\n`
   for (const [offered, protocol, encoding] of [
     ['', '', 'latin1'],

@@ -14,9 +14,9 @@ export interface TenantWorld extends AsyncDisposable {
   readonly host: HostCluster
   readonly tenant: TestVirtualCluster
   readonly kubelet: TestKubelet
-  /** Of the host. */
+  /** The host's admin client. */
   readonly admin: Admin
-  /** Of the tenant. */
+  /** The tenant's admin client. */
   readonly own: Admin
   /** Creates a tenant pod with the status Running, and returns its name on the host. */
   run(name: string, spec: object, labels?: Record<string, string>): Promise<{ namespace: string; name: string }>

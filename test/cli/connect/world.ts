@@ -60,7 +60,7 @@ export class Admin {
     })
   }
 
-  /** What comes over a WebSocket until that is enough: the protocol that was agreed on, if any, and the messages. */
+  /** Reads from a WebSocket until enough has arrived. Returns the negotiated subprotocol, if any, and the messages. */
   messages(
     path: string,
     protocols: string,

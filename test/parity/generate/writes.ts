@@ -8,7 +8,7 @@ import { hash, ownName, type Case, type Json, type JsonObject } from '../case.ts
 import { collection, draft, instance, type Seed } from '../seeds.ts'
 import { mutate, mutationsOf, sitesOf, type Mutation } from './sites.ts'
 
-/** What every object under test is called where nothing is stored. */
+/** The name of every test object that is not stored. */
 const NAME = 'x'
 /** The number of mutations for each seed other than the full one. */
 const OF_OTHERS = 15

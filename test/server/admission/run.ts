@@ -27,7 +27,7 @@ export async function runScenarios(ask: SendRaw, all: readonly Scenario[]): Prom
       if (code >= 300) throw new Error(`${scenario.name}: setup: ${JSON.stringify(body)}`)
     }
   }
-  // What has been set up may have to become known: custom resources, default service accounts.
+  // The setup may need time to take effect: custom resources, default service accounts.
   await new Promise((resolve) => setTimeout(resolve, 1000))
   const refused: unknown[] = []
   for (const scenario of all) await makePolicies(ask, scenario).catch((error: unknown) => refused.push(error))

@@ -122,7 +122,7 @@ export function ownAddress(): string {
   return found.address
 }
 
-/** What registers it: namespace, Service with endpoints here, APIService. */
+/** The objects that register the server: a namespace, a Service with local endpoints, and an APIService. */
 export function registration({ port, ca }: Pick<SampleApiServer, 'port' | 'ca'>): object[] {
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'wardle' } },

@@ -6,7 +6,7 @@ import type { Family, Hostile } from './hostile.ts'
 import type { Random } from './random.ts'
 
 export interface Costly {
-  /** What they find. */
+  /** Requests that set up the state for the family. */
   readonly before?: readonly Hostile[]
   readonly request: Family
 }
@@ -150,7 +150,7 @@ export const costly: Readonly<Record<string, Costly>> = {
   'selectors of reviews': { request: (random, i) => post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec: { user: 'joe', resourceAttributes: { verb: 'get', resource: `r${i}`, [random.of(['labelSelector', 'fieldSelector'])]: { rawSelector: times(100_000, (n) => `k${n}=a`).join(',') } } } }) },
   'lists of large objects in protobuf': {
     before: times(5, (n) => post(`${NAMESPACE}/configmaps`, configMap(`large-${n}`, members(5_000, (m) => [`a${m}`, 'b']), { large: 'true' }))),
-    // What other families left would take minutes.
+    // Listing the objects that other families left would take minutes.
     request: () => ({ method: 'GET', path: `${NAMESPACE}/configmaps?labelSelector=large=true`, headers: { accept: 'application/vnd.kubernetes.protobuf' } }),
   },
   'dear expressions of policies': {

@@ -209,7 +209,7 @@ export const HUGE: readonly (readonly [string, Buffer])[] = [
   [`${NAMESPACE}/configmaps`, json(hugeMap('huge', members(60_000)))],
   [BIGS, json(big('huge', { keyed: times(15_000, (n) => ({ a: `s${n}` })), free: { a: times(100_000, () => ({})) } }))],
 ]
-/** Most leave nothing behind: what is kept of each is megabytes. */
+/** Most requests are dry runs, because each stored object would take megabytes. */
 const dry = (i: number): string => (i % 8 === 0 ? '' : 'dryRun=All')
 const yamlMembers = (name: string, count: number): Buffer =>
   Buffer.from(

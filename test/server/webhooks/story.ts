@@ -9,7 +9,7 @@ import type { Hook, Scene } from './scenes.ts'
 import { SCENES } from './scenes.ts'
 import type { WebhookServer } from './server.ts'
 
-/** What happened at one request. */
+/** The result of one request. */
 export interface RequestResult {
   readonly scene: string
   readonly ask: string
@@ -224,7 +224,7 @@ function steady(value: unknown, server: WebhookServer, key = ''): unknown {
     const out: Record<string, unknown> = {}
     const { kind } = value as { kind?: unknown }
     for (const [name, item] of members) {
-      // What is not stored is not tracked here.
+      // Fields that are not stored are not tracked here.
       if (isKnown(kind, name, item, value)) continue
       if (name === 'metadata' && UNTRACKED.has(String(kind))) delete (item as { managedFields?: unknown }).managedFields
       Object.defineProperty(out, name, { value: steady(item, server, name), enumerable: true })

@@ -102,7 +102,7 @@ function binary(body: Buffer): string {
   return readable.replaceAll(/(?<= )\d{1,4}(?= )/g, '<version>')
 }
 
-/** What differs, each on a line, real first; '' when nothing does. */
+/** Lists the differences one per line, the real server's value first. Returns '' if there are none. */
 export function difference(real: NormalisedResponse, ours: NormalisedResponse): string {
   const out: string[] = []
   if (real.status !== ours.status) out.push(`status: ${real.status} | ${ours.status}`)

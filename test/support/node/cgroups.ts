@@ -13,7 +13,7 @@ export interface Hierarchies {
   readonly beside: readonly string[]
 }
 
-/** What counts on a machine: where hierarchies of version 1 are mounted, controllers are theirs. */
+/** Finds a machine's effective cgroup hierarchies. Mounted v1 hierarchies own their controllers. */
 export function parseHierarchies(mountinfo: string): Hierarchies {
   const found = { cgroup: new Set<string>(), cgroup2: new Set<string>() }
   for (const line of mountinfo.split('\n')) {

@@ -148,7 +148,7 @@ default_runtime_name = 'runc'
 ${runtimeClass('runc', join(programs, 'runc'))}`
 }
 
-/** What a RuntimeClass can have as its handler. */
+/** Configures a runtime handler that a RuntimeClass can name. */
 function runtimeClass(handler: string, program: string): string {
   const runtime = `plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.${handler}`
   return `[${runtime}]

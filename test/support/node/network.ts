@@ -16,13 +16,13 @@ interface Place {
 }
 
 interface Plan {
-  /** What each node has. */
+  /** The addresses of each node. */
   readonly nodes: readonly [Place, Place]
   /** Length of the prefix of the nodes' network. */
   readonly prefix: number
   /** The default gateway, an address that no interface has. */
   readonly gateway: string
-  /** Of all nodes' pods. */
+  /** The pod CIDR that covers all nodes. */
   readonly pods: string
   readonly services: string
   /** Services that have a place of their own: the API server's and DNS. */

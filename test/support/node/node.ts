@@ -23,11 +23,13 @@ import { findMissingRequirement } from './requirements.ts'
 export interface NodeOptions {
   /** @default 'node-1' */
   readonly name?: string
-  /** What serves the node, on its machine. @default kube-apiserver with etcd, controller manager and scheduler */
+  /**
+   * Starts the control plane on the node's machine. @default kube-apiserver with etcd, controller manager and scheduler
+   */
   readonly controlPlane?: (site: Site) => Promise<Plane>
   /** More arguments for kube-apiserver. */
   readonly apiserver?: readonly string[]
-  /** Of its addresses, those of pods, and those of Services; the first is that of what has one. @default IPv4 */
+  /** The IP families of the node, pods and Services. Single-stack objects use the first. @default IPv4 */
   readonly families?: readonly [Family, ...Family[]]
   /** Whether the control plane brings the network of pods, kube-proxy and DNS as add-ons. @default false */
   readonly addOns?: boolean

@@ -48,7 +48,7 @@ export class RequestView {
     this.name = name
   }
 
-  /** The objects as a version shows them. What has been read stays, until {@link changed}. */
+  /** Returns the objects in the given version. The result is cached until {@link changed}. */
   in(served: ServedResource): VersionedObjects {
     const versions = (this.#versions ??= new Map())
     let view = versions.get(served)

@@ -45,7 +45,7 @@ const OPTIONS = {
   CONNECT: undefined,
 } as const
 
-/** What the client gave, and no more, as a meta.k8s.io object. A connection has its options for its object. */
+/** Only the options that the client set, as a meta.k8s.io object. For a connect request, the options are the object. */
 function optionsOf({ operation, request: { call, options } }: RequestView): object | null {
   if (operation === 'CONNECT') return null
   const head = { kind: OPTIONS[operation], apiVersion: 'meta.k8s.io/v1' }

@@ -9,7 +9,7 @@ import { isNamespaces } from './request-view.ts'
 /** Stored objects are shared and never change, so that their selectors are read once. */
 const parsed = new WeakMap<LabelSelectorObject, LabelSelector>()
 
-/** @throws SelectorError for one that validation would not have let in */
+/** @throws SelectorError for one that validation would not have accepted */
 export function selectorOf(object: LabelSelectorObject): LabelSelector {
   let selector = parsed.get(object)
   if (selector === undefined) parsed.set(object, (selector = labelSelectorOf(object)))
@@ -24,7 +24,7 @@ export function matchesNamespace(selector: LabelSelectorObject, view: RequestVie
 }
 
 function namespaceLabels({ request, requested, namespace, subresource, operation }: RequestView): KubeObject['labels'] {
-  // What is being written is newer than what is stored.
+  // The namespace being written is newer than the stored one.
   if (isNamespaces(requested) && subresource === '' && operation !== 'DELETE') return request.object.metadata.labels
   const found = request.state.find('', 'namespaces', '', namespace)
   if (found === undefined) throw errors.notFound({ group: '', resource: 'namespaces' }, namespace)

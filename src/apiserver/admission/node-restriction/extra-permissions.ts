@@ -1,7 +1,7 @@
 /** Checks permissions that an administrator grants to nodes beyond those that their pods need. */
 import type { AdmissionRequest } from '../contract.ts'
 
-/** Whether the node has a verb on what stands for a resource here: an audience, or a signer. */
+/** Whether the node is authorized for a verb on a synthetic resource: an audience or a signer. */
 export function isNodeAuthorized(
   { call, state, requested, namespace }: AdmissionRequest,
   verb: string,

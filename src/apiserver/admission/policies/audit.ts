@@ -23,7 +23,7 @@ export class AuditAnnotations {
     this.#sink = sink
   }
 
-  /** A value of `policy/key`. Values of several bindings and parameters stand side by side, each once. */
+  /** Adds a value of `policy/key`. Values from several bindings and parameters are collected without duplicates. */
   add(key: string, value: string): void {
     if (this.#sink === undefined) return
     const bytes = Buffer.from(value)

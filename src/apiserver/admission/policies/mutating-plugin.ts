@@ -40,7 +40,7 @@ export const mutatingAdmissionPolicy: AdmissionPlugin = {
   },
 }
 
-/** What is kept from the first run to the second. */
+/** The state kept between the first invocation and the reinvocation. */
 interface Memory {
   readonly repeats: ReinvocationTracker
   /** The object as this plug-in left it. */
@@ -49,7 +49,7 @@ interface Memory {
 
 interface Failure {
   readonly message: string
-  /** What went wrong in an evaluation is Invalid; a wrong configuration is Forbidden. */
+  /** An evaluation error is reported as Invalid, and a configuration error as Forbidden. */
   readonly reason: 'Invalid' | undefined
 }
 

@@ -14,7 +14,7 @@ import { applyConfiguration, applyOperations } from './patch.ts'
 
 export interface MutationResult {
   readonly changed: boolean
-  /** What could not be done, and why. */
+  /** The mutations that failed, with their reasons. */
   readonly failed: readonly string[]
 }
 

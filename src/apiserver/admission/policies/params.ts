@@ -19,7 +19,7 @@ export interface ParamRef {
   readonly parameterNotFoundAction?: 'Allow' | 'Deny'
 }
 
-/** What is wrong with a policy or a binding, as it turns out when it is used. */
+/** A misconfiguration of a policy or binding, detected when it is used. */
 export class ConfigError extends Error {}
 
 interface Kinds {

@@ -52,7 +52,7 @@ function schemaFor(served: ServedResource, subresource: string): Schema {
   )
 }
 
-/** What is owned as a whole could only be replaced, and with it what the expression did not mean to touch. */
+/** Finds atomic values. A mutation could only replace them whole, including parts that it did not mean to touch. */
 function findAtomic(value: unknown, schema: Schema, path: string, out: string[]): void {
   if (Array.isArray(value)) {
     const { list } = schema

@@ -27,7 +27,7 @@ async function policy(cluster: TestCluster, name: string, spec: object, binding:
 
 const map = (name: string): KubeObject => ({ metadata: { name, namespace: 'default' } })
 
-/** What admission leaves in the audit log. */
+/** Records the audit annotations that admission adds. */
 function sink(): AuditSink & { readonly notes: Record<string, string> } {
   const notes: Record<string, string> = {}
   return {

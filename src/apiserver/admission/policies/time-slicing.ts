@@ -11,7 +11,7 @@ const SLICE = 1
 /** Maximum milliseconds of work per request, regardless of its deadline. */
 const LIMIT = 10_000
 
-/** Where work may be interrupted; a promise: where it has to wait. What rejects ends it. */
+/** A point at which work may be interrupted. The work waits for a promise, and a rejection aborts it. */
 export type Pause = void | Promise<void>
 
 /** Waits inside of work. */

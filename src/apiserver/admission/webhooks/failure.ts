@@ -14,7 +14,7 @@ export class WebhookCallError extends Error {
   }
 }
 
-/** What a client hears of a webhook that failed under policy Fail. */
+/** The client's error for a webhook that failed with failurePolicy Fail. */
 export function failedClosed({ message }: WebhookCallError): StatusError {
   return errors.internal(message)
 }

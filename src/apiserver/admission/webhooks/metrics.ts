@@ -5,7 +5,7 @@ import type { AdmissionRequest } from '../contract.ts'
 import { WebhookCallError } from './failure.ts'
 import type { Hook } from './hook.ts'
 
-/** Calls a webhook, and counts. What it throws is thrown on. */
+/** Calls a webhook and records the call in the metrics. Errors are rethrown. */
 export async function recordWebhookCall<T>(
   { state, operation, call }: AdmissionRequest,
   { name, ignore }: Pick<Hook, 'name' | 'ignore'>,

@@ -37,7 +37,7 @@ function goJson(value: object): string {
   return JSON.stringify(value).replaceAll(/[<>&\u2028\u2029]/g, escaped)
 }
 
-/** What is kept from the first run to the second. */
+/** The state kept between the first invocation and the reinvocation. */
 interface Memory {
   readonly repeats: ReinvocationTracker
   /** The object as the first run left it. */
@@ -155,7 +155,7 @@ class Run {
     const changed = await applyOperations(this.#view, matched, operations, pause)
     const { configuration, name: webhook } = hook
     const { audit } = this.#request.call
-    // What patched nothing counts as a patch all the same.
+    // A patch is recorded even if it changed nothing.
     audit?.annotateBody(PATCH + place, () =>
       goJson({ configuration, webhook, patch: operations.map(inOrder), patchType: 'JSONPatch' }),
     )

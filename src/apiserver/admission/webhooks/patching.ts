@@ -132,7 +132,7 @@ async function takeOver(view: RequestView, matched: ServedResource, after: KubeO
   }
 }
 
-/** What a webhook saw in a version of its own is again in that of the request. */
+/** Converts an object from the webhook's version back to the request's version. */
 function back({ request }: RequestView, after: KubeObject, version: string): KubeObject | Promise<KubeObject> {
   const { custom } = request.resource
   if (custom?.conversion === undefined || after.apiVersion === version) return convert(after, version)

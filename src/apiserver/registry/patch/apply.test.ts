@@ -271,7 +271,7 @@ test('an apply that changes nothing but managers leaves the object as it is, in 
   const revision = { apiVersion: 'apps/v1', kind: 'ControllerRevision', metadata, revision: 1, data: { z: 1, a: 2 } }
   await cluster.create('apps/v1/controllerrevisions', revision)
   const target = cluster.target('apps/v1/controllerrevisions', 'default', 'a')
-  // Data is compared as text; what went through a patch has sorted members, and would be another.
+  // Data is compared as text. A patch sorts the members, which would count as a change.
   const { object } = await cluster.api.patch({ ...call, fieldManager: 'm' }, target, 'apply', structuredClone(revision))
   assert.equal(JSON.stringify(object['data']), '{"z":1,"a":2}')
   assert.ok(object.metadata.managedFields!.some((entry) => (entry as { manager: string }).manager === 'm'))

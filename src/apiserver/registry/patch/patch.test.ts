@@ -26,7 +26,7 @@ test('the three patch types', async () => {
   const patched = await patch('strategic', strategic)
   assert.equal(patched['spec'].containers[0].image, 'nginx:2')
   assert.deepEqual(patched['spec'].containers[0].volumeMounts, made['spec'].containers[0].volumeMounts)
-  // What was stored is untouched.
+  // The stored object is unchanged.
   assert.equal(made['spec'].containers[0].image, 'nginx')
 })
 

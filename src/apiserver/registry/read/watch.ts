@@ -152,7 +152,7 @@ function translateSelected(
 /** Previous states with the revision of the event that replaced them; one for all watchers of the event. */
 const lefts = new WeakMap<Entry, Entry>()
 
-/** What a watcher sees of an object that left its selection: the previous state at the new revision. */
+/** The entry sent for an object that no longer matches a watch: the previous state at the new revision. */
 function left(previous: Entry, revision: number): Entry {
   let entry = lefts.get(previous)
   if (entry === undefined) {

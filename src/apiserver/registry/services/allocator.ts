@@ -34,7 +34,7 @@ export function createServiceAllocator(range: Range, makePools: () => Pools): Se
     }
     return (pools = fresh)
   }
-  /** Runs the steps; what was taken before a failure is given back. */
+  /** Runs the steps, and releases their allocations if one fails. */
   const draft = (
     service: KubeObject,
     dryRun: boolean,

@@ -22,8 +22,8 @@ function toNumber(text: string): number | undefined {
 }
 
 /**
- * A pool of numbers. New ones come from behind the first `reserved` (kept for those whom users choose) as long as
- * there are any, from a random place on.
+ * A pool of numbers. Allocation starts at a random position, and uses the first `reserved` numbers (kept for users to
+ * choose) only when the others are exhausted.
  */
 function numberPool(low: number, high: number, reserved: number, random: () => number) {
   const taken = new Set<number>()

@@ -21,7 +21,7 @@ test('an event has two faces and one state', async () => {
   assert.equal(object['deprecatedCount'], 3)
   assert.equal(object.apiVersion, 'events.k8s.io/v1')
   assert.match(entry.bytes.toString(), /^\{"kind":"Event","apiVersion":"events.k8s.io\/v1",/)
-  // What the core group lets change, events.k8s.io does not.
+  // events.k8s.io rejects changes that the core group allows.
   await assert.rejects(
     cluster.api.patch(call, target, 'merge', { note: 'changed' }),
     /message: Invalid value: "changed"/,

@@ -138,7 +138,7 @@ export function throwIfInvalid(served: ServedResource, name: string, list: reado
   throw errors.invalid(groupKind(served), name, once)
 }
 
-/** An owner that is named twice in the same words stands once, with a warning. */
+/** Removes identical owner references, with a warning. */
 export function dedupeOwners(call: Call, object: KubeObject, afterAdmission = false): void {
   const owners = object.metadata.ownerReferences
   if (owners === undefined || owners.length < 2) return

@@ -23,7 +23,7 @@ export async function updateObject(
   object: KubeObject,
   part: Subresource | undefined,
 ): Promise<WriteResult> {
-  // What was sent, without what the URL adds to it.
+  // The audit log records the object as sent, without the values from the URL.
   if (call.audit !== undefined && part === undefined)
     call.audit.requestObject(prepareObject(core, target.resource, copyJson(object)))
   if (part?.merge === undefined) checkIdentity(target, object)

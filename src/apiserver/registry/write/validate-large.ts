@@ -20,7 +20,7 @@ export interface ValidationScope {
   readonly content: boolean
   /** Whether an object with which nothing is wrong is warned of. */
   readonly warns: boolean
-  /** Of custom resources: only the status may have changed. */
+  /** For custom resources: only the status may have changed. */
   readonly part?: 'status'
 }
 

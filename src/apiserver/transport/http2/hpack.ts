@@ -33,7 +33,7 @@ const NAME = /^:?[\w!#$%&'*+.^`|~-]+$/
 const CAPITAL = /[A-Z]/
 const BROKEN = /[\0\r\n]/
 
-/** Reads the heads of one connection, which stand on each other. */
+/** Decodes the header blocks of one connection. Each block depends on the state that earlier ones left. */
 export class HpackDecoder {
   /** The newest last. */
   readonly #table: Field[] = []
@@ -68,7 +68,7 @@ export class HpackDecoder {
       first = false
       const field = (byte & 0x80) === 0 ? this.#literal((byte & 0x40) !== 0) : this.#field(this.#number(7))
       left -= field.name.length + field.value.length + OVERHEAD
-      // What comes behind may be wanted by the next head.
+      // Keep decoding beyond the limit, because the next header block may refer to these fields.
       if (left >= 0 && list.length < 2 * this.#maxCount) list.push(field.name, field.value)
       else left = -1
     }
@@ -180,7 +180,7 @@ export function writeFields(bytes: Buffer, at: number, list: readonly string[]):
   return at
 }
 
-/** Those that the table has, from its eighth field on. */
+/** The status codes in the static table, starting at its eighth entry. */
 const STATUS: readonly number[] = [200, 204, 206, 304, 400, 404, 500]
 
 function writeText(bytes: Buffer, at: number, text: string): number {

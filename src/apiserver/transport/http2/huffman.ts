@@ -45,7 +45,7 @@ export function decodeHuffman(bytes: Uint8Array, from: number, to: number, text:
     const head = (((bytes[byte]! << 8) | next) >>> (8 - (at & 7))) & 0xff
     const short = SHORT[head]!
     if (short === 0) {
-      // What is left of the last byte is the beginning of the end's code.
+      // The remaining bits of the last byte are a prefix of the EOS code.
       if (head === 0xff && end - at < 8) return length
       const bits = lengthAt(bytes, at, end)
       text[length++] = BYTES[PLACE[bits]! + codeAt(bytes, at, bits) - FIRST[bits]!]!

@@ -1,7 +1,7 @@
 /** Parses and validates the header fields of an HTTP/2 request (RFC 9113, section 8). */
 import type { RequestHead } from '../request.ts'
 
-/** Of which the first one counts; others are joined. */
+/** Headers of which only the first value is used. The values of other headers are joined. */
 const SINGLE: ReadonlySet<string> = new Set([
   'authorization',
   'content-encoding',

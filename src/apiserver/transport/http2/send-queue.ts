@@ -149,7 +149,7 @@ export class SendQueue {
       const end = stream.ending && size === waiting
       this.#sending.delete(stream)
       if (size <= 0 && !end) {
-        // Resumes streams that waited for flow control: one stream, or all.
+        // A window update resumes the stream: its own, or the connection's for all blocked streams.
         if (waiting > 0 && stream.window > 0) this.#blocked.add(stream)
         continue
       }

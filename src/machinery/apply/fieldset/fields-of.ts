@@ -1,4 +1,4 @@
-/** The set of fields that a value has: what its applier owns. */
+/** Computes the field set of a value, which its applier owns. */
 import type { FieldNode } from './fieldset.ts'
 import { EMPTY, FieldSet, fromUnsorted } from './fieldset.ts'
 import { isMap } from '../go-format.ts'

@@ -16,7 +16,7 @@ export interface FieldsV1 {
 /** As deep as objects may be. */
 const MAX_DEPTH = 1000
 
-/** What equal sets have in common. */
+/** The encoding that equal sets share. */
 interface Encoding {
   readonly set: FieldSet
   readonly text: string
@@ -50,7 +50,7 @@ function encodingOf(set: FieldSet): Encoding {
   return encoding
 }
 
-/** The one set that stands for all that are equal to this one, mostly. */
+/** Interns a set. Equal sets usually yield the same instance. */
 export function sharedFields(set: FieldSet): FieldSet {
   return encodingOf(set).set
 }

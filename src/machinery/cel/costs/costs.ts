@@ -1,4 +1,4 @@
-/** What calls cost when they run: cel-go's rules, and those of Kubernetes' libraries. */
+/** Runtime costs of calls, by the rules of cel-go and of Kubernetes' libraries. */
 import type { Context } from '../context.ts'
 import { byteLength, runes } from '../strings.ts'
 import { Bytes, CelMap, List, Opaque, Optional } from '../values.ts'

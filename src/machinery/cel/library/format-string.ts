@@ -11,7 +11,7 @@ const DEFAULT_PRECISION = 6
 /** Maximum digits that are actually computed. Upstream has no limit here and prints zeros. */
 const MAX_PRECISION = 1000
 
-/** What a clause cannot print. */
+/** A clause cannot format its argument. */
 class ClauseError extends Error {}
 
 export const CLAUSE_WORDS = {

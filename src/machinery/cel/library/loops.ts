@@ -1,4 +1,4 @@
-/** What the macros of two variables call. */
+/** The functions that two-variable comprehensions call. */
 import type { Context } from '../context.ts'
 import { MutableMap } from '../mutable.ts'
 import type { Overload } from '../overload.ts'

@@ -20,7 +20,7 @@ export class ObjectValue extends Opaque {
     const value = typeof name === 'string' ? this.fields.get(name) : undefined
     return value instanceof ObjectValue ? value.toMap() : value
   }
-  /** What is read out of an object is a plain map. */
+  /** A value read from an object is a plain map. */
   toMap(): ValueMap {
     const map = new ValueMap()
     for (const name of this.fields.keys()) map.set(name, this.field(name))

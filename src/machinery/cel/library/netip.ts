@@ -1,7 +1,7 @@
 /** Addresses and prefixes as Go's `net/netip` reads them, with its errors. */
 import { goQuote } from '../../quote.ts'
 
-/** What is wrong with a text. */
+/** A string is not a valid address. */
 export class AddressError extends Error {}
 
 /** Longer strings are not addresses. Only their start is quoted in the error. */

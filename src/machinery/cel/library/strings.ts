@@ -81,7 +81,7 @@ function substring(c: Context, text: string, start: Int, end?: Int): unknown {
   return points.slice(Number(start), end === undefined ? points.length : Number(end))
 }
 
-/** `strings.Replace`: all when `count` is negative; an empty `old` stands between all code points. */
+/** `strings.Replace`: all when `count` is negative; an empty `old` matches between all code points. */
 function replace(c: Context, text: string, old: string, by: string, count: Int = -1): unknown {
   c.labour((text.length + old.length) >> 3)
   if (old === by || count === 0) return text

@@ -10,9 +10,9 @@ export class PlanError extends Error {}
 
 /** Reads or tests a part of a value. `present` is called only when the part is there. */
 export interface Qualifier {
-  /** Of `a.?b` and `a[?b]`. */
+  /** Whether the step is optional, as in `a.?b` and `a[?b]`. */
   readonly optional: boolean
-  /** Of `has(a.b)`. */
+  /** Whether the step is a presence test, as in `has(a.b)`. */
   readonly test: boolean
   readonly key: Eval | string | number | undefined
   /** Neither text nor a small int. */

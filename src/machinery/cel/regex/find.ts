@@ -55,7 +55,7 @@ export class RegexFinder {
         const one = instructions[this.#now.places[t]!]!
         if (one.kind === 'match') {
           found = { start: this.#now.starts[t]!, end: i }
-          // What is preferred less does not matter any more.
+          // Lower-priority threads no longer matter.
           break
         }
         if (point >= 0 && one.accepts(point)) {

@@ -12,7 +12,7 @@ let generation = 0
 /** A set of places in the program, before what may pass there without a code point. */
 interface State {
   readonly places: readonly number[]
-  /** Of the code point before. */
+  /** The class of the previous code point. */
   readonly before: number
   /** By code point, -1 at the end of the text. `true`: there is a match. */
   readonly ascii: (State | true | undefined)[]

@@ -86,7 +86,7 @@ function isWord(point: number): boolean {
   return (point >= 97 && point <= 122) || (point >= 65 && point <= 90) || (point >= 48 && point <= 57) || point === 95
 }
 
-/** What holds between two code points; -1 stands for the ends of the text. */
+/** The assertions that hold between two code points. -1 denotes either end of the input. */
 export function contextOf(before: number, after: number): number {
   let flags = isWord(before) === isWord(after) ? NO_BOUNDARY : BOUNDARY
   if (before < 0) flags |= BEGIN_TEXT | BEGIN_LINE

@@ -12,7 +12,7 @@ const MAX_KEPT = 1000
 
 /** Instructions of all compiled programs. A pattern of a few characters can have thousands. */
 const MAX_INSTRUCTIONS = 200_000
-/** What a program costs without any instruction, in instructions. */
+/** The fixed cost of a program, in instructions. */
 const BASE_INSTRUCTIONS = 20
 /** The labour of compiling one instruction again. */
 const INSTRUCTION_LABOUR = 30

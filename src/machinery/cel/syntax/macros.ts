@@ -14,7 +14,7 @@ export class MacroError extends Error {
 /** Returns undefined for a call that only looks like the macro. */
 export type Macro = (pos: number, target: Expr | undefined, args: readonly Expr[]) => Expr | undefined
 
-/** Makers of nodes that stand at the place of the macro. */
+/** Node constructors that use the macro's source position. */
 function at(pos: number) {
   const literal = (value: unknown): Expr => ({ kind: 'literal', pos, value })
   const ident = (name: string): Expr => ({ kind: 'ident', pos, name })

@@ -52,7 +52,7 @@ function parse<T>(read: (text: string, maxDepth: number) => T, text: string): T 
 /** Maximum number of duplicate keys that are reported. */
 const MAX_DUPLICATES = 100
 
-/** One text for all keys that stand more than once, as go-yaml's strict decoding words it. */
+/** One message for all duplicate keys, worded like go-yaml's strict decoding. */
 function duplicateKeys(found: readonly { readonly line: number; readonly key: string }[]): string {
   const texts = found.map(({ line, key }) => `\n  line ${line}: key ${key} already set in map`)
   return `yaml: unmarshal errors:${texts.join('')}`

@@ -1,4 +1,4 @@
-/** What an untagged plain YAML scalar means to go-yaml v2. */
+/** Resolves untagged plain YAML scalars like go-yaml v2. */
 import { DecodeError } from '../error.ts'
 
 const WORDS: ReadonlyMap<string, boolean | null> = new Map<string, boolean | null>([

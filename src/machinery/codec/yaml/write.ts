@@ -4,10 +4,10 @@
  */
 
 const PLAIN_KEY = /^[A-Za-z][\w./-]*$/
-/** What YAML 1.1 reads as a boolean or null. */
+/** Words that YAML 1.1 reads as a boolean or null. */
 const WORDS = /^(?:y|n|yes|no|on|off|true|false|null)$/i
 
-/** The text of a value, with a newline at its end. `indent` spaces stand before each line but the first. */
+/** Serializes a value with a trailing newline. Each line but the first is indented by `indent` spaces. */
 export function writeYaml(value: unknown, indent = 0): string {
   const out: string[] = []
   write(out, value, indent, '')
@@ -55,7 +55,7 @@ function writeMap(out: string[], map: Record<string, unknown>, indent: number, l
     if (!first || lead !== '') out.push(margin)
     first = false
     out.push(keyOf(key), ':')
-    // Items of a list stand under their key.
+    // List items have the same indentation as their key.
     write(out, value, Array.isArray(value) ? indent : indent + 2, ' ')
   }
   if (first) out.push(lead, '{}\n')

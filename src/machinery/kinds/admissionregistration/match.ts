@@ -1,4 +1,4 @@
-/** What policies are about: match resources and match conditions. */
+/** Validates the match resources and match conditions of policies. */
 import { child, duplicate, index, notSupported, required, tooMany } from '../../field.ts'
 import type { Steps } from '../../schema/steps.ts'
 import { qualifiedName } from '../checks.ts'

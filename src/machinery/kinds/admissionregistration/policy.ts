@@ -1,4 +1,4 @@
-/** What validating and mutating admission policies have in common. */
+/** Validation shared by validating and mutating admission policies. */
 import { child, invalid, notSupported, required } from '../../field.ts'
 import type { Steps } from '../../schema/steps.ts'
 import type { Errors } from '../checks.ts'

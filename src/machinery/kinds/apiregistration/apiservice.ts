@@ -19,7 +19,7 @@ function nameErrors(name: string, service: Json): string[] {
   return name === wanted ? [] : [`must be \`spec.version+"."+spec.group\`: ${JSON.stringify(wanted)}`]
 }
 
-/** What this server serves is always available. `time`: RFC 3339. */
+/** A local APIService is always available. `time` is in RFC 3339. */
 export function localCondition(time: string) {
   return {
     type: 'Available',

@@ -33,7 +33,7 @@ function defaults(object: Json): void {
   spec.behavior.scaleDown = merged(spec.behavior.scaleDown, down)
 }
 
-/** What is set wins over the default. */
+/** Fields that are set override the default. */
 function merged(rules: Json, standard: Json): Json {
   const out: Json = { ...standard }
   for (const field of ['stabilizationWindowSeconds', 'selectPolicy', 'policies', 'tolerance'])

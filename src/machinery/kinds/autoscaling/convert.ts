@@ -58,7 +58,7 @@ export function autoscalerV2Of(object: KubeObject): KubeObject {
   if (target !== undefined && target !== null) {
     metrics.push(cpuMetric(target))
   }
-  // What v1 leaves out stands for a utilization of the CPU that only the conversion knows.
+  // An omitted v1 target means the default CPU utilization, which only the conversion fills in.
   spec.metrics = metrics.length > 0 ? metrics : [cpuMetric(STANDARD)]
   const current = newStatuses(carried(annotations, CURRENT))
   if (current !== undefined) status.currentMetrics = current

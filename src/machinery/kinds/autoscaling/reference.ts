@@ -22,7 +22,7 @@ export function objectReference(reference: Json, path: string, rules: ReferenceR
   if (wrong !== undefined) out.push(invalid(child(path, 'apiVersion'), reference.apiVersion ?? '', wrong))
 }
 
-/** What is wrong with the API version of a reference. */
+/** Validates the API version of a reference. */
 export function versionProblem(
   { apiVersion = '' }: Json,
   { anyVersion, emptyGroup }: ReferenceRules,

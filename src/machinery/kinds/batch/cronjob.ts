@@ -91,7 +91,7 @@ function timeZone(value: Json, path: string, out: Errors): void {
   } else if (!isZone(zone)) out.push(invalid(path, zone, `unknown time zone ${zone}`))
 }
 
-/** Drops what features that are off by default stand behind. */
+/** Drops the fields of features that are disabled by default. */
 function dropOff(cron: Json, old: Json): void {
   const [spec, before]: Json[] = [cron.spec.jobTemplate.spec, old?.spec?.jobTemplate?.spec]
   if (!isSet(before?.scheduling)) delete spec.scheduling

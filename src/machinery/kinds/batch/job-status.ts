@@ -10,7 +10,7 @@ const isTrue = (job: Json, type: string): boolean =>
   listOf(job.status?.conditions).some((condition) => condition.type === type && condition.status === 'True')
 const isFinished = (job: Json): boolean => isTrue(job, 'Complete') || isTrue(job, 'Failed')
 
-/** Fields that did not change are let through: a change of the spec may have made them wrong. */
+/** Unchanged fields are not validated, because a change of the spec may have invalidated them. */
 export function jobStatus(job: Json, old: Json): Errors {
   const out: Errors = []
   const status: Json = job.status ?? {}

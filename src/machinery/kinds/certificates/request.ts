@@ -48,7 +48,7 @@ function request(text: Json, out: Errors): void {
   }
 }
 
-/** What a write of `status` may not do. */
+/** Validates a write to `status`. */
 function validateStatus(csr: Json, old: Json): FieldError[] {
   const out: Errors = []
   const path = 'status.conditions'
@@ -69,7 +69,7 @@ function validateStatus(csr: Json, old: Json): FieldError[] {
   return out
 }
 
-/** What a write of `approval` may not do: it alone may approve and deny. */
+/** Validates a write to `approval`, the only subresource that may approve or deny. */
 export function validateApproval(csr: Json, old: Json): FieldError[] {
   const out: Errors = []
   validateConditions(csr, old, out)

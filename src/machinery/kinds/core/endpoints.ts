@@ -199,7 +199,7 @@ export const endpointSliceRules: KindRules = {
   },
   prepareCreate: (slice) => dropTopology(slice),
   prepareUpdate: (slice, old) => {
-    // What is dropped counts as a change all the same.
+    // Dropping a field still increments the generation.
     if (dropTopology(slice, old)) slice.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
   validateInSteps: validateSlice,

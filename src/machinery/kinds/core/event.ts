@@ -88,7 +88,7 @@ function validateNew(event: Json, names: Names, out: Errors): void {
   if (source?.component || source?.host) out.push(invalid('source', '', 'needs to be unset'))
 }
 
-/** What may not change of an event of events.k8s.io: by the name in messages, and the field. */
+/** The immutable fields of an events.k8s.io Event, as pairs of the name in messages and the field. */
 function fixed(names: Names): readonly (readonly [string, string])[] {
   return [
     ['involvedObject', names.subject],

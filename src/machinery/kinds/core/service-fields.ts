@@ -19,7 +19,7 @@ export function needsHealthCheck(spec: Json): boolean {
   return spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
 }
 
-/** What the API fills in. */
+/** Applies the defaults of a Service. */
 export function defaultService(service: Json): void {
   const spec: Json = (service.spec ??= {})
   if (!spec.sessionAffinity) spec.sessionAffinity = 'None'
@@ -60,7 +60,7 @@ export function syncClusterIps(spec: Json, old: Json): void {
   }
 }
 
-/** What was allocated stays where a client left it out. */
+/** Keeps the allocated values that a client omitted. */
 export function keepAllocated(spec: Json, old: Json): void {
   if (spec.type !== 'ExternalName' && old.type !== 'ExternalName') {
     if (!spec.clusterIP && old.clusterIP) spec.clusterIP = old.clusterIP

@@ -247,7 +247,7 @@ function loadBalancerStatus(status: Json, old: Json, type: string, out: Errors):
   })
 }
 
-/** What a name outside the cluster stands for has no endpoints to choose from. */
+/** An ExternalName Service has no endpoints to choose from. */
 function dropInternalPolicy(spec: Json): void {
   if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy
 }

@@ -12,7 +12,7 @@ import { hasInvalidValue, validateLabelSelector } from '../labels.ts'
 import { toInternalSelector } from '../pod/error-values.ts'
 import { conditions } from './conditions.ts'
 
-/** Of the secrets only the names count. */
+/** Only the names of the secret references are kept. */
 function secretNames(account: Json): void {
   if (isSet(account.secrets)) account.secrets = listOf(account.secrets).map(({ name }) => (name ? { name } : {}))
 }

@@ -13,7 +13,7 @@ test('pairs and what is wrong with them, in the words of crypto/tls', () => {
   const of = (crt: string, own: string) => pairProblem(base64(crt), base64(own))
   assert.equal(of(certificate, key), undefined)
   assert.equal(of(`${certificate}${other.certificate}`, `\n${key}`), undefined)
-  // What a real kube-apiserver 1.37 warned of.
+  // The warnings of a real kube-apiserver 1.37.
   assert.equal(of('c', 'k'), 'tls: failed to find any PEM data in certificate input')
   assert.equal(pairProblem(undefined, undefined), 'tls: failed to find any PEM data in certificate input')
   assert.equal(of(certificate, ''), 'tls: failed to find any PEM data in key input')

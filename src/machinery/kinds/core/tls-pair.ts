@@ -17,7 +17,7 @@ function blocksOf(input: string): Block[] {
 const decoded = (base64: unknown): string =>
   typeof base64 === 'string' ? Buffer.from(base64, 'base64').toString() : ''
 
-/** What is wrong with a pair, both in base64; undefined when nothing is. */
+/** Validates a certificate and key, both in base64. Returns undefined if the pair is valid. */
 export function pairProblem(certificate: unknown, key: unknown): string | undefined {
   const certificates = blocksOf(decoded(certificate))
   const first = certificates.find(({ type }) => type === 'CERTIFICATE')

@@ -16,7 +16,7 @@ const MOST = 2 ** 64
 /** How many rules are named when all together cost too much. */
 const NAMED = 4
 
-/** Where rules stand: at most so many times in one object; undefined when nothing bounds it. */
+/** The context of rules, including how often they can occur in one object (undefined if unbounded). */
 export interface RuleContext {
   readonly costs: RuleCosts
   readonly most: number | undefined
@@ -41,9 +41,9 @@ function times(a: number, b: number): number {
   return a === 0 || b === 0 ? 0 : Math.min(a * b, MOST)
 }
 
-/** What the rules of a schema cost together. */
+/** The total cost of a schema's rules. */
 export class RuleCosts {
-  /** Whether single rules are let through whatever they cost. */
+  /** Whether individual rules are accepted regardless of their cost. */
   readonly costly: boolean
   #total = 0
   #expensive: { readonly path: string; readonly cost: number }[] = []

@@ -9,7 +9,9 @@ import { servicePath } from '../service-path.ts'
 
 const REVIEW_VERSIONS = ['v1', 'v1beta1']
 
-/** `spec.conversion`. `anyBundle`: a CA bundle that cannot be read is let through, as is one that was stored. */
+/**
+ * Validates `spec.conversion`. An unparsable CA bundle is accepted if `anyBundle` is set or if it was already stored.
+ */
 export function conversion(value: Json, old: Json, anyBundle: boolean, out: Errors): void {
   if (!isSet(value)) return
   const path = 'spec.conversion'

@@ -163,7 +163,7 @@ function* hoisted(spec: Json, leave: Leeway, out: Errors): Steps<void> {
   }
 }
 
-/** What an update lets through because it was there before. */
+/** Existing violations that an update may keep. */
 interface Leeway extends SchemaExemptions {
   /** The versions of the stored definition. */
   readonly old: readonly Json[]
@@ -324,7 +324,7 @@ function storedVersions(crd: Json, out: Errors): void {
     return
   }
   const names = new Set(listOf(crd.spec?.versions).map((version) => version.name))
-  // Of two versions with one name, the first one is the stored one.
+  // If two versions have the same name, the first is the stored one.
   const left = new Set(stored)
   for (const { name, storage } of listOf(crd.spec?.versions)) {
     if (!left.delete(name) && storage) out.push(invalid(path, stored, `must have the storage version ${String(name)}`))

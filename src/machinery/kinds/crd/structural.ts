@@ -170,7 +170,7 @@ function* nested(schema: Json, skipAnyOf: boolean, path: string, out: Errors): S
   yield
 }
 
-/** What is restricted below a junctor must exist in the structural part. */
+/** A field that is constrained inside a logical junctor must also exist in the structural part. */
 function* completeness(schema: Json, structural: Json, path: string, from: string, out: Errors): Steps<void> {
   if (isSet(schema.not)) yield* complete(schema.not, structural, path, child(from, 'not'), out)
   for (const field of ['allOf', 'anyOf', 'oneOf'])

@@ -1,4 +1,4 @@
-/** What must not be changed about flow control: facts of Kubernetes 1.37. */
+/** The mandatory flow control objects of Kubernetes 1.37, which must not be changed. */
 import type { Json } from '../json.ts'
 
 const RULES = {

@@ -21,7 +21,7 @@ const PATH_TYPES = ['Exact', 'ImplementationSpecific', 'Prefix']
 const NEVER_IN_PATHS = ['//', '/./', '/../', '%2f', '%2F']
 const NEVER_AT_THE_END = ['/..', '/.']
 
-/** What an update may leave wrong because it was wrong before. */
+/** Existing violations that an update may keep. */
 interface IngressRules {
   readonly anySecret: boolean
   readonly anyWildcardRule: boolean

@@ -15,7 +15,7 @@ const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/'
 
 const INTEGER = /^(?:0|-?[1-9][0-9]{0,9})$/
 
-/** What is checked of a pod's or a template's annotations. */
+/** Validates the annotations of a pod or template. */
 export function podAnnotations(map: Json, spec: Json, path: string, out: Errors): void {
   const mirror: Json = entry(map, MIRROR)
   if (mirror !== undefined && !spec.nodeName) {
@@ -89,7 +89,7 @@ function profileMatches(value: Json, profile: Json, what: string, path: string, 
   }
 }
 
-/** What an update may not do to them. */
+/** Validates an update of a pod's annotations. */
 export function podAnnotationsUpdate(map: Json, old: Json, path: string, out: Errors): void {
   for (const [name, before] of entriesOf(old)) {
     if (entry(map, name) === before) continue
@@ -161,7 +161,7 @@ function sameProfile(field: Json, profile: ReturnType<typeof profileOf>): boolea
   return field.type === profile.type && field.localhostProfile === profile.localhostProfile
 }
 
-/** Of a new pod, before its annotations become fields. */
+/** Warnings for a new pod, computed before its annotations are converted to fields. */
 export function appArmorWarnings(pod: Json): string[] {
   const map: Json = pod.metadata.annotations
   const out: string[] = []

@@ -12,7 +12,7 @@ import { lifecycle, livenessProbe, readinessProbe, startupProbe } from './probes
 import { containerSecurity } from './security.ts'
 import type { VolumesByName } from './volumes/volumes.ts'
 
-/** What the containers of one pod share. */
+/** The context that the containers of one pod share. */
 export interface ContainerContext {
   readonly spec: Json
   readonly volumes: VolumesByName
@@ -75,7 +75,7 @@ export function initContainers(context: ContainerContext, path: string, out: Err
   })
 }
 
-/** What an ephemeral container may not have, in the order of its fields. */
+/** The fields that are forbidden in an ephemeral container, in field order. */
 const NOT_EPHEMERAL = [
   'ports',
   'resources',

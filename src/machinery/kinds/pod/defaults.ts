@@ -1,4 +1,4 @@
-/** What the API fills into pods and pod templates. */
+/** Defaults for pods and pod templates. */
 import { entriesOf, entry, isSet, listOf, setEntry } from '../json.ts'
 import type { Json } from '../json.ts'
 import { roundList } from '../resources.ts'

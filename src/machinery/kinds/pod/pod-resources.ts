@@ -1,4 +1,4 @@
-/** Resources of a pod as a whole: what its containers come to, pod-level requirements, and their defaults. */
+/** Pod-wide resources: the containers' totals, pod-level requirements, and their defaults. */
 import { child, forbidden, invalid, key as keyed, notSupported } from '../../field.ts'
 import { addQuantities, compareQuantities, formatQuantity, parseQuantity } from '../../quantity.ts'
 import type { Quantity } from '../../quantity.ts'
@@ -9,7 +9,7 @@ import { isHugePages, isOvercommittable, resourceName, resourceRequirements } fr
 
 type Totals = Map<string, Quantity>
 
-/** What can be set for a pod as a whole. */
+/** Whether a resource can be set at pod level. */
 function isPodLevel(name: string): boolean {
   return name === 'cpu' || name === 'memory' || isHugePages(name)
 }

@@ -1,4 +1,4 @@
-/** What the server sets on pods itself, and what it drops. */
+/** The pod fields that the server sets or drops. */
 import { entriesOf, entry, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { appArmorFromAnnotations } from './annotations.ts'

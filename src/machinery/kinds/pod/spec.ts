@@ -15,7 +15,7 @@ import { eachContainer, hostProcess, operatingSystem, podSecurity } from './secu
 import { toInternalValue } from '../internal.ts'
 import { volumes } from './volumes/volumes.ts'
 
-/** What the check of a spec depends on. */
+/** Options for validating a pod spec. */
 export interface SpecRules {
   /** A pod itself, not a template. */
   readonly isPod: boolean

@@ -1,4 +1,4 @@
-/** What may change in a pod once it exists. */
+/** Validates pod updates. */
 import { child, forbidden, index, invalid, required } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { sameAs } from '../equal.ts'

@@ -7,7 +7,7 @@ import { jsonText, lastText, shareText } from '../../json-text-cache.ts'
 
 const MAX_SPECS = 256
 const MAX_LENGTH = 8192
-/** Of one text. */
+/** Maximum number of cached rule variants per spec. */
 const MAX_RULES = 16
 
 interface Accepted {

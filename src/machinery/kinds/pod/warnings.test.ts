@@ -9,7 +9,7 @@ const DEPRECATED = `metadata.annotations[${APPARMOR}]: deprecated since v1.30; u
 
 test('names that are no hostnames', () => {
   const pod = { metadata: { name: 'a.b' }, spec: { containers: [container] } }
-  // What a real kube-apiserver 1.37 warned of.
+  // The warnings of a real kube-apiserver 1.37.
   assert.deepEqual(podRules.warnings!(pod, undefined), [
     "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended: [must not contain dots]",
   ])

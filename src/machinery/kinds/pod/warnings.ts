@@ -51,19 +51,19 @@ export function nameWarning(name: string): string[] {
   ]
 }
 
-/** Of an object with a pod template: on create, and when an update changes what the object is to be. */
+/** Warnings for an object with a pod template, on create and on updates that change the desired state. */
 export function templateWarnings(object: Json, old: Json, template: Json, path: string): string[] {
   if (old !== undefined && old.metadata.generation === object.metadata.generation) return []
   return podWarnings(template, path)
 }
 
-/** Of annotations that mean something to Kubernetes. */
+/** The marker of annotation keys that Kubernetes interprets. */
 const KUBERNETES = 'kubernetes.io/'
 
 /** As {@link podWarnings} of a pod: pods of one template are not checked again when one gave no warnings. */
 export function newPodWarnings(pod: Json): string[] {
   const spec: Json = pod.spec
-  // Those are checked together with the spec.
+  // Kubernetes annotations are checked together with the spec.
   const noted = Object.keys(pod.metadata.annotations ?? {}).some((name) => name.includes(KUBERNETES))
   if (noted || !isSet(spec)) return podWarnings(pod)
   if (isKnownValid(spec, 'silent')) return []

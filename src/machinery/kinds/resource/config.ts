@@ -10,7 +10,7 @@ import { references } from './references.ts'
 const MAX_PARAMETERS = 10 * 1024
 const OMITTED = '<value omitted>'
 
-/** `opaque`, which is the only kind of configuration. `stored`: it was let in before. */
+/** Validates `opaque`, the only kind of configuration. `stored` means that it was accepted before. */
 export function configuration(config: Json, stored: boolean, path: string, out: Errors): void {
   const at = child(path, 'opaque')
   if (!isSet(config?.opaque)) {

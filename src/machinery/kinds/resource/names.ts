@@ -60,7 +60,7 @@ function identifier(id: string, path: string, out: Errors): void {
 export function qualifiedName(name: string, path: string, out: Errors): void {
   const parts = name.split('/')
   const [domain, id] = parts.length === 1 ? [undefined, name] : parts
-  // More slashes are let through, as upstream does.
+  // As upstream, additional slashes are accepted.
   if (parts.length > 2) return
   if (domain === '') out.push(invalid(path, '', 'the domain must not be empty'))
   else if (domain !== undefined) driverName(domain, path, out)

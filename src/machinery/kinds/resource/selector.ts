@@ -37,7 +37,7 @@ export function compileSelector(expression: string): Compiled {
   return compile(expression, OPTIONS)
 }
 
-/** A list of selectors. `stored`: the expressions were let in before. */
+/** Validates a list of selectors. `stored` means that the expressions were accepted before. */
 export function* selectors(list: Json, stored: boolean, path: string, out: Errors): Steps<void> {
   for (const [i, selector] of sized(list, 32, path, out).entries()) {
     yield undefined

@@ -1,4 +1,4 @@
-/** What was allocated for a claim, and who uses it. */
+/** Validates a ResourceClaim's status: its allocation and its consumers. */
 import { child, forbidden, index, invalid, required, tooLong, tooMany } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { formatAddress, parsePrefix } from '../../ip.ts'

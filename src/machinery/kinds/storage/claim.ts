@@ -11,7 +11,9 @@ import { validateLabelSelector } from '../labels.ts'
 const ACCESS_MODES = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod']
 const VOLUME_MODES = ['Block', 'Filesystem']
 
-/** Checks a claim's spec. Of an update of `old`, API groups of sources are let through where one had been named. */
+/**
+ * Validates a claim's spec. In an update, the API groups of data sources are not checked if `old` already named one.
+ */
 export function validateClaimSpec(spec: Json, path: string, out: Errors, old?: Json): void {
   const modes = listOf(spec.accessModes)
   const modesPath = child(path, 'accessModes')

@@ -1,4 +1,4 @@
-/** What the API fills into volumes, claims and storage classes. */
+/** Defaults for volumes, claims and storage classes. */
 import { isSet } from '../json.ts'
 import type { Json } from '../json.ts'
 

@@ -175,7 +175,7 @@ const ISCSI_NAME = 'must be valid format'
 function iscsi(value: Json, path: string, out: Errors, name: string): void {
   const found: Errors = []
   OLD_PLUGINS.iscsi(value, path, found, { name }, '')
-  // Of a volume, names have fewer words, and the long one is reported at the portal.
+  // For a PersistentVolume, the messages about names are shorter, and the length error is reported at the portal.
   for (const error of found) {
     if (error.message.endsWith('starting with iqn, eui, or naa')) {
       const shown = error.field.endsWith('iqn') ? value.iqn : value.initiatorName

@@ -24,6 +24,6 @@ test('the node affinity of a volume is immutable, except for switching to stable
   assert.deepEqual(changed(onNodes('topology.kubernetes.io/zone', ['b']), onNodes(zone)), refused)
   assert.deepEqual(changed(onNodes('other'), onNodes('zone')), refused)
   assert.deepEqual(changed({ ...onNodes('zone'), spec: { volumeMode: 'Filesystem' } }, onNodes('zone')), refused)
-  // Of no label at all validation speaks, as upstream's does.
+  // As upstream, an empty label is reported by validation instead.
   assert.deepEqual(changed(onNodes(''), onNodes('zone')), [])
 })

@@ -20,7 +20,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
 
 let known: ReadonlyMap<string, string> | undefined
 
-/** Of a type, or of one of its fields. */
+/** The description of a type, or of one of its fields. */
 export function findDescriptions(type: string, field?: string): string | undefined {
   known ??= read([core, volumes, workloads, network, access].map((text) => text()).join(''))
   return known.get(field === undefined ? type : `${type} ${field}`)

@@ -20,7 +20,7 @@ export function translateConfigErrors(
     status[list] = containers.map((container) => {
       if (!hasConfigError(container)) return container
       const { waiting } = container['state']
-      // In a shared host namespace translateMessage keeps the name of the namespace, which may be any word of a message.
+      // In a shared host namespace translateMessage keeps the namespace's name, which may be any word of a message.
       const { namespace = '' } = pod.metadata
       const message = String(waiting.message ?? '').replace(` ${host.metadata.namespace}/`, ` ${namespace}/`)
       return { ...container, state: { waiting: { ...waiting, message: translateMessage(message, host, pod, tenant) } } }
