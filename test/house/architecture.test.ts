@@ -77,7 +77,8 @@ for (const [layer, order] of Object.entries(SUBLAYERS)) {
       if (getRank(file) < 0) problems.push(`${file} is not listed in SUBLAYERS`)
       for (const { specifier } of list) {
         const target = targetOf(file, specifier)
-        if (target?.startsWith(`${layer}/`) && getRank(target) < getRank(file)) problems.push(`${file} imports ${target}`)
+        if (target?.startsWith(`${layer}/`) && getRank(target) < getRank(file))
+          problems.push(`${file} imports ${target}`)
       }
     }
     assert.deepEqual(problems, [])
