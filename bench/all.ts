@@ -23,7 +23,7 @@ const RUNS = [
   { title: 'Pods in bursts', command: ['--max-old-space-size=6000', 'bench/pods.ts', 'burst'] },
   { title: 'One greedy tenant', command: ['bench/pods.ts', 'greedy'] },
   { title: 'A real control plane as host', command: ['bench/real.ts'] },
-  { title: 'What each wall costs', command: ['bench/isolation.ts'] },
+  { title: 'The cost of each isolation profile', command: ['bench/isolation.ts'] },
   { title: 'After a restart', command: ['--expose-gc', '--max-old-space-size=6000', 'bench/restart.ts'] },
 ] as const
 

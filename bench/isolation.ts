@@ -34,7 +34,7 @@ const at = { namespace: 'default' }
 
 /** By profile. `dd` makes two system calls for each of `bytes`, which are as many as take about a second. */
 const PROFILES = {
-  trusted: { runtime: 'runc, no wall', bytes: 500_000 },
+  trusted: { runtime: 'runc, no isolation', bytes: 500_000 },
   shared: { runtime: 'runc', bytes: 500_000 },
   dedicated: { runtime: 'runc', bytes: 500_000 },
   sandboxed: { runtime: 'gVisor on ptrace', bytes: 5000 },
@@ -133,7 +133,7 @@ async function ways(): Promise<Record<'shared' | 'trusted', number[]>> {
 if (findTool('runsc') === undefined) throw new Error('needs gVisor: install the package runsc')
 const { shared, trusted } = await ways()
 report({
-  name: "processor time of a pod's way to the host and back: `shared` against no wall at all",
+  name: 'CPU time to sync a pod and its status: `shared` against no isolation',
   value: median(shared.map((each, batch) => each / trusted[batch]!)),
   unit: 'ratio',
   goal: { sign: '<=', value: 1.05 },
@@ -166,19 +166,19 @@ for (let round = 0; round < ROUNDS; round++) {
   }
 }
 
-const walls = Object.entries(PROFILES) as [Profile, (typeof PROFILES)[Profile]][]
-for (const [profile, { runtime }] of walls)
+const profiles = Object.entries(PROFILES) as [Profile, (typeof PROFILES)[Profile]][]
+for (const [profile, { runtime }] of profiles)
   report({
     name: `${profile} (${runtime}): pod created → Ready, p50`,
     value: median(starts.get(profile)!),
     unit: 'ms',
     beside: `p90 ${percentile(starts.get(profile)!, 0.9).toFixed(0)} ms; straight on the host p50 ${median(starts.get('host')!).toFixed(0)} ms`,
   })
-for (const [profile] of walls) for (let i = 0; i < KEPT; i++) await places.get(profile)!.start(`kept-${i}`)
+for (const [profile] of profiles) for (let i = 0; i < KEPT; i++) await places.get(profile)!.start(`kept-${i}`)
 await pause(SETTLED)
-for (const [profile] of walls)
+for (const [profile] of profiles)
   report({ name: `${profile}: memory of a pod that sleeps`, value: median(await memory(host.client, node, profile)), unit: 'MiB' }) // prettier-ignore
-for (const [profile, { bytes }] of walls) {
+for (const [profile, { bytes }] of profiles) {
   const calls: number[] = []
   for (let i = 0; i < KEPT; i++) calls.push(await places.get(profile)!.call(`kept-${i}`, bytes))
   report({ name: `${profile}: a system call`, value: median(calls), unit: 'µs' })

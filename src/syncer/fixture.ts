@@ -63,7 +63,7 @@ export function tenantView({
   closed = [],
   taints = [],
   rules = {},
-  isolation: walls = {},
+  isolation = {},
   nameServers = [],
   namespaces = {},
   servers = [],
@@ -97,7 +97,7 @@ export function tenantView({
   return {
     tenant,
     rules: { ...defaultRules, ...rules },
-    walls: { ...defaultIsolation, ...walls },
+    isolation: { ...defaultIsolation, ...isolation },
     nameServers,
     closedNodes: () => closed,
     labelledNodes: { keys: new Set(Object.keys(labelled)), nodes: () => nodesWith(labelled) },

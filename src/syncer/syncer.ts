@@ -62,10 +62,10 @@ export interface SyncerOptions {
    * Waits for the tenant's fair share of the event loop before each work item, as its API requests do. Returns
    * undefined if the item may start at once.
    *
-   * @param underWay the tenant's work items in flight, including this one
+   * @param inFlight the tenant's work items in flight, including this one
    * @default no waiting
    */
-  turn?(tenant: Tenant, underWay: number): Promise<void> | undefined
+  turn?(tenant: Tenant, inFlight: number): Promise<void> | undefined
   /** Workers per queue. The concurrency limiter restricts `down` further. @default 256, 256, 8 and 32 */
   readonly workers?: Partial<Record<Direction, number>>
   /** Milliseconds between periodic resyncs. 0 disables them. @default 60000 */

@@ -57,7 +57,7 @@ export interface Tenant {
 export interface TenantView {
   readonly tenant: Tenant
   readonly rules: HostRules
-  readonly walls: IsolationPolicy
+  readonly isolation: IsolationPolicy
   /** Addresses of the cluster's DNS server. If empty, pods use the host's DNS. */
   readonly nameServers: readonly string[]
   /** Names of tenant nodes that take no new pods (cordoned, or tainted NoSchedule) for a pod with these tolerations. */
@@ -124,7 +124,7 @@ export type Translation =
       /** Annotations that the syncer itself needs on the host object. */
       readonly annotations?: StringMap
       /** Warnings about the parts that reach the host differently from how the tenant wrote them. */
-      readonly told?: readonly string[]
+      readonly warnings?: readonly string[]
     }
   /** The object is rejected. An existing host object stays unchanged. */
   | { readonly refused: string }

@@ -43,11 +43,11 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
   start('outside', join(kubernetesDir(), 'agnhost'), 'netexec', `--http-port=${PORT}`)
   start('kube-router', plugin, '--run-firewall=true', '--run-router=false', '--run-service-proxy=false', `--hostname-override=${node.name}`, `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`, '--service-cluster-ip-range=10.96.0.0/16', '--health-port=0', '--metrics-port=0') // prettier-ignore
   await startManager(node)
-  await tenantryOn(node, 'create', 'walled', '--set', 'isolation.networkPolicy.enabled=true')
+  await tenantryOn(node, 'create', 'isolated', '--set', 'isolation.networkPolicy.enabled=true')
   await tenantryOn(node, 'create', 'other')
   using ends = new DisposableStack()
-  const [walled, other, host] = [
-    ends.use(await adminOf(node, 'walled')),
+  const [isolated, other, host] = [
+    ends.use(await adminOf(node, 'isolated')),
     ends.use(await adminOf(node, 'other')),
     ends.use(new Kubectl(join(kubernetesDir(), 'kubectl'), node.kubeconfig)),
   ]
@@ -56,9 +56,9 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
     await who.run(`wait --for=condition=Ready pod/${name} --timeout=300s`)
     return who.run(`get pod ${name} -o jsonpath={.status.podIP}`)
   }
-  await walled.run('create -f -', { stdin: JSON.stringify(service) })
-  const [mine, theirs, hosts] = [await run(walled, 'web'), await run(other, 'web'), await run(host, 'web')]
-  await run(walled, 'shell')
+  await isolated.run('create -f -', { stdin: JSON.stringify(service) })
+  const [mine, theirs, hosts] = [await run(isolated, 'web'), await run(other, 'web'), await run(host, 'web')]
+  await run(isolated, 'shell')
 
   const reaches = async (who: Kubectl, pod: string, where: string): Promise<boolean> => {
     const words = [
@@ -80,7 +80,7 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
   /** Checks which destinations the tenant's pod can and cannot reach. */
   const holds = async (): Promise<void> => {
     for (const where of ['http://web/hostname', at(mine), 'https://kubernetes.default/version', at(WORLD)])
-      await eventually(`it reaches ${where}`, () => reaches(walled, 'shell', where))
+      await eventually(`it reaches ${where}`, () => reaches(isolated, 'shell', where))
     for (const where of [
       at(theirs),
       at(hosts),
@@ -90,12 +90,12 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
       `https://${node.address}:10250/`,
     ])
       // prettier-ignore
-      assert.equal(await reaches(walled, 'shell', where), false, where)
+      assert.equal(await reaches(isolated, 'shell', where), false, where)
   }
 
   await t.test('its pods reach each other, their servers and the world, and nothing of the host', async () => {
     await eventually('it is open without one', () => reaches(other, 'web', at(hosts)))
-    await eventually('the wall stands', async () => !(await reaches(walled, 'shell', at(hosts))))
+    await eventually('the wall stands', async () => !(await reaches(isolated, 'shell', at(hosts))))
     await holds()
   })
 
@@ -107,13 +107,13 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
 
   await t.test('policies of the tenant open nothing in it, and hold within', async () => {
     const everything = { podSelector: {}, policyTypes: ['Ingress', 'Egress'], ingress: [{}], egress: [{}, { to: [{ ipBlock: { cidr: '0.0.0.0/0' } }] }] } // prettier-ignore
-    await walled.run('create -f -', { stdin: JSON.stringify(policy('everything', everything)) })
+    await isolated.run('create -f -', { stdin: JSON.stringify(policy('everything', everything)) })
     await eventually('it is on the host', async () => (await host.run('get networkpolicies -A')).includes('everything'))
     await holds()
     assert.equal(await reaches(other, 'web', at(mine)), false)
-    await walled.run('delete networkpolicy everything')
+    await isolated.run('delete networkpolicy everything')
     const closed = { podSelector: { matchLabels: { app: 'web' } }, policyTypes: ['Ingress'] }
-    await walled.run('create -f -', { stdin: JSON.stringify(policy('closed', closed)) })
-    await eventually('nobody gets in', async () => !(await reaches(walled, 'shell', at(mine))))
+    await isolated.run('create -f -', { stdin: JSON.stringify(policy('closed', closed)) })
+    await eventually('nobody gets in', async () => !(await reaches(isolated, 'shell', at(mine))))
   })
 })

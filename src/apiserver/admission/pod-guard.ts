@@ -30,8 +30,8 @@ export function podGuard(guard: () => PodGuard | undefined): AdmissionPlugin {
       const { object, operation, call } = request
       const why = guard()?.refusal(object)
       if (why !== undefined) throw admissionDenied(request, why)
-      const told = operation === 'CREATE' ? guard()?.warning?.(object) : undefined
-      if (told !== undefined) warn(call, `the pod waits: ${told}`)
+      const warning = operation === 'CREATE' ? guard()?.warning?.(object) : undefined
+      if (warning !== undefined) warn(call, `the pod waits: ${warning}`)
     },
   }
 }

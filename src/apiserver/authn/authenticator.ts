@@ -63,11 +63,11 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
   // A connection shows one buffer with all its requests, and takes it along when it ends.
   const certificates = new WeakMap<Buffer, CertificateUser | 'nobody' | 'wrong'>()
   const { clock } = options
-  let told = -Infinity
+  let lastLoggedAt = -Infinity
   const refused = ({ problem }: { readonly problem: string }): void => {
     const now = clock.steady()
-    if (problem === '' || now - told < QUIET) return
-    told = now
+    if (problem === '' || now - lastLoggedAt < QUIET) return
+    lastLoggedAt = now
     options.onRefused?.(problem.slice(0, MAX_REASON))
   }
 

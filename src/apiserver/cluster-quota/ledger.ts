@@ -49,7 +49,7 @@ export class QuotaLedger {
     const { limits: __, ...after } = allowance
     this.#allowance = allowance
     if (equalJson(before, after)) return
-    const open = new Map([...this.#tallies].map(([prefix, tally]) => [prefix, [...tally.underWay]]))
+    const open = new Map([...this.#tallies].map(([prefix, tally]) => [prefix, [...tally.inFlight]]))
     this.close()
     const names = Object.keys(allowance.quota ?? {})
     const counted = names.flatMap((name) => countedBy(name) ?? [])
@@ -58,11 +58,11 @@ export class QuotaLedger {
       const evaluator = this.#evaluatorOf(group, resource)
       const own = names.filter((name) => evaluator?.covers(name) === true)
       if (evaluator === undefined || own.length === 0 || this.#tallies.has(prefix)) continue
-      const underWay = open.get(prefix) ?? []
+      const inFlight = open.get(prefix) ?? []
       const onChange = () => this.#changed()
       this.#tallies.set(
         prefix,
-        new UsageCounter({ range: this.#range, prefix, evaluator, names: own, underWay, onChange }),
+        new UsageCounter({ range: this.#range, prefix, evaluator, names: own, inFlight, onChange }),
       )
       const kind = findRetainable(prefix)
       if (kind !== undefined)

@@ -22,7 +22,7 @@ export interface UsageCounterOptions {
   /** The limited quota resource names that apply to this resource. */
   readonly names: readonly string[]
   /** Keys of writes that may be in flight. */
-  readonly underWay: Iterable<string>
+  readonly inFlight: Iterable<string>
   onChange(): void
 }
 
@@ -44,11 +44,11 @@ export class UsageCounter {
   #stopped = false
 
   constructor(options: UsageCounterOptions) {
-    const { range, prefix, evaluator, names, underWay, onChange } = options
+    const { range, prefix, evaluator, names, inFlight, onChange } = options
     this.#options = options
     this.evaluator = evaluator
     this.#sum = new Map(names.map((name) => [name, ZERO]))
-    for (const key of underWay) this.#settle(key)
+    for (const key of inFlight) this.#settle(key)
     const { entries, revision } = range.list(prefix)
     this.#stop = range.watch(prefix, revision, ({ type, entry, previous }) => {
       if (previous !== undefined) this.#count(this.#usage(previous), subtractQuantities)
@@ -118,7 +118,7 @@ export class UsageCounter {
     return this.#sum
   }
 
-  get underWay(): Iterable<string> {
+  get inFlight(): Iterable<string> {
     return this.#pending.keys()
   }
 

@@ -74,7 +74,7 @@ const REPEATABLE = new Set(['GET', 'HEAD', 'OPTIONS'])
 const STALE = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'])
 
 /** The resolved destination of one call. */
-interface Way {
+interface Route {
   readonly origin: string
   readonly path: string
   readonly serverName: string
@@ -123,9 +123,9 @@ export class DialPools {
       call: (options) => this.#call(prefix, options, services, bounds, closed.signal),
       connect: (options) =>
         this.#stream(prefix, options, closed.signal, async (signal) => {
-          const way = await wayTo(options.destination, services)
+          const route = await resolveRoute(options.destination, services)
           const { context } = this.#trusts.get(options.caBundle, options.client)
-          return this.#secure(way, context, options.insecure === true, bounds, signal)
+          return this.#secure(route, context, options.insecure === true, bounds, signal)
         }),
       dial: (options) =>
         this.#stream(prefix, options, closed.signal, (signal) => this.#endpoint(options, bounds, signal)),
@@ -158,7 +158,7 @@ export class DialPools {
     let leave: ReleaseCall | undefined
     try {
       leave = await this.#turn(cluster, over.signal)
-      const way = await wayTo(options.destination, services)
+      const route = await resolveRoute(options.destination, services)
       over.signal.throwIfAborted()
       const trust = this.#trusts.get(options.caBundle, options.client)
       const take = (bytes: number) => {
@@ -167,10 +167,10 @@ export class DialPools {
         return true
       }
       for (let first = true; ; first = false) {
-        const kept = this.#poolFor(cluster, way, trust, options.insecure === true, bounds, closed)
+        const kept = this.#poolFor(cluster, route, trust, options.insecure === true, bounds, closed)
         const reused = kept.answered
         try {
-          const answer = await requestBuffered(kept.pool, requestOf(way, options), { signal: over.signal, take })
+          const answer = await requestBuffered(kept.pool, requestOf(route, options), { signal: over.signal, take })
           kept.answered = true
           return answer
         } catch (error) {
@@ -234,10 +234,10 @@ export class DialPools {
       return startTls(stream, port, { serverName: host, context, insecure, signal, now: () => this.#clock.now() })
     }
     const targets = await this.#reachable(host, port, bounds, vet)
-    const way = { targets, port, signal }
-    if (plain) return connectPlainly(way)
+    const route = { targets, port, signal }
+    if (plain) return connectPlainly(route)
     const { context } = this.#trusts.get(undefined, client)
-    return connectTls({ ...way, serverName: host, context, insecure, now: () => this.#clock.now() })
+    return connectTls({ ...route, serverName: host, context, insecure, now: () => this.#clock.now() })
   }
 
   async #turn(cluster: string, signal: AbortSignal): Promise<ReleaseCall> {
@@ -258,9 +258,16 @@ export class DialPools {
     return leave
   }
 
-  #poolFor(cluster: string, way: Way, trust: TlsContext, insecure: boolean, bounds: Bounds, closed: AbortSignal): Kept {
-    const where = `${joinHostPort(way.host, way.port)}${way.through === undefined ? '' : ' through'}`
-    const key = `${cluster}${trust.id} ${insecure} ${way.origin} ${where}`
+  #poolFor(
+    cluster: string,
+    route: Route,
+    trust: TlsContext,
+    insecure: boolean,
+    bounds: Bounds,
+    closed: AbortSignal,
+  ): Kept {
+    const where = `${joinHostPort(route.host, route.port)}${route.through === undefined ? '' : ' through'}`
+    const key = `${cluster}${trust.id} ${insecure} ${route.origin} ${where}`
     const now = this.#clock.steady()
     let kept = this.#kept.get(key)
     if (kept !== undefined) {
@@ -272,7 +279,7 @@ export class DialPools {
     }
     if (kept === undefined) {
       this.#sweep(now)
-      kept = { pool: this.#makePool(way, trust, insecure, bounds, closed), since: now, used: now, answered: false }
+      kept = { pool: this.#makePool(route, trust, insecure, bounds, closed), since: now, used: now, answered: false }
     }
     kept.used = now
     this.#kept.set(key, kept)
@@ -288,8 +295,8 @@ export class DialPools {
     }
   }
 
-  #makePool(way: Way, trust: TlsContext, insecure: boolean, bounds: Bounds, closed: AbortSignal): Pool {
-    return new (undici().Pool)(way.origin, {
+  #makePool(route: Route, trust: TlsContext, insecure: boolean, bounds: Bounds, closed: AbortSignal): Pool {
+    return new (undici().Pool)(route.origin, {
       allowH2: false,
       pipelining: 1,
       // Each call has its own deadline.
@@ -300,7 +307,7 @@ export class DialPools {
       connect: (_, done) => {
         // Do not use the call's signal, because another waiting call may use this connection.
         const signal = AbortSignal.any([AbortSignal.timeout(CONNECT), closed])
-        this.#secure(way, trust.context, insecure, bounds, signal).then(
+        this.#secure(route, trust.context, insecure, bounds, signal).then(
           (socket) => done(null, socket),
           (error: unknown) => done(error as Error, null),
         )
@@ -308,8 +315,8 @@ export class DialPools {
     })
   }
 
-  async #secure(way: Way, context: TlsContext['context'], insecure: boolean, bounds: Bounds, signal: AbortSignal) {
-    const { host, port, serverName, through } = way
+  async #secure(route: Route, context: TlsContext['context'], insecure: boolean, bounds: Bounds, signal: AbortSignal) {
+    const { host, port, serverName, through } = route
     const tls = { serverName, context, insecure, signal, now: () => this.#clock.now() }
     if (through !== undefined) return startTls(await through(signal), port, tls)
     const targets = await this.#reachable(host, port, bounds)
@@ -328,8 +335,8 @@ export class DialPools {
     for (const address of found) if (!(await vacant(address))) occupied.push(address)
     if (found.length > 0 && occupied.length === 0) throw connectionRefused(found[0]!, port)
     const targets = occupied.flatMap((address): Target[] => {
-      const way = reach.way(address)
-      return way === 'no' ? [] : [{ address, home: way === 'home' }]
+      const route = reach.way(address)
+      return route === 'no' ? [] : [{ address, home: route === 'home' }]
     })
     if (targets.length > 0) return targets
     throw egressDenied(found[0] ?? host, port)
@@ -374,12 +381,12 @@ function deadline(timeout: number, outer: AbortSignal | undefined, closed: Abort
   }
 }
 
-function requestOf(way: Way, { method, query, headers, body }: CallOptions): Dispatcher.DispatchOptions {
-  const path = query === undefined || query === '' ? way.path : `${way.path}?${query}`
+function requestOf(route: Route, { method, query, headers, body }: CallOptions): Dispatcher.DispatchOptions {
+  const path = query === undefined || query === '' ? route.path : `${route.path}?${query}`
   return { method: method as 'POST', path, headers, body: body ?? null }
 }
 
-async function wayTo(destination: Destination, services: ServiceResolver): Promise<Way> {
+async function resolveRoute(destination: Destination, services: ServiceResolver): Promise<Route> {
   if ('url' in destination) {
     const url = new URL(destination.url)
     if (url.protocol !== 'https:')
@@ -393,8 +400,8 @@ async function wayTo(destination: Destination, services: ServiceResolver): Promi
   const serverName = `${name}.${namespace}.svc`
   const url = new URL(`https://${serverName}:${port}`)
   url.pathname = path
-  const way = { origin: url.origin, path: url.pathname, serverName, host, port: at }
-  return through === undefined ? way : { ...way, through }
+  const route = { origin: url.origin, path: url.pathname, serverName, host, port: at }
+  return through === undefined ? route : { ...route, through }
 }
 
 /** The address as errors name it: `https://webhook.system.svc:443/validate?timeout=10s`. */

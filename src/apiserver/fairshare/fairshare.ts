@@ -134,8 +134,8 @@ export class FairShare {
   }
 
   /** Requests event-loop time for background work: see {@link TimeSlicer.follow}. */
-  follow(cluster: string, underWay: number): Promise<void> | undefined {
-    return this.#turns.follow(cluster, underWay)
+  follow(cluster: string, inFlight: number): Promise<void> | undefined {
+    return this.#turns.follow(cluster, inFlight)
   }
 
   /** Takes seats as soon as there are some. @throws as {@link admit} */

@@ -67,9 +67,9 @@ describe('TimeSlicer', () => {
   test('heavy background work yields only while another tenant is active', async () => {
     const loop = new Loop(1)
     /** Whether the last of three pieces has to wait. */
-    const waits = async (id: string, underWay = 64): Promise<boolean> => {
+    const waits = async (id: string, inFlight = 64): Promise<boolean> => {
       const turns = [0, 1, 2].map(() => {
-        const turn = loop.turns.follow(id, underWay)
+        const turn = loop.turns.follow(id, inFlight)
         if (turn === undefined) loop.now += 1
         return turn
       })

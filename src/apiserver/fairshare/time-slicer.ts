@@ -173,11 +173,11 @@ export class TimeSlicer {
    * tenant with a few tasks in flight continues immediately. A tenant with thousands would lengthen every event-loop
    * tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits, but only while other tenants send
    * requests or have little in flight, because long ticks are more efficient: more work shares a commit.
-   * @param underWay the tenant's in-flight tasks of this kind, including this one
+   * @param inFlight the tenant's in-flight tasks of this kind, including this one
    */
-  follow(id: string, underWay: number): Promise<void> | undefined {
+  follow(id: string, inFlight: number): Promise<void> | undefined {
     const now = this.#clock()
-    if (underWay > FEW) {
+    if (inFlight > FEW) {
       if (this.#busy.size >= REMEMBERED && !this.#busy.has(id))
         for (const [other, until] of this.#busy) if (until <= now) this.#busy.delete(other)
       this.#busy.set(id, now + WAVE)

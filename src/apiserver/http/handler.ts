@@ -150,7 +150,7 @@ async function answer(
 ): Promise<void> {
   const long = deadline === undefined
   const { exchange } = reply
-  const user = await whoAsks(options, info, reply, long)
+  const user = await authenticateRequest(options, info, reply, long)
   const open = long ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster) : undefined
   const counted = count(options, info, long)
   try {
@@ -162,7 +162,7 @@ async function answer(
     const seats = many(info) ? LIST_COST : 1
     const flowing = flow === undefined ? undefined : options.metrics?.flow.flow(flow.schema, flow.level)
     const asked = seat(options, info, exchange, seats, flow !== undefined && isUrgent(flow))
-    const held = asked instanceof Promise ? await inTurn(options, info, reply, asked, seats, flowing) : asked
+    const held = asked instanceof Promise ? await waitForSeat(options, info, reply, asked, seats, flowing) : asked
     reply.seat = held
     // The syncer has its own limits, and would only relist if its watch were aborted.
     if (user !== SYNCER_USER) reply.cluster = options.fairShare?.cluster
@@ -219,7 +219,7 @@ function count(options: HandlerOptions, info: RequestInfo, long: boolean): (() =
 }
 
 /** Waits for a seat and records the wait in the metrics. */
-async function inTurn(
+async function waitForSeat(
   options: HandlerOptions,
   info: RequestInfo,
   reply: Reply,
@@ -300,7 +300,12 @@ function attributesOf(info: RequestInfo, user: UserInfo): Attributes {
 }
 
 /** Returns the user that the request acts as. Starts the audit record once the caller is known. */
-async function whoAsks(options: HandlerOptions, info: RequestInfo, reply: Reply, long: boolean): Promise<UserInfo> {
+async function authenticateRequest(
+  options: HandlerOptions,
+  info: RequestInfo,
+  reply: Reply,
+  long: boolean,
+): Promise<UserInfo> {
   const { exchange } = reply
   const asking = await authenticated(options, reply)
   const attributes = attributesOf(info, asking ?? nobody)

@@ -10,10 +10,10 @@ export function reviewToken(object: KubeObject, tokens: TokenSource): KubeObject
   const { token = '', audiences = [] } = (object['spec'] ?? {}) as { token?: string; audiences?: readonly string[] }
   if (token === '') throw errors.badRequest('token is required for TokenReview in authentication')
   const result = audiences.length === 0 ? tokens.check(token) : tokens.check(token, audiences)
-  return result instanceof Promise ? result.then((found) => told(object, found)) : told(object, result)
+  return result instanceof Promise ? result.then((found) => buildReview(object, found)) : buildReview(object, result)
 }
 
-function told(object: KubeObject, result: TokenResult): KubeObject {
+function buildReview(object: KubeObject, result: TokenResult): KubeObject {
   if (result.user !== undefined) {
     const status = { authenticated: true, user: userFields(result.user), audiences: result.audiences }
     return { ...object, status }

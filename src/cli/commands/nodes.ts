@@ -52,7 +52,7 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
   const log = createStderrLog('info')
   const over = Promise.withResolvers<void>()
   signal.addEventListener('abort', () => over.resolve(), { once: true })
-  const tenure = new LeaderElector({
+  const elector = new LeaderElector({
     host: host.client,
     clock: systemClock,
     lease: LEASE.name,
@@ -66,7 +66,7 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
     },
   })
   try {
-    await tenure.acquire({ namespace: LEASE.namespace, data: randomUUID() }, signal)
+    await elector.acquire({ namespace: LEASE.namespace, data: randomUUID() }, signal)
   } catch (error) {
     if (signal.aborted) return
     if (!(error instanceof LeaseHeldError)) throw toCliError(error, `cannot join nodes to ${host.label}`)
@@ -74,11 +74,11 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
     throw new CliError(`another "tenantry nodes" is already simulating nodes for ${host.label}`, exitCodes.failed, hint)
   }
   const engine = new ControllerEngine({ log })
-  const client = new FencedClient(host.client, tenure)
+  const client = new FencedClient(host.client, elector)
   const running = engine.add({ id: 'nodes', client }, joiningNodes(nodes, there.items))
   process.stdout.write(`${nodes} simulated nodes are joining ${host.label}\n`)
   await over.promise
   running.stop()
   await engine.close()
-  await tenure.release()
+  await elector.release()
 }

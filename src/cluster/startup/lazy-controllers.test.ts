@@ -8,11 +8,11 @@ import { LazyControllers } from './lazy-controllers.ts'
 
 type Named = LazyController<ClusterFacts> & { readonly name: string }
 
-const sleeper = (name: string, rest: Omit<Named, 'name' | 'of'>): Named => ({ name, of: () => undefined, ...rest })
+const lazy = (name: string, rest: Omit<Named, 'name' | 'of'>): Named => ({ name, of: () => undefined, ...rest })
 const ALL = [
-  sleeper('jobs', { kinds: new Set(['batch/jobs/', 'core/pods/']) }),
-  sleeper('claims', { kinds: new Set(['core/persistentvolumeclaims/']) }),
-  sleeper('garbage', { words: ['"ownerReferences"'] }),
+  lazy('jobs', { kinds: new Set(['batch/jobs/', 'core/pods/']) }),
+  lazy('claims', { kinds: new Set(['core/persistentvolumeclaims/']) }),
+  lazy('garbage', { words: ['"ownerReferences"'] }),
 ]
 
 const put = (range: Range, key: string, text = '{}') =>
@@ -22,7 +22,7 @@ test('LazyControllers starts a controller once, with the first object that conce
   const range = await memoryStore().open('one')
   await put(range, 'core/pods/a/old')
   const awake: string[] = []
-  const sleepers = new LazyControllers(range, ALL, (one) => void awake.push((one as Named).name), range.revision + 1)
+  const controllers = new LazyControllers(range, ALL, (one) => void awake.push((one as Named).name), range.revision + 1)
   await put(range, 'core/pods/a/known')
   await put(range, 'core/secrets/a/one')
   assert.deepEqual(awake, [])
@@ -31,7 +31,7 @@ test('LazyControllers starts a controller once, with the first object that conce
   assert.deepEqual(awake, ['jobs'])
   await put(range, 'core/secrets/a/two', '{"metadata":{"ownerReferences":[]}}')
   assert.deepEqual(awake, ['jobs', 'garbage'])
-  sleepers.startAll()
+  controllers.startAll()
   await put(range, 'core/persistentvolumeclaims/a/one')
   assert.deepEqual(awake, ['jobs', 'garbage', 'claims'])
 })
@@ -40,17 +40,17 @@ test('LazyControllers starts a controller for existing objects, and none after s
   const range = await memoryStore().open('one')
   await put(range, 'core/pods/a/old')
   const awake: string[] = []
-  const all = [...ALL, sleeper('restores', { kinds: new Set(['core/namespaces/']), restores: true })]
-  const sleepers = new LazyControllers(range, all, (one) => void awake.push((one as Named).name), undefined)
+  const all = [...ALL, lazy('restores', { kinds: new Set(['core/namespaces/']), restores: true })]
+  const controllers = new LazyControllers(range, all, (one) => void awake.push((one as Named).name), undefined)
   assert.deepEqual(awake, ['jobs', 'restores'])
-  sleepers.stop()
+  controllers.stop()
   await put(range, 'core/persistentvolumeclaims/a/one')
   assert.equal(awake.length, 2)
 })
 
 test("LazyControllers matches only objects that contain a controller's words, including existing objects", async () => {
   const range = await memoryStore().open('one')
-  const seats = [sleeper('seats', { kinds: new Set(['core/nodes/']), words: ['"seats"'] })]
+  const seats = [lazy('seats', { kinds: new Set(['core/nodes/']), words: ['"seats"'] })]
   const awake: string[] = []
   const begin = () => new LazyControllers(range, seats, (one) => void awake.push((one as Named).name), undefined)
   await put(range, 'core/nodes//a')

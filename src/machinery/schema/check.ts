@@ -315,7 +315,7 @@ export function compileCheck(schema: SchemaProps, use: Use, root = false): Check
     const { list } = errors
     const before = list.length
     check(value, old, path, errors)
-    if (junction !== undefined) errors.tellOnce(before)
+    if (junction !== undefined) errors.deduplicate(before)
     // An invalid but unchanged value passes, because a schema may be tightened after objects exist.
     if (list.length > before && old !== undefined && unchanged(schema, value, old, errors.same)) list.length = before
   }

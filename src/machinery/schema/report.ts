@@ -38,15 +38,15 @@ export class Report {
   }
 
   /** Removes duplicates among the errors found since then, because alternatives repeat the schema's own errors. */
-  tellOnce(since: number): void {
+  deduplicate(since: number): void {
     const { list } = this
     if (list.length < since + 2) return
-    const told = new Set<string>()
+    const seen = new Set<string>()
     let end = since
     for (let i = since; i < list.length; i++) {
       const key = `${list[i]!.field}\n${list[i]!.message}`
-      if (!told.has(key)) list[end++] = list[i]!
-      told.add(key)
+      if (!seen.has(key)) list[end++] = list[i]!
+      seen.add(key)
     }
     list.length = end
   }

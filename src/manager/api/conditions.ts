@@ -14,12 +14,12 @@ interface Condition {
 /** Replaces conditions of the same type with the given ones. The transition time changes only with the status. */
 export function withConditions<C extends Condition>(
   before: readonly C[],
-  told: readonly (readonly [type: C['type'], status: C['status'], reason: string, message: string])[],
+  updates: readonly (readonly [type: C['type'], status: C['status'], reason: string, message: string])[],
   { now, generation }: { readonly now: number; readonly generation: number },
 ): readonly C[] {
   const lastTransitionTime = timestamp(now)
   let all = before
-  for (const [type, status, reason, message] of told) {
+  for (const [type, status, reason, message] of updates) {
     all = setCondition(all, { type, status, reason, message, lastTransitionTime, observedGeneration: generation } as C)
   }
   return all

@@ -12,15 +12,15 @@ test('resolveIsolation defaults to shared nodes and the baseline standard', () =
 
 test('resolveIsolation requires a RuntimeClass for the profile sandboxed', () => {
   const networkPolicy = { enabled: true }
-  const walls = { podSecurity: 'baseline', runtimeClass: 'gvisor', runtimeClasses: ['gvisor'], networkPolicy }
-  assert.deepEqual(resolveIsolation({ profile: 'sandboxed' }, owner, { sandbox: 'gvisor' }), walls)
-  assert.deepEqual(resolveIsolation({ profile: 'sandboxed', runtimeClass: 'gvisor' }, owner), walls)
+  const isolation = { podSecurity: 'baseline', runtimeClass: 'gvisor', runtimeClasses: ['gvisor'], networkPolicy }
+  assert.deepEqual(resolveIsolation({ profile: 'sandboxed' }, owner, { sandbox: 'gvisor' }), isolation)
+  assert.deepEqual(resolveIsolation({ profile: 'sandboxed', runtimeClass: 'gvisor' }, owner), isolation)
   assert.throws(() => resolveIsolation({ profile: 'sandboxed' }, owner), IsolationError)
 })
 
 test('resolveIsolation accepts services: node only if the node agent is installed', () => {
-  const walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
-  assert.deepEqual(resolveIsolation({ services: 'node' }, owner, { gate: 'tenantry:1' }), walls)
+  const isolation = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
+  assert.deepEqual(resolveIsolation({ services: 'node' }, owner, { gate: 'tenantry:1' }), isolation)
   assert.deepEqual(resolveIsolation({ services: 'host' }, owner, { gate: 'tenantry:1' }).gate, undefined)
   assert.throws(
     () => resolveIsolation({ services: 'node' }, owner),
@@ -42,13 +42,13 @@ test('resolveIsolation selects dedicated nodes by a label', () => {
 })
 
 test('resolveIsolation takes network isolation from the profile, unless the spec overrides it', () => {
-  const wallOf = (isolation: object, defaults = {}) => resolveIsolation(isolation, owner, defaults).networkPolicy
-  assert.deepEqual(wallOf({ profile: 'dedicated' }), { enabled: true })
-  assert.equal(wallOf({ profile: 'dedicated', networkPolicy: { enabled: false } }), undefined)
-  assert.equal(wallOf({}), undefined)
-  assert.deepEqual(wallOf({ networkPolicy: {} }), { enabled: true })
-  assert.deepEqual(wallOf({}, { networkPolicy: {} }), { enabled: true })
-  assert.equal(wallOf({ networkPolicy: { enabled: false } }, { networkPolicy: {} }), undefined)
+  const policyOf = (isolation: object, defaults = {}) => resolveIsolation(isolation, owner, defaults).networkPolicy
+  assert.deepEqual(policyOf({ profile: 'dedicated' }), { enabled: true })
+  assert.equal(policyOf({ profile: 'dedicated', networkPolicy: { enabled: false } }), undefined)
+  assert.equal(policyOf({}), undefined)
+  assert.deepEqual(policyOf({ networkPolicy: {} }), { enabled: true })
+  assert.deepEqual(policyOf({}, { networkPolicy: {} }), { enabled: true })
+  assert.equal(policyOf({ networkPolicy: { enabled: false } }, { networkPolicy: {} }), undefined)
   for (const [networkPolicy, message] of [
     [
       { publicEgress: { cidr: '10.0.0.0' } },
@@ -61,7 +61,7 @@ test('resolveIsolation takes network isolation from the profile, unless the spec
     [{ ingress: [{ from: [{}] }] }, /networkPolicy\.ingress\[0\]\.from\[0\]: .*must specify a peer/],
     [{ egress: [{ ports: [{ port: 0 }] }] }, /networkPolicy\.egress\[0\]\.ports\[0\]\.port: .* must be between/],
   ] as const)
-    assert.throws(() => wallOf({ networkPolicy }), message)
+    assert.throws(() => policyOf({ networkPolicy }), message)
 })
 
 test('resolveIsolation applies the default podSecurity to every profile but trusted, unless the spec sets its own', () => {

@@ -27,7 +27,7 @@ const never = new AbortController().signal
 const seconds = 3600
 
 /** An elector whose clocks are set by hand. */
-function tenure(client: Client = host.client, life = seconds) {
+function createElector(client: Client = host.client, life = seconds) {
   const clock = { now: Date.now(), steady: 0 }
   const lost: string[] = []
   let returned = 0
@@ -45,7 +45,7 @@ function tenure(client: Client = host.client, life = seconds) {
 const holding = (place?: string) => ({ namespace: 'default', data: 'one', ...(place !== undefined && { place }) })
 
 test('LeaderElector renews before writing after a suspend or a clock change', async () => {
-  const { made, clock, lost, returned } = tenure()
+  const { made, clock, lost, returned } = createElector()
   await made.acquire(holding(), never)
   for (const which of ['now', 'steady'] as const) {
     assert.equal(made.isLeader, true)
@@ -64,7 +64,7 @@ test('LeaderElector renews before writing after a suspend or a clock change', as
 })
 
 test('LeaderElector acquires at once from a holder of the same place, which stops writing', async () => {
-  const [one, two] = [tenure(), tenure()]
+  const [one, two] = [createElector(), createElector()]
   await one.made.acquire(holding('here'), never)
   await two.made.acquire(holding('here'), never)
   one.clock.steady += seconds * 1000
@@ -77,7 +77,7 @@ test('LeaderElector acquires at once from a holder of the same place, which stop
 })
 
 test('LeaderElector does not reacquire a deleted Lease', async () => {
-  const { made, clock, lost } = tenure()
+  const { made, clock, lost } = createElector()
   await made.acquire(holding(), never)
   await host.client.delete(resources.leases, MANAGER_LEASE_NAME, { namespace: 'default' })
   clock.now += seconds * 1000
@@ -109,7 +109,7 @@ test('LeaderElector recognizes its own Lease if the response to the create was l
       return typeof value === 'function' ? (value.bind(target) as unknown) : value
     },
   })
-  const { made } = tenure(client, 1)
+  const { made } = createElector(client, 1)
   await host.client.delete(resources.leases, MANAGER_LEASE_NAME, { namespace: 'default' }).catch(() => undefined)
   await made.acquire(holding(), never)
   assert.equal(lost, 1)

@@ -12,12 +12,12 @@ import type { LeaderElector } from './elector.ts'
 export class FencedClient extends ClientMiddleware {
   readonly namespaces?: readonly string[]
   protected readonly inner: Client
-  readonly #tenure: LeaderElector
+  readonly #elector: LeaderElector
 
-  constructor(client: Client, tenure: LeaderElector) {
+  constructor(client: Client, elector: LeaderElector) {
     super()
     this.inner = client
-    this.#tenure = tenure
+    this.#elector = elector
     if (client.namespaces !== undefined) this.namespaces = client.namespaces
   }
 
@@ -27,6 +27,6 @@ export class FencedClient extends ClientMiddleware {
   }
 
   protected override write<T, Q extends object>(query: Q | undefined, send: Write<T, Q>): Promise<T> {
-    return this.#tenure.runAsLeader(() => send(this.inner, { ...query, guard: this.#tenure.guard } as Q))
+    return this.#elector.runAsLeader(() => send(this.inner, { ...query, guard: this.#elector.guard } as Q))
   }
 }

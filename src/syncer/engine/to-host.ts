@@ -298,11 +298,11 @@ export class ToHostReconciler {
 
   #translate({ session, kind, object, hostName: name }: SyncTarget, host?: KubeObject): TranslationResult {
     const translation = translateToHost(session, kind, object, host)
-    const { object: desired, warnings: told } = translation
+    const { object: desired, warnings } = translation
     if (desired === undefined) return translation
     // The warnings of an unchanged object were recorded when it was written.
     if (host === undefined || !isApplied(desired, host))
-      for (const why of told) this.#recordWarning(session, object, 'NotCarried', why)
+      for (const why of warnings) this.#recordWarning(session, object, 'NotCarried', why)
     desired.metadata.name = name
     desired.apiVersion = apiVersionOf(this.#host.resource(kind))
     return translation

@@ -13,9 +13,9 @@ export function findTranslationBlocker(
   session: Session,
   kind: SyncedKind,
   object: KubeObject,
-  { warnings: told }: TranslationResult,
+  { warnings }: TranslationResult,
 ): Blocker | undefined {
-  if (told.length > 0) return { reason: 'NotSynced', message: told.join('; ') }
+  if (warnings.length > 0) return { reason: 'NotSynced', message: warnings.join('; ') }
   const hasService = (namespace: string, name: string): boolean => session.get('Service', namespace, name) !== undefined
   return findDependency(session, kind, object, hasService)
 }

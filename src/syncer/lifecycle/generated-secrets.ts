@@ -48,7 +48,7 @@ export async function copyGeneratedSecrets(
   made: readonly GeneratedSecret[],
   recordWarning: RecordWarning,
 ): Promise<void> {
-  const { session, kind, object, hostObject: twin } = pair
+  const { session, kind, object, hostObject } = pair
   const resource = host.resource(kind)
   const ownedBy = ({ metadata }: KubeObject): OwnerReference => ({
     apiVersion: apiVersionOf(resource),
@@ -58,9 +58,10 @@ export async function copyGeneratedSecrets(
   })
   const namespace = object.metadata.namespace!
   for (const { name, host: hostName } of made) {
-    const found = await find(host, twin.metadata.namespace!, hostName)
+    const found = await find(host, hostObject.metadata.namespace!, hostName)
     if (found === undefined) continue
-    const secret = getGeneratedSecretOwner(found) === undefined ? await adopt(host, pair, found, ownedBy(twin)) : found
+    const secret =
+      getGeneratedSecretOwner(found) === undefined ? await adopt(host, pair, found, ownedBy(hostObject)) : found
     const existing = session.get('Secret', namespace, name)
     if (existing !== undefined && existing.metadata.annotations?.[annotations.view] !== MIRROR_MARKER) {
       recordWarning(
@@ -78,13 +79,13 @@ export async function copyGeneratedSecrets(
       if (typeof value === 'string' && !HOST_ONLY_KEY.test(key)) labels[key] = value
     }
     const copied = withoutHostKeys(secret.metadata.annotations, (value) =>
-      translateMessage(value, twin, object, session.tenant),
+      translateMessage(value, hostObject, object, session.tenant),
     )
     const copyAnnotations = {
       ...copied,
       [COPIED_KEYS_ANNOTATION]: JSON.stringify({ labels: Object.keys(labels), annotations: Object.keys(copied) }),
       [annotations.view]: MIRROR_MARKER,
-      [annotations.revision]: twin.metadata.resourceVersion!,
+      [annotations.revision]: hostObject.metadata.resourceVersion!,
       [SOURCE_VERSION_ANNOTATION]: secret.metadata.resourceVersion!,
     }
     const { client } = session.tenant

@@ -41,7 +41,7 @@ export function createHooks(context: HookContext, { legacyPods, nodes, requests,
       PersistentVolumeClaim: {
         ...retain('PersistentVolumeClaim'),
         beforeUpdate(session, claim) {
-          const exceeded = checkClaimLimits(claim, session.walls)
+          const exceeded = checkClaimLimits(claim, session.isolation)
           if (exceeded !== undefined) void context.recordWarning(session, claim, 'Outdated', exceeded)
         },
       },

@@ -6,7 +6,7 @@ import { defaultRules } from './host-rules.ts'
 import { createPodGuard } from '../resources/pod/guard.ts'
 
 test('the pod guard rejects isolation violations and warns about a CSI driver that is not allowed', async () => {
-  const guard = createPodGuard({ walls: { podSecurity: 'baseline' }, rules: defaultRules })
+  const guard = createPodGuard({ isolation: { podSecurity: 'baseline' }, rules: defaultRules })
   const cluster = await testCluster({ plugins: defaultPlugins({ podGuard: () => guard }) })
   assert.match(
     await captureStatusError(cluster.create('v1/pods', pod('agent', 'default', { hostPID: true }))),
@@ -23,6 +23,10 @@ test('the pod guard rejects isolation violations and warns about a CSI driver th
 test('the pod guard counts the overhead of allowed runtime classes', () => {
   const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
   const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }
-  const { allowance } = createPodGuard({ walls: { podSecurity: 'baseline', runtimeClass: 'gvisor' }, rules, overheads })
+  const { allowance } = createPodGuard({
+    isolation: { podSecurity: 'baseline', runtimeClass: 'gvisor' },
+    rules,
+    overheads,
+  })
   assert.deepEqual(allowance!.overheads, { gvisor: {}, 'kata-fc': { cpu: '250m' } })
 })

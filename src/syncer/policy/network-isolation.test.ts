@@ -57,11 +57,15 @@ suite('network isolation', () => {
 
   /** Whether traffic between a tenant pod and an address is allowed, given the tenant's policies. */
   const passes = (
-    wall: NetworkIsolation,
+    networkIsolation: NetworkIsolation,
     address: string,
     { way = 'to', port = 443, own = [], lost = false }: Story = {},
   ): boolean => {
-    const view = tenantView({ isolation: { networkPolicy: wall }, hostAddresses: hostAddresses(found), servers: [dns] })
+    const view = tenantView({
+      isolation: { networkPolicy: networkIsolation },
+      hostAddresses: hostAddresses(found),
+      servers: [dns],
+    })
     const names = Object.keys(ISOLATION_POLICIES) as (keyof typeof ISOLATION_POLICIES)[]
     const all = [
       ...names.map((name) => createIsolationPolicy('shop', name, 'u')),
@@ -147,10 +151,12 @@ suite('network isolation', () => {
   })
 
   test('intersects a tenant policy with the isolation rules', () => {
-    const wall = { egress: [{ to: [{ ipBlock: { cidr: '10.20.0.0/16' } }], ports: [{ port: 5000, endPort: 6000 }] }] }
+    const networkIsolation = {
+      egress: [{ to: [{ ipBlock: { cidr: '10.20.0.0/16' } }], ports: [{ port: 5000, endPort: 6000 }] }],
+    }
     const egress = [{ to: [{ ipBlock: { cidr: '10.20.1.0/24' } }], ports: [{ port: 5400, endPort: 7000 }] }]
     const own: PolicySpec[] = [{ podSelector: {}, policyTypes: ['Egress'], egress }]
-    const at = (address: string, port: number) => passes(wall, address, { port, own })
+    const at = (address: string, port: number) => passes(networkIsolation, address, { port, own })
     assert.deepEqual(
       [at('10.20.1.5', 5432), at('10.20.1.5', 5300), at('10.20.1.5', 6500), at('10.20.2.5', 5432), at('8.8.8.8', 443)],
       [true, false, false, false, false],

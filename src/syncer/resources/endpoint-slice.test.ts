@@ -43,9 +43,9 @@ test('endpoints with forbidden addresses are dropped, with one warning per reaso
   const at = (...addresses: string[]) => ({ addresses })
   const endpoints = [at('192.0.2.1'), at('192.0.2.66'), at('192.0.2.2', '192.0.2.67'), at('192.0.2.3')]
   const view = tenantView({ refused: ['192.0.2.66', '192.0.2.67'] })
-  const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; told: string[] }
+  const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; warnings: string[] }
   assert.deepEqual(made.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
-  assert.deepEqual(made.told, [
+  assert.deepEqual(made.warnings, [
     'endpoints[1] (192.0.2.66) is not synced to the host: it is refused; 1 more for the same reason',
   ])
 })

@@ -92,14 +92,14 @@ export const endpointSlices: Descriptor = {
           labels: {
             [SERVICE_NAME]: service,
             [MANAGED_BY]: HOST_MANAGED_BY,
-            ...getServiceRoutingLabel(view.walls, host),
+            ...getServiceRoutingLabel(view.isolation, host),
           },
         },
         addressType: slice.addressType,
         endpoints,
         ...(slice.ports !== undefined && { ports: slice.ports }),
       },
-      told: [...refused].map(
+      warnings: [...refused].map(
         ([why, { first, more }]) =>
           `${first} is not synced to the host: ${why}${more === 0 ? '' : `; ${more} more for the same reason`}`,
       ),

@@ -53,6 +53,8 @@ function translate(head: string, input: string): string {
     answer.annotations,
   )
   for (const note of ['applied', 'parts']) host.metadata.annotations![`tenantry.dev/${note}`] = '(hash)'
-  const told = [...(answer.told ?? []), ...missed.map((key) => `annotation ${key}`)].map((one) => `told: ${one}\n`)
-  return told.join('') + dump(JSON.parse(JSON.stringify(host)), { lineWidth: 160, noRefs: true, sortKeys: true })
+  const warnings = [...(answer.warnings ?? []), ...missed.map((key) => `annotation ${key}`)].map(
+    (one) => `warning: ${one}\n`,
+  )
+  return warnings.join('') + dump(JSON.parse(JSON.stringify(host)), { lineWidth: 160, noRefs: true, sortKeys: true })
 }

@@ -193,7 +193,7 @@ export const ingresses: Descriptor = {
         ...claimed.annotations,
         ...((annotatedClass !== undefined || ANNOTATED_CLASS.test(className!)) && { [CLASS_ANNOTATION]: className! }),
       },
-      told: claimed.warnings,
+      warnings: claimed.warnings,
     }
   },
 

@@ -120,7 +120,7 @@ function onHost(pod: ModelPod, index: number, view: TenantView): ModelPod {
 }
 
 /** The isolation policies of a namespace. */
-function wallsOn(namespace: string, view: TenantView): ModelCluster['policies'] {
+function isolationPoliciesOn(namespace: string, view: TenantView): ModelCluster['policies'] {
   return (Object.keys(ISOLATION_POLICIES) as (keyof typeof ISOLATION_POLICIES)[]).map((name) => {
     const made = networkPolicies.toHost(createIsolationPolicy(namespace, name, 'u'), view) as { object: KubeObject }
     return { namespace: made.object.metadata.namespace!, spec: made.object['spec'] }
@@ -159,10 +159,10 @@ for (const mode of ['namespaces', 'single'] as const) {
       return (networkPolicies.toHost(policy, view) as { object: KubeObject }).object['spec']
     }
 
-    for (const wall of [undefined, {}])
-      test(`the host allows the same connections as the virtual cluster${wall === undefined ? '' : ', within network isolation'}`, () => {
+    for (const networkIsolation of [undefined, {}])
+      test(`the host allows the same connections as the virtual cluster${networkIsolation === undefined ? '' : ', within network isolation'}`, () => {
         let [yes, no] = [0, 0]
-        for (let seed = 1; seed <= (wall === undefined ? 100 : 40); seed++) {
+        for (let seed = 1; seed <= (networkIsolation === undefined ? 100 : 40); seed++) {
           const d = dice(seed)
           const namespaces: Record<string, StringMap> = {}
           for (const name of NAMESPACES) {
@@ -176,11 +176,16 @@ for (const mode of ['namespaces', 'single'] as const) {
             namespaces,
             policies: Array.from({ length: 3 }, () => ({
               namespace: d.one(inhabited),
-              spec: randomSpec(d, wall === undefined ? BLOCKS : WHOLE_BLOCKS),
+              spec: randomSpec(d, networkIsolation === undefined ? BLOCKS : WHOLE_BLOCKS),
             })),
           }
           const policies = tenant.policies.map(({ namespace, spec }) => ({ metadata: { namespace }, spec }))
-          const view = tenantView({ mode, namespaces, policies, ...(wall && { isolation: { networkPolicy: wall } }) })
+          const view = tenantView({
+            mode,
+            namespaces,
+            policies,
+            ...(networkIsolation && { isolation: { networkPolicy: networkIsolation } }),
+          })
           const other = { ...view, tenant: { ...view.tenant, uid: 'other-uid' } }
           const hostNamespaces: Record<string, StringMap> = {
             team: { [METADATA_NAME]: 'team' },
@@ -197,8 +202,9 @@ for (const mode of ['namespaces', 'single'] as const) {
               spec: translate(spec, view, namespace),
             })),
           }
-          const walls = wall === undefined ? [] : inhabited.flatMap((namespace) => wallsOn(namespace, view))
-          const host: ModelCluster = { ...carried, policies: [...carried.policies, ...walls] }
+          const isolation =
+            networkIsolation === undefined ? [] : inhabited.flatMap((namespace) => isolationPoliciesOn(namespace, view))
+          const host: ModelCluster = { ...carried, policies: [...carried.policies, ...isolation] }
           const strangers = new Set<object>()
           // Foreign pods with the tenant's labels, in the same and in other namespaces. The tenant sees only their
           // addresses.
@@ -226,8 +232,9 @@ for (const mode of ['namespaces', 'single'] as const) {
               if (!('labels' in from) && !('labels' in to)) continue
               for (const protocol of PROTOCOLS)
                 for (const port of PORTS) {
-                  const walled = wall !== undefined && (strangers.has(hostFrom) || hostTo.ip.startsWith('10.1.1.'))
-                  const wanted = !walled && allows(tenant, { from, to, protocol, port })
+                  const isolated =
+                    networkIsolation !== undefined && (strangers.has(hostFrom) || hostTo.ip.startsWith('10.1.1.'))
+                  const wanted = !isolated && allows(tenant, { from, to, protocol, port })
                   // A named port belongs to the receiving pod. An external address has no named ports.
                   const receiver = 'labels' in to ? hostTo : { ...hostTo, ports: [] }
                   const connection: Connection = { from: hostFrom, to: receiver, protocol, port }
@@ -307,9 +314,9 @@ for (const mode of ['namespaces', 'single'] as const) {
       const from = [{ namespaceSelector: { matchLabels: { team: 'a' } } }]
       const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ from }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop', uid: 'u' }, spec } // prettier-ignore
-      const made = networkPolicies.toHost(policy, view) as { object: KubeObject; told: string[] }
+      const made = networkPolicies.toHost(policy, view) as { object: KubeObject; warnings: string[] }
       assert.equal(made.object['spec'].ingress, undefined)
-      assert.match(made.told.join(), /more than 5000 namespaces/)
+      assert.match(made.warnings.join(), /more than 5000 namespaces/)
     })
   })
 }

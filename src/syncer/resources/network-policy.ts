@@ -137,7 +137,7 @@ export const networkPolicies: Descriptor = {
           ...(egress.length > 0 && { egress }),
         } satisfies PolicySpec,
       },
-      told: [
+      warnings: [
         ...peers.droppedSelectors.map(
           (selector) =>
             `a namespaceSelector is ignored and allows no traffic, because the policy would list more than ${MAX_POLICY_NAMESPACES} namespaces on the host; narrow the selector: ${JSON.stringify(selector).slice(0, 200)}`,
@@ -183,7 +183,7 @@ class PeerTranslator {
   constructor(view: TenantView, namespace: string) {
     this.#view = view
     this.#namespace = namespace
-    const { networkPolicy: isolation } = view.walls
+    const { networkPolicy: isolation } = view.isolation
     if (isolation === undefined) return
     const named = view.servers.some(({ answers }) => answers === 'dns')
     this.#openings = {
@@ -262,9 +262,9 @@ type EgressRule = NonNullable<PolicySpec['egress']>[number]
  */
 function buildControlPlaneRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
   // The rule already allows all traffic.
-  if (view.walls.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
+  if (view.isolation.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
   const allowsEverywhere = (protocol: string, port: number): boolean =>
-    view.walls.networkPolicy === undefined &&
+    view.isolation.networkPolicy === undefined &&
     (rule.to ?? []).length === 0 &&
     (rule.ports ?? []).some((one) => (one.protocol ?? 'TCP') === protocol && one.port === port)
   return view.servers

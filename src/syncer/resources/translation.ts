@@ -29,14 +29,14 @@ export function translateToHost(
   if ('absent' in translation)
     return { object: undefined, warnings: translation.absent === undefined ? [] : [translation.absent], absent: true }
   if ('refused' in translation) return { object: undefined, warnings: [translation.refused] }
-  const { annotations, told = [] } = translation
+  const { annotations, warnings: own = [] } = translation
   const {
     object,
     droppedKeys: missed,
     overruled,
   } = applyMetadata(descriptor, translation.object, source, view, annotations, host)
   recordFields(kind, object)
-  const warnings = overruled.length === 0 ? told : [...told, describeHostOwnedKeys(overruled)]
+  const warnings = overruled.length === 0 ? own : [...own, describeHostOwnedKeys(overruled)]
   // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
   return {
     object,

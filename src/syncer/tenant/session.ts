@@ -94,7 +94,7 @@ export class Session extends CachedTenantView {
         this.#updateReferences(kind, object, old === object, events)
         if (!this.shouldSync(kind, object) && (old === undefined || !this.shouldSync(kind, old))) return
         events.down(kind, object.metadata.namespace ?? '', object.metadata.name!)
-        if (kind === 'NetworkPolicy' && this.walls.networkPolicy !== undefined && this.#started)
+        if (kind === 'NetworkPolicy' && this.isolation.networkPolicy !== undefined && this.#started)
           for (const { metadata } of this.informers.Pod.list(object.metadata.namespace!))
             events.down('Pod', metadata.namespace!, metadata.name!)
         if (kind === 'ReferenceGrant') this.enqueueClassUsers()
@@ -148,13 +148,13 @@ export class Session extends CachedTenantView {
 
   /** Queues the isolation policies of a namespace. */
   #enqueueIsolationPolicies(events: SessionEvents, namespace: string): void {
-    if (this.walls.networkPolicy === undefined) return
+    if (this.isolation.networkPolicy === undefined) return
     for (const name of Object.keys(ISOLATION_POLICIES)) events.down('NetworkPolicy', namespace, name)
   }
 
   /** Queues the isolation policies of all namespaces that have pods, and the tenant's own NetworkPolicies. */
   updateIsolation(): void {
-    if (this.walls.networkPolicy === undefined || this.#events === undefined) return
+    if (this.isolation.networkPolicy === undefined || this.#events === undefined) return
     const namespaces = new Set(this.informers.Pod.list().map(({ metadata }) => metadata.namespace!))
     for (const namespace of namespaces) this.#enqueueIsolationPolicies(this.#events, namespace)
     for (const { metadata } of this.informers.NetworkPolicy.list())
@@ -207,7 +207,7 @@ export class Session extends CachedTenantView {
         if (event.type !== 'update' || !isOnlyBound(event.old, pod))
           this.#updatePodReferences(namespace, pod, gone, events)
         const over =
-          this.walls.quota !== undefined && event.type === 'update' && !isTerminal(event.old) && isTerminal(pod)
+          this.isolation.quota !== undefined && event.type === 'update' && !isTerminal(event.old) && isTerminal(pod)
         if (over || event.type !== 'update' || specChanged('Pod', event.old, pod)) events.down('Pod', namespace, name)
         const node = pod['spec'].nodeName as string | undefined
         // Pod-bound tokens and certificates name the pod's node.

@@ -80,7 +80,7 @@ export const UNSCHEDULED = ''
 export class CachedTenantView implements TenantView {
   readonly tenant: Tenant
   readonly rules: HostRules
-  readonly walls: IsolationPolicy
+  readonly isolation: IsolationPolicy
   readonly kinds: Kinds
   readonly caches: TenantCaches
   readonly informers: TenantCaches['informers']
@@ -98,8 +98,8 @@ export class CachedTenantView implements TenantView {
 
   constructor(tenant: Tenant, host: HostSide) {
     this.tenant = tenant
-    this.walls = tenant.walls ?? defaultIsolation
-    this.rules = getEffectiveRules(host.rules, this.walls)
+    this.isolation = tenant.walls ?? defaultIsolation
+    this.rules = getEffectiveRules(host.rules, this.isolation)
     this.kinds = kindsOf(host.rules)
     this.#host = host
     const { client } = tenant
@@ -126,7 +126,7 @@ export class CachedTenantView implements TenantView {
     if (kind === 'NetworkPolicy' && isIsolationPolicyName(name)) {
       // Either cache may report a new namespace first.
       const exists = this.namespaces.get('', namespace) !== undefined || this.informers.Pod.list(namespace).length > 0
-      return exists && this.walls.networkPolicy !== undefined
+      return exists && this.isolation.networkPolicy !== undefined
         ? createIsolationPolicy(namespace, name, this.tenant.uid)
         : undefined
     }

@@ -10,7 +10,7 @@ const { tenant } = tenantView({ mode: 'single' })
 const named = (name: string, namespace: string): KubeObject => ({ kind: 'Service', metadata: { name, namespace } })
 const service = named('web', 'shop')
 const desired = named('web-x-shop-x-acme', 'team')
-const told = (error: unknown, host = desired) => translateHostError(error, host, service, tenant)
+const translate = (error: unknown, host = desired) => translateHostError(error, host, service, tenant)
 
 test("translateHostError replaces host names with the tenant's names", () => {
   const why = invalid(
@@ -18,12 +18,15 @@ test("translateHostError replaces host names with the tenant's names", () => {
     ['10.0.0.1'],
     'failed to allocate IP 10.0.0.1: provided IP is already allocated',
   )
-  const error = told(errors.invalid({ group: '', kind: 'Service' }, 'web-x-shop-x-acme', [why]))
+  const error = translate(errors.invalid({ group: '', kind: 'Service' }, 'web-x-shop-x-acme', [why]))
   assert.deepEqual(error.status, errors.invalid({ group: '', kind: 'Service' }, 'web', [why]).status)
   const quota = errors.forbidden({ group: '', resource: 'services' }, 'web-x-shop-x-acme', 'exceeded quota: few')
-  assert.equal(told(quota).message, 'services "web" is forbidden: exceeded quota: few')
+  assert.equal(translate(quota).message, 'services "web" is forbidden: exceeded quota: few')
   const generated = errors.forbidden({ group: '', resource: 'services' }, 'dry-run-x2k4f', 'exceeded quota: few')
-  assert.equal(told(generated, { kind: 'Service', metadata: { namespace: 'team' } }).message, told(quota).message)
+  assert.equal(
+    translate(generated, { kind: 'Service', metadata: { namespace: 'team' } }).message,
+    translate(quota).message,
+  )
 })
 
 test("translateHostError hides the manager's identity on the host", () => {
@@ -37,11 +40,11 @@ test("translateHostError hides the manager's identity on the host", () => {
     errors.forbidden({ group: '', resource: 'services' }, '', message.slice(23)),
   ])
     assert.equal(
-      told(error).message,
+      translate(error).message,
       'Internal error occurred: the manager has no permission to write a Service on the host cluster: ask the host administrator to check its RBAC permissions',
     )
   assert.deepEqual(
-    [told(new Error('https://10.0.0.1 does not answer')).code, told(errors.serviceUnavailable('x')).code],
+    [translate(new Error('https://10.0.0.1 does not answer')).code, translate(errors.serviceUnavailable('x')).code],
     [503, 429],
   )
 })

@@ -51,7 +51,7 @@ export function watchObjects(
     onEnd(error instanceof StatusError ? error : errors.internal(String(error)))
   }
   /** Runs `deliver` once what it shows is converted, behind everything that came before. */
-  const inTurn = (entries: readonly (Entry | undefined)[], deliver: () => void): void => {
+  const deliverInOrder = (entries: readonly (Entry | undefined)[], deliver: () => void): void => {
     if (line === undefined) deliver()
     else line.add(entries, () => void (stopped || deliver()))
   }
@@ -61,7 +61,7 @@ export function watchObjects(
   if (!initial && from < range.compacted) throw tooOld(from, range.compacted)
   if (initial) {
     const entries = exactKey === undefined ? range.list(prefix).entries : [range.get(exactKey)]
-    inTurn(entries, () => {
+    deliverInOrder(entries, () => {
       for (const entry of entries) {
         const view = entry === undefined ? undefined : viewEntry(entry, resource)
         if (view !== undefined && selection.matches(view)) send({ type: 'ADDED', entry: view })
@@ -99,7 +99,7 @@ export function watchObjects(
       // A watch that starts in the future has nothing to mark before it.
       const { revision } = range
       if (revision < from) return
-      inTurn([], () => send({ type: 'BOOKMARK', resourceVersion: String(revision), initialEventsEnd: false }))
+      deliverInOrder([], () => send({ type: 'BOOKMARK', resourceVersion: String(revision), initialEventsEnd: false }))
     }
     stops.push(core.bookmarks.add(tick, query.timeoutSeconds))
   }

@@ -117,7 +117,7 @@ function needsWebhook(entry: Entry, served: ServedResource, custom: CustomResour
 }
 
 /** Conversions in flight. Concurrent requests for the same entry share one promise. */
-const underWay = new WeakMap<CustomResource, WeakMap<Entry, Promise<void>>>()
+const inFlight = new WeakMap<CustomResource, WeakMap<Entry, Promise<void>>>()
 
 /** Maximum objects and bytes per webhook call, which bounds the parsing work in one tick. */
 const PIECE = 500
@@ -137,8 +137,8 @@ export function converted(entries: readonly (Entry | undefined)[], served: Serve
 }
 
 async function convertAll(missing: readonly Entry[], served: ServedResource, custom: CustomResource): Promise<void> {
-  let going = underWay.get(custom)
-  if (going === undefined) underWay.set(custom, (going = new WeakMap<Entry, Promise<void>>()))
+  let going = inFlight.get(custom)
+  if (going === undefined) inFlight.set(custom, (going = new WeakMap<Entry, Promise<void>>()))
   const waits = new Set<Promise<void>>()
   let piece: Entry[] = []
   let bytes = 0

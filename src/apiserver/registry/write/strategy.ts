@@ -130,10 +130,10 @@ const VERBOSE = 'apiextensions.k8s.io'
 export function throwIfInvalid(served: ServedResource, name: string, list: readonly FieldError[]): void {
   if (list.length === 0) return
   if (served.info.group === VERBOSE) throw errors.invalid(groupKind(served), name, list)
-  const told = new Set<string>()
+  const seen = new Set<string>()
   const once = list.filter(({ type, field, message }) => {
     const text = `${type} ${field} ${message}`
-    return !told.has(text) && told.add(text)
+    return !seen.has(text) && seen.add(text)
   })
   throw errors.invalid(groupKind(served), name, once)
 }

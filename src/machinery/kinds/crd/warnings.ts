@@ -3,7 +3,7 @@ import { entriesOf, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { formatCheck } from '../../schema/formats.ts'
 
-interface Told {
+interface Findings {
   readonly formats: string[]
   readonly sets: Set<string>
 }
@@ -13,20 +13,20 @@ const NUMERIC: Readonly<Record<string, readonly string[]>> = {
   number: ['float', 'double'],
 }
 
-function look(schema: Json, told: Told): void {
+function look(schema: Json, findings: Findings): void {
   if (!isSet(schema) || typeof schema !== 'object') return
   const { format, type } = schema
-  if (format && !isKnown(format, type ?? '')) told.formats.push(format)
+  if (format && !isKnown(format, type ?? '')) findings.formats.push(format)
   const items: Json = isSet(schema.items) && !Array.isArray(schema.items) ? schema.items : undefined
   if (schema['x-kubernetes-list-type'] === 'set' && (items?.type === 'object' || items?.type === 'array')) {
     const text = `x-kubernetes-list-type: set for items of type ${JSON.stringify(items.type)} is not supported by server-side apply or CEL validation rules`
-    told.sets.add(text)
+    findings.sets.add(text)
   }
-  look(items, told)
-  for (const [, property] of entriesOf(schema.properties)) look(property, told)
-  look(schema.additionalProperties, told)
-  for (const field of ['allOf', 'oneOf', 'anyOf']) for (const inner of listOf(schema[field])) look(inner, told)
-  look(schema.not, told)
+  look(items, findings)
+  for (const [, property] of entriesOf(schema.properties)) look(property, findings)
+  look(schema.additionalProperties, findings)
+  for (const field of ['allOf', 'oneOf', 'anyOf']) for (const inner of listOf(schema[field])) look(inner, findings)
+  look(schema.not, findings)
 }
 
 function isKnown(format: string, type: string): boolean {
@@ -35,19 +35,19 @@ function isKnown(format: string, type: string): boolean {
 }
 
 /** Versions that share one schema are reported once. */
-function toldOf(crd: Json): Told {
-  const told: Told = { formats: [], sets: new Set<string>() }
+function collectFindings(crd: Json): Findings {
+  const findings: Findings = { formats: [], sets: new Set<string>() }
   const versions = listOf(crd?.spec?.versions)
   const shared = versions.every((version) => same(version.schema, versions[0].schema))
-  for (const version of shared ? versions.slice(0, 1) : versions) look(version.schema?.openAPIV3Schema, told)
-  return told
+  for (const version of shared ? versions.slice(0, 1) : versions) look(version.schema?.openAPIV3Schema, findings)
+  return findings
 }
 
 /** Unrecognized formats, and sets that apply cannot merge; on updates only those that are new. */
 export function definitionWarnings(crd: Json, old: Json): string[] {
   if (old !== undefined && same(crd.spec?.versions, old.spec?.versions)) return []
-  const now = toldOf(crd)
-  const before = toldOf(old)
+  const now = collectFindings(crd)
+  const before = collectFindings(old)
   const formats = now.formats.filter((format) => !before.formats.includes(format))
   const sets = [...now.sets].toSorted().filter((text) => !before.sets.has(text))
   return [...formats.map((format) => `unrecognized format ${JSON.stringify(format)}`), ...sets]

@@ -73,7 +73,7 @@ function buildSpec(
     storeLimit,
     ...((nodes === 'own' || mixed) && { ownNodes: toApiServerAddress(exposure?.endpoint), mixed }),
     pods: {
-      walls: isolation,
+      isolation,
       rules: syncer.rules,
       ...(isolation.quota !== undefined && { overheads: syncer.overheads }),
     },

@@ -71,7 +71,7 @@ test('a host cordon becomes a taint that DaemonSets do not tolerate, and isolati
   assert.deepEqual(spec, { taints: [taint('host.tenantry.dev/unschedulable')] })
   const ours = {
     ...view,
-    walls: { ...view.walls, tolerations: [{ key: 'tenantry.dev/virtual-cluster', operator: 'Exists' }] },
+    isolation: { ...view.isolation, tolerations: [{ key: 'tenantry.dev/virtual-cluster', operator: 'Exists' }] },
   }
   assert.deepEqual(buildMirroredNode(host({}, { taints: [taint('tenantry.dev/virtual-cluster')] }), ours)['spec'], {})
 })
@@ -81,9 +81,9 @@ test('isOpenToTenant excludes reserved nodes and those outside the node selector
   assert.equal(isOpenToTenant(host({}, { taints: [taint('gpu')] }), view), true, 'its pods may tolerate that')
   assert.equal(isOpenToTenant(host({}, { unschedulable: true }), view), true, 'it will be again')
   assert.equal(isOpenToTenant(host({}, { taints: [taint('node-role.kubernetes.io/control-plane')] }), view), false)
-  const walls = { ...view.walls, nodeSelector: { pool: 'gpu' } }
-  assert.equal(isOpenToTenant(host(), { ...view, walls }), true)
-  assert.equal(isOpenToTenant(host({}, {}, { pool: 'cpu' }), { ...view, walls }), false)
+  const isolation = { ...view.isolation, nodeSelector: { pool: 'gpu' } }
+  assert.equal(isOpenToTenant(host(), { ...view, isolation }), true)
+  assert.equal(isOpenToTenant(host({}, {}, { pool: 'cpu' }), { ...view, isolation }), false)
 })
 
 /** Returns a mirrored node after the syncer's patch. */

@@ -36,15 +36,15 @@ const NOT_READY_TAINT = 'node.kubernetes.io/not-ready'
 /** The settings that determine which nodes a tenant sees, and how. */
 export interface NodeRules {
   readonly rules: HostRules
-  readonly walls: IsolationPolicy
+  readonly isolation: IsolationPolicy
 }
 
-export function buildMirroredNode(host: KubeObject, { rules, walls }: NodeRules): KubeObject {
+export function buildMirroredNode(host: KubeObject, { rules, isolation }: NodeRules): KubeObject {
   const labels: StringMap = {}
   for (const [key, value] of Object.entries(host.metadata.labels ?? {}))
     if (matches(rules.nodeLabels, key) && !key.startsWith(`${DOMAIN}/`)) labels[key] = value
   const taints = getHostTaints(host)
-    .filter((taint) => !tolerates(walls.tolerations as never, taint))
+    .filter((taint) => !tolerates(isolation.tolerations as never, taint))
     .map((taint) => (taint.key === CORDON_TAINT ? { key: HOST_CORDON_TAINT, effect: 'NoSchedule' } : taint))
   const extended = listExtendedResources(host)
   return {
@@ -75,16 +75,16 @@ function getHostTaints(host: KubeObject): Taint[] {
 /**
  * Whether the tenant's new pods can ever be scheduled to a node: it matches the isolation settings and is not reserved.
  */
-export function isOpenToTenant(host: KubeObject, { rules, walls }: NodeRules): boolean {
+export function isOpenToTenant(host: KubeObject, { rules, isolation }: NodeRules): boolean {
   const labels = host.metadata.labels ?? {}
-  for (const [key, value] of Object.entries(walls.nodeSelector ?? {})) if (labels[key] !== value) return false
+  for (const [key, value] of Object.entries(isolation.nodeSelector ?? {})) if (labels[key] !== value) return false
   return getHostTaints(host).every(
     (taint) =>
       taint.effect === 'PreferNoSchedule' ||
       // These taints describe a node's current condition, not its purpose.
       taint.key.startsWith('node.kubernetes.io/') ||
       !matches(getReservedTaints(rules), taint.key) ||
-      tolerates(walls.tolerations as never, taint),
+      tolerates(isolation.tolerations as never, taint),
   )
 }
 

@@ -62,7 +62,8 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
     beforeTranslate: (session) => session.ensureDns(),
 
     findCreateBlocker(session, pod) {
-      const unavailable = session.walls.networkPolicy === undefined ? undefined : host.whyUnavailable('NetworkPolicy')
+      const unavailable =
+        session.isolation.networkPolicy === undefined ? undefined : host.whyUnavailable('NetworkPolicy')
       if (unavailable === undefined) return awaitServices(context, session, pod)
       return {
         reason: 'NotSynced',
@@ -72,7 +73,7 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
 
     async prepareCreate(session, namespace, desired) {
       desired.metadata.ownerReferences = [await namespaces.ensureForPod(session, namespace)]
-      if (session.walls.networkPolicy !== undefined) await ensureIsolationPolicies(context, session, namespace)
+      if (session.isolation.networkPolicy !== undefined) await ensureIsolationPolicies(context, session, namespace)
     },
 
     afterCreate(session, pod) {
@@ -87,10 +88,11 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
     },
 
     // A pod whose status is terminal no longer counts against the quota, so its host pod must not keep running.
-    mustRemove: (session, pod, hostPod) => session.walls.quota !== undefined && isTerminal(pod) && !isTerminal(hostPod),
+    mustRemove: (session, pod, hostPod) =>
+      session.isolation.quota !== undefined && isTerminal(pod) && !isTerminal(hostPod),
 
     beforeUpdate(session, pod, hostPod) {
-      const outdated = session.outdatedPods.check(pod, hostPod, session.walls, session.rules)
+      const outdated = session.outdatedPods.check(pod, hostPod, session.isolation, session.rules)
       if (outdated !== undefined) void recordWarning(session, pod, 'Outdated', outdated)
       const stale = findStaleAddress(pod, hostPod, session)
       if (stale !== undefined) void recordWarning(session, pod, 'Outdated', stale)

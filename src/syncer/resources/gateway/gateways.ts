@@ -156,7 +156,7 @@ export const gateways: Descriptor = {
         spec: translated.spec,
       },
       annotations: published.annotations,
-      told: translated.walk.warnings,
+      warnings: translated.walk.warnings,
     }
   },
 

@@ -168,7 +168,7 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
           spec: { parentRefs: parents.map((parent) => parent.host), ...(translated as object), ...narrowed },
         },
         annotations: { ...published.annotations, ...claimed.annotations },
-        told: [...walk.warnings, ...claimed.warnings],
+        warnings: [...walk.warnings, ...claimed.warnings],
       }
     },
 

@@ -8,9 +8,9 @@ const SEARCHES = ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local'
 function used(
   spec: KubeObject['spec'],
   servers = ['10.96.0.7'],
-): { spec: KubeObject['spec']; told: readonly string[] } {
-  const told = applyDnsConfig(spec, 'shop', servers)
-  return { spec, told }
+): { spec: KubeObject['spec']; warnings: readonly string[] } {
+  const warnings = applyDnsConfig(spec, 'shop', servers)
+  return { spec, warnings }
 }
 
 test('applyDnsConfig points cluster-first pods at the virtual cluster', () => {
@@ -39,14 +39,14 @@ test("applyDnsConfig appends the pod's entries and prefers its options", () => {
     searches: ['corp.example', 'svc.cluster.local'],
     options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }],
   }
-  const { spec, told } = used({ dnsConfig }, ['10.96.0.7'])
+  const { spec, warnings } = used({ dnsConfig }, ['10.96.0.7'])
   assert.deepEqual(spec.dnsConfig, {
     nameservers: ['10.96.0.7', '192.0.2.1', '192.0.2.2'],
     searches: [...SEARCHES, 'corp.example'],
     options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }],
   })
-  assert.equal(told.length, 1)
-  assert.match(told[0]!, /left out: 192\.0\.2\.3$/)
+  assert.equal(warnings.length, 1)
+  assert.match(warnings[0]!, /left out: 192\.0\.2\.3$/)
 })
 
 test('applyDnsConfig truncates search lists to the Kubernetes limits', () => {

@@ -19,7 +19,7 @@ function getDebugHint({ spec }: Pod, violations: string, level: Level): string {
  * Everything that decides whether a pod may run on the host. It is plain data, so it can be sent to another process.
  */
 export interface PodRules extends Pick<ClusterQuota, 'overheads'> {
-  readonly walls: IsolationPolicy
+  readonly isolation: IsolationPolicy
   readonly rules: HostRules
 }
 
@@ -27,10 +27,10 @@ export interface PodRules extends Pick<ClusterQuota, 'overheads'> {
  * Creates the admission check for a virtual cluster's API server. It rejects pods that can never run, and warns about
  * pods that will stay Pending.
  */
-export function createPodGuard({ walls, rules, overheads }: PodRules): PodGuard {
-  const standard: Standard = { level: walls.podSecurity, minor: Infinity }
-  const within = getEffectiveRules(rules, walls)
-  const { quota, limits, runtimeClass } = walls
+export function createPodGuard({ isolation, rules, overheads }: PodRules): PodGuard {
+  const standard: Standard = { level: isolation.podSecurity, minor: Infinity }
+  const within = getEffectiveRules(rules, isolation)
+  const { quota, limits, runtimeClass } = isolation
   const offered = Object.entries(overheads ?? {}).filter(([name]) => matches(within.runtimeClasses, name))
   return {
     allowance: {
@@ -46,9 +46,9 @@ export function createPodGuard({ walls, rules, overheads }: PodRules): PodGuard 
         const text = violationText(violations)
         return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${getDebugHint(pod as Pod, text, standard.level)}`
       }
-      const broken = checkPodSecurity(pod, walls.podSecurity)
+      const broken = checkPodSecurity(pod, isolation.podSecurity)
       if (broken !== undefined || wasOnHost(pod)) return broken
-      return checkPodHostRules(pod, within) ?? findSelectorConflict(pod, walls)
+      return checkPodHostRules(pod, within) ?? findSelectorConflict(pod, isolation)
     },
     warning: (pod) => checkCsiDrivers(pod, within),
   }

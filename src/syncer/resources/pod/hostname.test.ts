@@ -5,8 +5,8 @@ import { setHostname } from './hostname.ts'
 
 function named(spec: Record<string, unknown>, mode: 'namespaces' | 'single' = 'single', name = 'ring-0') {
   const out = { ...spec } as unknown as Parameters<typeof setHostname>[0]
-  const told = setHostname(out, { name, namespace: 'shop' }, tenantView({ mode }))
-  return { ...out, ...(told.length > 0 && { told }) }
+  const warnings = setHostname(out, { name, namespace: 'shop' }, tenantView({ mode }))
+  return { ...out, ...(warnings.length > 0 && { warnings }) }
 }
 
 test('setHostname derives a valid hostname from the pod name', () => {
@@ -28,5 +28,5 @@ test('setHostname uses the FQDN in the virtual cluster if it fits', () => {
   })
   const long = named({ hostname: 'x'.repeat(60), subdomain: 'ring', setHostnameAsFQDN: true }, 'namespaces')
   assert.equal(long.hostnameOverride, undefined)
-  assert.match(long.told!.join(), /has more than 64 characters/)
+  assert.match(long.warnings!.join(), /has more than 64 characters/)
 })

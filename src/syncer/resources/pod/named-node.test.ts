@@ -30,11 +30,11 @@ test('toHost uses the host scheduler for pods with claims or a custom scheduler'
 })
 
 test('toHost uses the host scheduler when the controller keeps failed pods', () => {
-  const { walls, rules } = tenantView(trusted)
+  const { isolation, rules } = tenantView(trusted)
   const owned = (kind: string) => {
     const pod = tenantPod(NAMED)
     pod.metadata.ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'web', uid: 'u', controller: true }]
-    return canBypassScheduler(pod, pod['spec'], { metadata: { name: 'node-1' } }, { walls, rules })
+    return canBypassScheduler(pod, pod['spec'], { metadata: { name: 'node-1' } }, { isolation, rules })
   }
   assert.deepEqual(['ReplicaSet', 'StatefulSet'].map(owned), [false, true])
 })
@@ -52,7 +52,7 @@ test('toHost applies the isolation node selector and tolerations to a named node
     metadata: { name: 'node-1', labels: { [key]: value } },
     spec: { taints: [taint] },
   })
-  const { walls, rules } = tenantView({
+  const { isolation, rules } = tenantView({
     isolation: {
       podSecurity: 'privileged',
       nodeSelector: { [key]: 'a.b' },
@@ -60,6 +60,6 @@ test('toHost applies the isolation node selector and tolerations to a named node
     },
   })
   const pod = tenantPod(NAMED)
-  assert.equal(canBypassScheduler(pod, pod['spec'], node('a.b'), { walls, rules }), true)
-  assert.equal(canBypassScheduler(pod, pod['spec'], node('c.d'), { walls, rules }), false)
+  assert.equal(canBypassScheduler(pod, pod['spec'], node('a.b'), { isolation, rules }), true)
+  assert.equal(canBypassScheduler(pod, pod['spec'], node('c.d'), { isolation, rules }), false)
 })

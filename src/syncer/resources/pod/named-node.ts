@@ -26,13 +26,13 @@ export function canBypassScheduler(
   { metadata, spec: own }: KubeObject,
   spec: PodSpec,
   node: Node,
-  { walls, rules }: Pick<TenantView, 'walls' | 'rules'>,
+  { isolation, rules }: Pick<TenantView, 'isolation' | 'rules'>,
 ): boolean {
-  if (walls.podSecurity !== 'privileged' || isScheduledByTenant({ metadata, spec: own })) return false
+  if (isolation.podSecurity !== 'privileged' || isScheduledByTenant({ metadata, spec: own })) return false
   if (metadata.ownerReferences?.some(({ kind }) => OWNERS_KEEPING_FAILED_PODS.has(kind)) === true) return false
   const claims = (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim !== undefined)
   if (claims || (spec.resourceClaims ?? []).length > 0) return false
-  const { nodeSelector = {}, tolerations } = walls
+  const { nodeSelector = {}, tolerations } = isolation
   if (Object.entries(nodeSelector).some(([key, value]) => node.metadata.labels?.[key] !== value)) return false
   const kept = getReservedTaints(rules)
   return (node.spec?.taints ?? []).every(

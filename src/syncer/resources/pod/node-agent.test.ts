@@ -11,25 +11,25 @@ const pod = (qosClass = 'BestEffort'): KubeObject => ({ metadata: {}, spec: {}, 
 
 /** Like the syncer's real view, this one inherits its methods from a class. */
 class View {
-  readonly walls: IsolationPolicy
+  readonly isolation: IsolationPolicy
 
-  constructor(walls: IsolationPolicy) {
-    this.walls = walls
+  constructor(isolation: IsolationPolicy) {
+    this.isolation = isolation
   }
 
   runtimes(): readonly HostRuntimeClass[] {
     return [{ name: 'safe', handler: 'runsc' }]
   }
 }
-const seenBy = (walls: IsolationPolicy): View => new View(walls)
+const seenBy = (isolation: IsolationPolicy): View => new View(isolation)
 
 function held(
-  walls: IsolationPolicy,
+  isolation: IsolationPolicy,
   host?: KubeObject,
   own: readonly object[] = [{ name: 'first' }],
 ): readonly KubeObject[] {
   const spec = { initContainers: own }
-  addWaitContainer(spec as never, pod(), seenBy(walls), host)
+  addWaitContainer(spec as never, pod(), seenBy(isolation), host)
   return spec.initContainers as readonly KubeObject[]
 }
 

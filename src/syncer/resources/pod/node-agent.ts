@@ -38,7 +38,7 @@ const GVISOR_PATTERN = /runsc|gvisor/i
 export function addWaitContainer(
   spec: PodSpec,
   pod: KubeObject,
-  view: Pick<TenantView, 'walls' | 'runtimes'>,
+  view: Pick<TenantView, 'isolation' | 'runtimes'>,
   host?: KubeObject,
 ): void {
   const own = spec.initContainers ?? []
@@ -53,9 +53,9 @@ export function addWaitContainer(
 function chooseWaitContainer(
   { runtimeClassName = '', securityContext }: PodSpec,
   pod: KubeObject,
-  view: Pick<TenantView, 'walls' | 'runtimes'>,
+  view: Pick<TenantView, 'isolation' | 'runtimes'>,
 ): Container | undefined {
-  const { services, gate } = view.walls
+  const { services, gate } = view.isolation
   if (services !== ROUTED_BY_NODE_AGENT || gate === undefined) return undefined
   const handler = view.runtimes().find(({ name }) => name === runtimeClassName)?.handler
   return GVISOR_PATTERN.test(`${runtimeClassName} ${handler}`)

@@ -11,8 +11,8 @@ const required = (...nodeSelectorTerms: object[]) => ({
 
 function translated(spec: object) {
   const out = structuredClone(spec) as Parameters<typeof translateTenantNodeLabels>[0]
-  const told = translateTenantNodeLabels(out, labelledNodes)
-  return { out, told }
+  const warnings = translateTenantNodeLabels(out, labelledNodes)
+  return { out, warnings }
 }
 
 test('a node selector on tenant labels becomes node affinity, and host labels stay', () => {
@@ -46,6 +46,6 @@ test('affinity terms on tenant labels select nodes by hostname, and an empty ter
 })
 
 test('a topology key that is a tenant label causes a warning', () => {
-  const { told } = translated({ topologySpreadConstraints: [{ topologyKey: 'disk' }, { topologyKey: 'zone' }] })
-  assert.match(told.join(), /^the topology key disk is a node label that exists only in the virtual cluster/)
+  const { warnings } = translated({ topologySpreadConstraints: [{ topologyKey: 'disk' }, { topologyKey: 'zone' }] })
+  assert.match(warnings.join(), /^the topology key disk is a node label that exists only in the virtual cluster/)
 })

@@ -11,11 +11,11 @@ const pod = (spec: object) => ({
 
 test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const pods = new OutdatedPods()
-  const look = (walls: Partial<IsolationPolicy>, host: object = pod({})) =>
+  const look = (isolation: Partial<IsolationPolicy>, host: object = pod({})) =>
     pods.check(
       pod({ hostNetwork: true }),
       host as ReturnType<typeof pod>,
-      { podSecurity: 'privileged', ...walls },
+      { podSecurity: 'privileged', ...isolation },
       defaultRules,
     )
   assert.equal(look({}), undefined)

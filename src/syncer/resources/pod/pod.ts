@@ -54,7 +54,7 @@ export const pods: Descriptor = {
     const refused = host === undefined ? validateNewPod(pod, view) : undefined
     if (refused !== undefined) return { refused }
     // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
-    const conflict = hostSpec?.nodeName === undefined ? findSelectorConflict(pod, view.walls) : undefined
+    const conflict = hostSpec?.nodeName === undefined ? findSelectorConflict(pod, view.isolation) : undefined
     if (conflict !== undefined) return { refused: conflict }
     if (host === undefined && waitsForScheduler(pod, view.rules)) return { absent: undefined }
     if (hostSpec?.nodeName === undefined && getAwaitedResources(pod, view).length > 0) return { absent: undefined }
@@ -66,7 +66,7 @@ export const pods: Descriptor = {
       }
     const spec = copyJson(tenantSpec)
     // Ephemeral containers can only be added to an existing pod.
-    const debugWarnings = host === undefined ? [] : dropRejectedEphemeralContainers(spec, view.walls.podSecurity)
+    const debugWarnings = host === undefined ? [] : dropRejectedEphemeralContainers(spec, view.isolation.podSecurity)
     if (host === undefined) delete spec.ephemeralContainers
     const namespace = pod.metadata.namespace!
     delete spec.nodeName
@@ -115,7 +115,7 @@ export const pods: Descriptor = {
       view.hostTaints(),
     )
     if (spec.tolerations !== undefined) spec.tolerations = tolerations as typeof spec.tolerations
-    applyIsolation(spec, view.walls)
+    applyIsolation(spec, view.isolation)
     addWaitContainer(spec, pod, view, host)
     return {
       object: {
@@ -125,16 +125,16 @@ export const pods: Descriptor = {
           name: placement.name(namespace, pod.metadata.name!),
           namespace: placement.namespace(namespace),
           labels: {
-            ...(view.walls.networkPolicy !== undefined && {
+            ...(view.isolation.networkPolicy !== undefined && {
               [POLICY_DIRECTIONS_LABEL]: getPolicyDirections(pod, view.policies(namespace)),
             }),
-            ...getServiceRoutingLabel(view.walls, host),
+            ...getServiceRoutingLabel(view.isolation, host),
           },
         },
         spec,
       },
       annotations: { ...annotations, ...getAutoscalerAnnotations(pod) },
-      told: [
+      warnings: [
         ...priorityWarnings,
         ...hostnameWarnings,
         ...variableWarnings,

@@ -47,13 +47,13 @@ test('hostPriority picks a non-preempting class for preemptionPolicy Never', () 
 
 test('toHost sets the host priority class, or warns that none fits', () => {
   const pod = tenantPod({ priorityClassName: 'urgent', priority: 7000, preemptionPolicy: 'PreemptLowerPriority' })
-  const carried = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; told: string[] }
+  const carried = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; warnings: string[] }
   const { priorityClassName, priority, preemptionPolicy } = carried.object['spec']
   assert.deepEqual([priorityClassName, priority, preemptionPolicy], ['also-gold', undefined, undefined])
-  assert.deepEqual(carried.told, [])
-  const left = pods.toHost(pod, tenantView()) as { object: KubeObject; told: string[] }
+  assert.deepEqual(carried.warnings, [])
+  const left = pods.toHost(pod, tenantView()) as { object: KubeObject; warnings: string[] }
   assert.equal(left.object['spec'].priorityClassName, undefined)
-  assert.deepEqual(left.told, [
+  assert.deepEqual(left.warnings, [
     'spec.priorityClassName urgent has no effect on the host: the host administrator allows no priority class at or below its value (rule priorityClasses)',
   ])
 })

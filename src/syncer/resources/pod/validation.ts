@@ -39,11 +39,11 @@ export function checkStoredPodSecurity(pod: KubeObject, level?: Level): string |
 /** Returns why a new pod, and the objects that it refers to, cannot be synced to the host. */
 export function validateNewPod(
   pod: KubeObject,
-  view: Pick<TenantView, 'walls' | 'rules' | 'runtimes' | 'class'>,
+  view: Pick<TenantView, 'isolation' | 'rules' | 'runtimes' | 'class'>,
 ): string | undefined {
-  const { walls, rules } = view
+  const { isolation, rules } = view
   return (
-    checkStoredPodSecurity(pod, walls.podSecurity) ??
+    checkStoredPodSecurity(pod, isolation.podSecurity) ??
     checkPodHostRules(pod, rules) ??
     checkCsiDrivers(pod, rules) ??
     checkRuntimeClass(pod, view)

@@ -16,11 +16,11 @@ const cache = {
 
 function variablesOf(options: ViewOptions, container: object = {}, more: object = {}) {
   const spec = { containers: [{ name: 'c', ...container }], ...more } as Parameters<typeof setVariables>[0]
-  const told = setVariables(spec, 'shop', tenantView(options))
+  const warnings = setVariables(spec, 'shop', tenantView(options))
   const env = Object.fromEntries(spec.containers[0]!.env!.map((e) => [e.name, e.value]))
   return {
     env,
-    told,
+    warnings,
     links: spec.enableServiceLinks,
     names: spec.containers[0]!.env!.map((e) => e.name),
   }
@@ -67,10 +67,10 @@ test('setVariables lets tenant variables override and reference injected ones', 
 
 test('setVariables limits the size of Service variables', () => {
   const linked = Array.from({ length: 1000 }, (_, i) => ({ ...cache, name: `s${i}` }))
-  const { names, told } = variablesOf({ mode: 'single', linked })
+  const { names, warnings } = variablesOf({ mode: 'single', linked })
   assert.ok(names.length > 500 && names.length < 5000)
   assert.match(
-    told.join(),
+    warnings.join(),
     /^the namespace has too many Services for environment variables; \d+ are omitted, such as s\d+/,
   )
 })

@@ -59,10 +59,10 @@ test('toHost warns about a rejected field and syncs the other fields', () => {
     externalIPs: ['10.0.0.1'],
     selector: { app: 'web' },
   }
-  const made = services.toHost(service(spec), view) as { object: KubeObject; told: string[] }
+  const made = services.toHost(service(spec), view) as { object: KubeObject; warnings: string[] }
   assert.deepEqual(made.object['spec'], { type: 'ClusterIP', selector: hostSelector })
-  assert.match(made.told.join(), /^spec\.externalIPs is not synced to the host/)
-  assert.equal('told' in services.toHost(service({ ...spec, externalIPs: [] }), view), false)
+  assert.match(made.warnings.join(), /^spec\.externalIPs is not synced to the host/)
+  assert.equal('warnings' in services.toHost(service({ ...spec, externalIPs: [] }), view), false)
 })
 
 test('an optional field that the host rejects is dropped, and the others are kept', () => {

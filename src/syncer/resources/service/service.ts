@@ -107,7 +107,7 @@ export const services: Descriptor = {
     const ranges = service.metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim() ?? ''
     if (from.type === 'LoadBalancer' && ranges !== '' && (from.loadBalancerSourceRanges ?? []).length === 0)
       spec.loadBalancerSourceRanges = ranges.split(',').map((range) => range.trim())
-    const told = [...findRejectedFields(from, 'spec'), ...references.problems.values()]
+    const warnings = [...findRejectedFields(from, 'spec'), ...references.problems.values()]
     return {
       object: {
         apiVersion: 'v1',
@@ -115,12 +115,12 @@ export const services: Descriptor = {
         metadata: {
           name: tenant.placement.name(namespace, service.metadata.name!),
           namespace: tenant.placement.namespace(namespace),
-          labels: getServiceRoutingLabel(view.walls, host),
+          labels: getServiceRoutingLabel(view.isolation, host),
         },
         spec,
       },
       ...(Object.keys(annotations).length > 0 && { annotations }),
-      ...(told.length > 0 && { told }),
+      ...(warnings.length > 0 && { warnings }),
     }
   },
 

@@ -9,7 +9,7 @@ import { POD_FIELDS } from '../pod/fields.ts'
 import { resolveContent } from './matching.ts'
 import { isMirrored } from '../classes.ts'
 
-type VolumePolicy = Pick<TenantView, 'rules' | 'walls'>
+type VolumePolicy = Pick<TenantView, 'rules' | 'isolation'>
 
 const BIND_COMPLETED_ANNOTATION = 'pv.kubernetes.io/bind-completed'
 const VOLUME_SOURCES = [...POD_FIELDS['Volume']!.offered!.split(' '), 'hostPath', 'flexVolume', 'local']
@@ -28,12 +28,12 @@ export function findTenantVolume({ metadata, spec }: KubeObject, view: TenantVie
 /** Converts a PersistentVolume to an inline volume source, or returns why no pod may use it. */
 export function toInlineSource(
   { metadata, spec }: KubeObject,
-  { rules, walls }: VolumePolicy,
+  { rules, isolation }: VolumePolicy,
 ): { readonly source: Record<string, object> } | { readonly refused: string } {
   const { nodeAffinity, mountOptions, ...body } = spec as KubeObject['spec']
   const kind = VOLUME_SOURCES.find((one) => body[one] !== undefined) ?? 'csi'
   const offered =
-    kind === 'hostPath' ? walls.podSecurity === 'privileged' : kind !== 'csi' && rules.volumes.includes(kind)
+    kind === 'hostPath' ? isolation.podSecurity === 'privileged' : kind !== 'csi' && rules.volumes.includes(kind)
   const of = `of the volume ${metadata.name!}`
   if (!offered) {
     const all = rules.volumes.length === 0 ? 'no volume type is offered' : `offered: ${rules.volumes.join(', ')}`
@@ -90,7 +90,7 @@ export function inlineTenantVolumes(
 
 /** Whether a claim can only bind to a tenant-created volume, provided that the rules allow such volumes. */
 function needsTenantVolume({ spec }: KubeObject, view: TenantView): boolean {
-  if (view.rules.volumes.length === 0 && view.walls.podSecurity !== 'privileged') return false
+  if (view.rules.volumes.length === 0 && view.isolation.podSecurity !== 'privileged') return false
   const { volumeName, storageClassName } = spec as KubeObject['spec']
   if (volumeName !== undefined && view.volume(volumeName) === undefined) return false
   return view.classOf('StorageClass', storageClassName ?? view.defaultClass('StorageClass') ?? '') !== 'host'
