@@ -12,7 +12,8 @@ export function projectTrust(pod: KubeObject, spec: PodSpec, view: TenantView): 
       if (bundle === undefined) continue
       const name = trustMapName(view.tenant.uid, trustUse(pod.metadata.namespace!, bundle))
       delete source.clusterTrustBundle
-      source.configMap = { name, items: [{ key: TRUST_KEY, path: bundle.path }] }
+      const { path, user } = bundle
+      source.configMap = { name, items: [{ key: TRUST_KEY, path, ...(user !== undefined && { user }) }] }
     }
   }
 }
