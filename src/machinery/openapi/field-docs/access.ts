@@ -1,400 +1,400 @@
 /** `kubectl explain` descriptions of access control and API extension types, in the format that `text.ts` parses. */
 export const access = () => `
 @authentication.v1
-SelfSubjectReview: Tells you who you are.
-TokenRequest: Makes a token of a service account.
-TokenReview: Tells whose token it is.
+SelfSubjectReview: Returns the user information of the authenticated caller.
+TokenRequest: Requests a token for a ServiceAccount.
+TokenReview: Authenticates a token and returns its user.
 BoundObjectReference
- name The object with which the token ends.
+ name Name of the object that the token is bound to.
 SelfSubjectReviewStatus
- userInfo Who you are.
+ userInfo Identity of the caller.
 TokenRequestSpec
- audiences For whom the token is.
- expirationSeconds How long it holds; it can become less.
- boundObjectRef An object with which the token ends.
- attestations Tokens that prove more about who asks.
+ audiences Intended recipients of the token.
+ expirationSeconds Requested token lifetime in seconds. The server may shorten it.
+ boundObjectRef Object to bind the token to. Deleting the object invalidates the token.
+ attestations Claims for the API server to attest. Only allowed for tokens bound to a webhook configuration.
 TokenRequestStatus
- token The token.
- expirationTimestamp When it ends.
+ token The issued bearer token.
+ expirationTimestamp Time when the token expires.
 TokenReviewSpec
- token The token.
- audiences Who asks; the token must be for one of these.
+ token The bearer token to authenticate.
+ audiences Audiences that the caller accepts. The token must match at least one.
 TokenReviewStatus
- authenticated Whether the token holds.
- user Whose it is.
- audiences Those asked for that it is for.
- error Why it could not be looked at.
+ authenticated Whether the token is valid.
+ user The user that the token authenticates.
+ audiences The requested audiences that the token is valid for.
+ error Why the token could not be verified.
 UserInfo
- username The name.
- groups The groups.
- extra What else is known, by key.
+ username Unique name of the user.
+ groups Groups that the user belongs to.
+ extra Additional user attributes from the authenticator.
 @authorization.v1
-LocalSubjectAccessReview: Tells whether somebody may do something in a namespace.
-SelfSubjectAccessReview: Tells whether you may do something.
-SelfSubjectRulesReview: Tells what you may do in a namespace.
-SubjectAccessReview: Tells whether somebody may do something.
+LocalSubjectAccessReview: Checks whether a subject is authorized for an action in one namespace.
+SelfSubjectAccessReview: Checks whether the caller is authorized for an action.
+SelfSubjectRulesReview: Lists the caller's permissions in a namespace.
+SubjectAccessReview: Checks whether a subject is authorized for an action.
 FieldSelectorAttributes LabelSelectorAttributes
- rawSelector The selector as a text.
- requirements The same, read.
+ rawSelector The selector as an unparsed string.
+ requirements The selector as parsed requirements.
 NonResourceAttributes
- path The path of the URL.
- verb The method of HTTP, in small letters.
+ path URL path to check.
+ verb Lowercase HTTP method.
 NonResourceRule
- verbs Methods of HTTP, in small letters; * for all.
- nonResourceURLs Paths; * may stand for their end.
+ verbs Allowed HTTP methods, in lowercase; * for all.
+ nonResourceURLs Allowed URL paths. A trailing * is a wildcard.
 ResourceAttributes
- namespace The namespace; empty for all, or for what has none.
- verb What is done, such as get, list or create; * for all.
- group The group; empty for core, * for all.
- version The version; * for all.
- resource The resource, in the plural; * for all.
+ namespace Namespace to check; empty for all namespaces or for cluster-scoped resources.
+ verb API verb, such as get, list or create; * for all.
+ group API group; empty for the core group, * for all.
+ version API version; * for all.
+ resource Plural resource name; * for all.
  subresource The subresource, such as log.
- name The object; empty for all.
- fieldSelector Which of them, by field.
- labelSelector Which of them, by label.
+ name Object name; empty for all objects.
+ fieldSelector Field selector that narrows the request.
+ labelSelector Label selector that narrows the request.
 ResourceRule
- verbs What may be done, such as get, list or create; * for all.
- apiGroups In which groups; "" for core, * for all.
- resources With what, in the plural; * for all.
- resourceNames Only with these objects; all when empty.
+ verbs Allowed verbs, such as get, list or create; * for all.
+ apiGroups API groups; "" for the core group, * for all.
+ resources Plural resource names; * for all.
+ resourceNames Object names that the rule is limited to; empty for all.
 SelfSubjectAccessReviewSpec SubjectAccessReviewSpec
- resourceAttributes What is to be done with a resource.
- nonResourceAttributes What is to be done with another URL.
- user Who.
+ resourceAttributes The resource request to check.
+ nonResourceAttributes The non-resource request to check.
+ user Name of the user to check.
  groups The groups of the user.
- extra What else is known of the user, by key.
- uid The user's uid.
+ extra Additional user attributes from the authenticator.
+ uid UID of the user.
 SelfSubjectRulesReviewSpec
- namespace The namespace.
+ namespace Namespace to list permissions for.
 SubjectAccessReviewStatus
- allowed Whether it is allowed.
- denied Whether it is refused, whatever others say.
- reason Why.
- evaluationError What went wrong on the way; the answer may hold all the same.
+ allowed Whether the action is allowed.
+ denied Whether the action is explicitly denied, rather than just not allowed.
+ reason Explanation of the decision.
+ evaluationError Error that occurred during authorization. The decision may still be valid.
 SubjectRulesReviewStatus
- resourceRules What may be done with resources.
- nonResourceRules What may be done with other URLs.
- incomplete Whether there may be more.
- evaluationError What went wrong on the way.
+ resourceRules The caller's permissions on resources.
+ nonResourceRules The caller's permissions on non-resource URLs.
+ incomplete Whether the lists may omit some permissions.
+ evaluationError Error that occurred while listing the rules.
 @rbac.v1
 AggregationRule
- clusterRoleSelectors Roles whose permissions it has, by label.
+ clusterRoleSelectors Label selectors for the ClusterRoles to aggregate.
 ClusterRole
- aggregationRule Collects its permissions from other roles; then its own rules are overwritten.
+ aggregationRule Aggregates the rules of other ClusterRoles. If set, the controller overwrites rules.
 PolicyRule
- verbs What may be done, such as get, list or create; * for all.
- apiGroups In which groups; "" for core, * for all.
- resources With what, in the plural, such as pods or pods/log; * for all.
- resourceNames Only with these objects; all when empty.
- nonResourceURLs Paths that are no resources, such as /metrics.
+ verbs Allowed verbs, such as get, list or create; * for all.
+ apiGroups API groups; "" for the core group, * for all.
+ resources Plural resource names, such as pods or pods/log; * for all.
+ resourceNames Object names that the rule is limited to; empty for all.
+ nonResourceURLs Allowed non-resource URL paths, such as /metrics.
 RoleRef
- apiGroup rbac.authorization.k8s.io.
- kind Role or ClusterRole.
+ apiGroup API group of the role: rbac.authorization.k8s.io.
+ kind Kind of the role: Role or ClusterRole.
 Subject
- kind User, Group or ServiceAccount.
- apiGroup rbac.authorization.k8s.io; empty for service accounts.
- namespace The namespace of a service account.
+ kind Kind of the subject: User, Group or ServiceAccount.
+ apiGroup API group of the subject: rbac.authorization.k8s.io, or empty for a ServiceAccount.
+ namespace Namespace of a ServiceAccount subject.
 @certificates.v1
-CertificateSigningRequest: Asks for a certificate.
-ClusterTrustBundle: Certificates of authorities that pods can trust.
-PodCertificateRequest: A node asks for a certificate for one of its pods.
+CertificateSigningRequest: Requests an X.509 certificate from a signer.
+ClusterTrustBundle: A cluster-wide set of CA certificates that Pods can mount.
+PodCertificateRequest: A kubelet's request for a certificate for one of its Pods.
 CertificateSigningRequestSpec
- request The request in PEM, in base64.
- signerName Who is to sign it.
- expirationSeconds How long the certificate should hold.
- usages What it is for, such as client auth.
- username Who asked. Set by the server.
- uid The uid of who asked. Set by the server.
- groups The groups of who asked. Set by the server.
- extra What else is known of who asked. Set by the server.
+ request PKCS#10 request in PEM format, base64-encoded.
+ signerName Signer that should issue the certificate.
+ expirationSeconds Requested certificate lifetime in seconds.
+ usages Requested key usages, such as client auth.
+ username Name of the requesting user. Set by the server.
+ uid UID of the requesting user. Set by the server.
+ groups Groups of the requesting user. Set by the server.
+ extra Additional attributes of the requesting user. Set by the server.
 CertificateSigningRequestStatus
- certificate The certificate in PEM, in base64.
+ certificate The issued certificate in PEM format, base64-encoded.
 ClusterTrustBundleSpec
- signerName Who signs with these authorities; may be empty.
- trustBundle The certificates in PEM.
+ signerName Signer that the bundle belongs to; may be empty.
+ trustBundle CA certificates in PEM format.
 PodCertificateRequestSpec
- signerName Who is to sign it.
- podName The pod.
- podUID Its uid.
- serviceAccountName Its service account.
- serviceAccountUID That one's uid.
- nodeName Its node.
- nodeUID That one's uid.
- maxExpirationSeconds The longest life that the certificate may have.
- stubPKCS10Request A request that shows the public key and that the node has the other.
- unverifiedUserAnnotations What the pod's author tells the signer; nobody has checked it.
+ signerName Signer that should issue the certificate.
+ podName Name of the Pod that the certificate is for.
+ podUID UID of the Pod.
+ serviceAccountName Name of the Pod's ServiceAccount.
+ serviceAccountUID UID of the Pod's ServiceAccount.
+ nodeName Name of the Pod's node.
+ nodeUID UID of the Pod's node.
+ maxExpirationSeconds Maximum certificate lifetime in seconds.
+ stubPKCS10Request PKCS#10 request that carries the public key and proves possession of the private key.
+ unverifiedUserAnnotations Annotations from the Pod's author for the signer. The values are not verified.
 PodCertificateRequestStatus
- certificateChain The certificate and what leads to its authority, in PEM.
- notBefore From when it holds.
- beginRefreshAt From when the node asks for the next one.
- notAfter When it ends.
+ certificateChain The issued certificate and its intermediates in PEM format.
+ notBefore Start of the certificate's validity period.
+ beginRefreshAt Time when the kubelet should start renewing the certificate.
+ notAfter Time when the certificate expires.
 @flowcontrol.v1
-FlowSchema: Which requests share a priority level.
-PriorityLevelConfiguration: How many requests of a level run at a time, and which of them wait.
+FlowSchema: Assigns matching API requests to a priority level.
+PriorityLevelConfiguration: Defines the concurrency share and queuing behavior of a priority level.
 ExemptPriorityLevelConfiguration LimitedPriorityLevelConfiguration
- nominalConcurrencyShares Its share of all requests at a time, measured against those of other levels.
- lendablePercent How much of it others may use while it does not.
- limitResponse What happens with more requests.
- borrowingLimitPercent How much it may use of others, in percent of its own.
+ nominalConcurrencyShares This level's share of the server's concurrency limit, relative to other levels.
+ lendablePercent Percentage of this level's nominal concurrency that other levels may borrow.
+ limitResponse How requests over the concurrency limit are handled.
+ borrowingLimitPercent Maximum concurrency that this level may borrow, as a percentage of its nominal limit.
 FlowDistinguisherMethod
- type ByUser or ByNamespace.
+ type How flows are distinguished: ByUser or ByNamespace.
 FlowSchemaSpec
- priorityLevelConfiguration The level.
- matchingPrecedence Of several that fit, the one with the smallest number holds.
- distinguisherMethod Who waits in turn with whom; without it, all are one.
- rules Which requests.
+ priorityLevelConfiguration Priority level for matching requests.
+ matchingPrecedence If several FlowSchemas match a request, the one with the lowest value wins.
+ distinguisherMethod How requests are split into flows for fair queuing. If unset, they form one flow.
+ rules Rules that select requests. At least one must match.
 GroupSubject
- name The group; * for all.
+ name Group name; * for all.
 LimitResponse
- type Queue or Reject.
- queuing How they wait.
+ type Action for excess requests: Queue or Reject.
+ queuing Queue settings, if type is Queue.
 NonResourcePolicyRule
- verbs Methods of HTTP, in small letters; * for all.
- nonResourceURLs Paths; * may stand for their end.
+ verbs Lowercase HTTP methods to match; * for all.
+ nonResourceURLs URL paths to match. A trailing * is a wildcard.
 PolicyRulesWithSubjects
- subjects From whom.
- resourceRules What they do with resources.
- nonResourceRules What they do with other URLs.
+ subjects Users, groups and ServiceAccounts to match.
+ resourceRules Resource requests to match.
+ nonResourceRules Non-resource requests to match.
 PriorityLevelConfigurationSpec
- type Limited, or Exempt: its requests never wait.
- limited Settings of Limited.
- exempt Settings of Exempt.
+ type Limited or Exempt. Requests of an Exempt level are never queued.
+ limited Settings used if type is Limited.
+ exempt Settings used if type is Exempt.
 QueuingConfiguration
- queues How many queues there are.
- handSize How many of them one who asks may fill.
- queueLengthLimit How many requests wait in one; more are refused.
+ queues Number of queues in the priority level.
+ handSize Number of queues that shuffle sharding assigns to each flow.
+ queueLengthLimit Maximum number of requests per queue. Further requests are rejected.
 ResourcePolicyRule
- verbs What is done, such as get, list or create; * for all.
- apiGroups In which groups; "" for core, * for all.
- resources With what, in the plural; * for all.
- clusterScope Whether requests without a namespace are meant.
- namespaces In which namespaces; * for all.
+ verbs Verbs to match, such as get, list or create; * for all.
+ apiGroups API groups; "" for the core group, * for all.
+ resources Plural resource names; * for all.
+ clusterScope Whether requests without a namespace match.
+ namespaces Namespaces to match; * for all.
 ServiceAccountSubject
- name The service account; * for all of the namespace.
+ name ServiceAccount name; * for all in the namespace.
 Subject
- kind User, Group or ServiceAccount.
- user For User.
- group For Group.
- serviceAccount For ServiceAccount.
+ kind Kind of the subject: User, Group or ServiceAccount.
+ user User to match, if kind is User.
+ group Group to match, if kind is Group.
+ serviceAccount ServiceAccount to match, if kind is ServiceAccount.
 UserSubject
- name The user; * for all.
+ name Username; * for all.
 @admissionregistration.v1
-MutatingAdmissionPolicy: Changes what is written, by expressions in CEL.
-MutatingAdmissionPolicyBinding: Says where such a policy holds, and with what parameters.
-MutatingWebhookConfiguration: Servers that are asked before something is written, and may change it.
-ValidatingAdmissionPolicy: Refuses what is not to be written, by expressions in CEL.
-ValidatingAdmissionPolicyBinding: Says where such a policy holds, and with what parameters.
-ValidatingWebhookConfiguration: Servers that are asked before something is written, and may refuse it.
+MutatingAdmissionPolicy: Modifies objects during admission with CEL expressions.
+MutatingAdmissionPolicyBinding: Applies a MutatingAdmissionPolicy to resources and supplies its parameters.
+MutatingWebhookConfiguration: Registers admission webhooks that can modify objects or reject requests.
+ValidatingAdmissionPolicy: Validates requests during admission with CEL expressions.
+ValidatingAdmissionPolicyBinding: Applies a ValidatingAdmissionPolicy to resources and supplies its parameters.
+ValidatingWebhookConfiguration: Registers admission webhooks that can reject requests but not modify objects.
 ApplyConfiguration
- expression Makes an object in CEL that is applied to the one that is written.
+ expression CEL expression that returns a partial object to merge into the incoming object.
 JSONPatch
- expression Makes a JSON patch in CEL for what is written.
+ expression CEL expression that returns a JSON patch for the incoming object.
 AuditAnnotation
- key The annotation's key.
- valueExpression Makes its value in CEL; null for none.
+ key Key of the audit annotation.
+ valueExpression CEL expression for the annotation's value; null omits the annotation.
 ExpressionWarning
- fieldRef The expression, by the path of its field.
- warning What is wrong with its types.
+ fieldRef Path of the field that contains the expression.
+ warning The type checking warning.
 MatchCondition
- expression Must be true, in CEL.
+ expression CEL expression that must be true for a request to match.
 MatchResources
- namespaceSelector In which namespaces, by label.
- objectSelector Which objects, by label.
- resourceRules Which requests; one of them is enough.
- excludeResourceRules Which requests not.
- matchPolicy Equivalent for the same object in other versions, too, or Exact.
+ namespaceSelector Label selector for the namespaces to match.
+ objectSelector Label selector for the objects to match.
+ resourceRules Operations and resources to match. One matching rule is enough.
+ excludeResourceRules Operations and resources to exclude.
+ matchPolicy Exact, or Equivalent to also match the resource in other API versions.
 MutatingAdmissionPolicyBindingSpec ValidatingAdmissionPolicyBindingSpec
- policyName The policy.
- paramRef The objects with its parameters.
- matchResources Where it holds, within what the policy is for.
- validationActions What a refusal does: Deny, Warn or Audit.
+ policyName Name of the policy to bind.
+ paramRef Objects that supply the policy's parameters.
+ matchResources Restricts the binding to a subset of the requests that the policy matches.
+ validationActions Actions on a failed validation: Deny, Warn or Audit.
 MutatingAdmissionPolicySpec ValidatingAdmissionPolicySpec
- paramKind The kind of object that has its parameters.
- matchConstraints Which requests it is for.
- matchConditions What must hold beside, in CEL.
- variables Values that its expressions share.
- mutations What it changes, in this order.
- validations What must hold.
- failurePolicy What happens when it can not be evaluated: Fail or Ignore.
- auditAnnotations What it adds to the audit log.
- reinvocationPolicy Whether it is run again when others change the object later: Never or IfNeeded.
+ paramKind Kind of the policy's parameter objects.
+ matchConstraints Requests that the policy applies to.
+ matchConditions CEL conditions that must all be true for the policy to apply.
+ variables Named CEL values that the policy's expressions can reuse.
+ mutations Mutations to apply, in order.
+ validations CEL checks that a request must pass.
+ failurePolicy Action if the policy cannot be evaluated: Fail or Ignore.
+ auditAnnotations Annotations to add to the request's audit event.
+ reinvocationPolicy Whether the policy runs again if a later admission step modifies the object: Never or IfNeeded.
 ParamKind
- kind The kind.
+ kind Kind of the parameter objects.
 MutatingWebhook ValidatingWebhook
- name Its name, such as check.example.com.
- clientConfig Where the server is.
- rules Which requests it is asked about.
- failurePolicy What happens when it does not answer: Fail or Ignore.
- matchPolicy Equivalent for the same object in other versions, too, or Exact.
- namespaceSelector In which namespaces, by label.
- objectSelector Which objects, by label.
- sideEffects Whether being asked changes something elsewhere: None or NoneOnDryRun.
- timeoutSeconds Seconds that it has to answer.
- admissionReviewVersions Versions of the question that it knows; the first one that the server knows holds.
- reinvocationPolicy Whether it is asked again when others change the object later: Never or IfNeeded.
- matchConditions What must hold beside, in CEL.
+ name Fully qualified webhook name, such as check.example.com.
+ clientConfig How to connect to the webhook.
+ rules Operations and resources that the webhook is called for.
+ failurePolicy Action if the webhook call fails: Fail or Ignore.
+ matchPolicy Exact, or Equivalent to also match the resource in other API versions.
+ namespaceSelector Label selector for the namespaces to match.
+ objectSelector Label selector for the objects to match.
+ sideEffects Side effects of calling the webhook: None or NoneOnDryRun.
+ timeoutSeconds Timeout of a webhook call in seconds.
+ admissionReviewVersions AdmissionReview versions that the webhook accepts. The API server uses the first it supports.
+ reinvocationPolicy Whether the webhook runs again if a later admission step modifies the object: Never or IfNeeded.
+ matchConditions CEL conditions that must all be true for the webhook to be called.
 MutatingWebhookConfiguration ValidatingWebhookConfiguration
- webhooks The servers.
+ webhooks The admission webhooks to register.
 Mutation
- patchType ApplyConfiguration or JSONPatch.
- applyConfiguration For ApplyConfiguration.
- jsonPatch For JSONPatch.
+ patchType Type of the mutation: ApplyConfiguration or JSONPatch.
+ applyConfiguration The mutation, if patchType is ApplyConfiguration.
+ jsonPatch The mutation, if patchType is JSONPatch.
 RuleWithOperations NamedRuleWithOperations
- resourceNames Only these objects; all when empty.
- operations CREATE, UPDATE, DELETE or CONNECT; * for all.
- apiGroups Groups; "" for core, * for all.
- apiVersions Versions; * for all.
- resources Resources, in the plural, such as pods or pods/exec; * for all.
- scope Cluster, Namespaced, or * for both.
+ resourceNames Object names that the rule is limited to; empty for all.
+ operations Operations to match: CREATE, UPDATE, DELETE or CONNECT; * for all.
+ apiGroups API groups; "" for the core group, * for all.
+ apiVersions API versions; * for all.
+ resources Plural resource names, such as pods or pods/exec; * for all resources, */* to include subresources.
+ scope Resource scope: Cluster, Namespaced, or * for both.
 ParamRef
- name One object, by name.
- namespace Where it is; without it, in the namespace of the request.
- selector Several objects, by label.
- parameterNotFoundAction What happens without any: Allow or Deny.
+ name Name of a single parameter object.
+ namespace Namespace of the parameter objects. Defaults to the request's namespace.
+ selector Label selector for the parameter objects.
+ parameterNotFoundAction Action if no parameter object is found: Allow or Deny.
 ServiceReference
- path The path of the URL.
- port The port; 443 without it.
+ path URL path of the webhook.
+ port Service port. Defaults to 443.
 TypeChecking
- expressionWarnings What is wrong with types, by expression.
+ expressionWarnings Type checking warnings, per expression.
 ValidatingAdmissionPolicyStatus
- typeChecking What was found in its expressions.
+ typeChecking Results of type checking the policy's expressions.
 Validation
- expression Must be true, in CEL.
- message What the refusal says.
- reason The refusal's reason, such as Invalid or Forbidden.
- messageExpression Makes the message in CEL.
+ expression CEL expression that must be true for the request to pass.
+ message Error message for a failed validation.
+ reason Status reason for a failed validation, such as Invalid or Forbidden.
+ messageExpression CEL expression that returns the error message.
 Variable
- name The expressions have it as variables.NAME.
- expression Its value, in CEL.
+ name Variable name. Expressions refer to it as variables.NAME.
+ expression CEL expression that computes the value.
 WebhookClientConfig
- url Its URL, when it is not a service.
- service The service.
- caBundle Certificates of the authority that its own is from, in PEM.
+ url HTTPS URL of the webhook. Set either url or service.
+ service Service that exposes the webhook.
+ caBundle CA certificates in PEM format that verify the webhook's serving certificate.
 @apiextensions
-ConversionReview: What a server is asked that converts objects between versions.
+ConversionReview: The request to a conversion webhook and its response.
 CustomResourceColumnDefinition
- name The head of the column.
- type string, integer, number, boolean or date.
- format How clients write it.
- description What it shows.
- priority 0 is always shown; more, only in wide tables.
- jsonPath Where the value is in the object.
+ name Column heading.
+ type Column type: string, integer, number, boolean or date.
+ format OpenAPI format that tells clients how to display the value.
+ description Description of the column.
+ priority Columns with priority 0 are always shown, others only in wide output.
+ jsonPath JSONPath of the column's value in the object.
 CustomResourceConversion
- strategy None, when only apiVersion changes, or Webhook.
- webhook The server that does it.
+ strategy Conversion strategy: None, which changes only apiVersion, or Webhook.
+ webhook The conversion webhook, if strategy is Webhook.
 CustomResourceDefinitionNames
- plural The name in URLs.
- singular The name for one; without it, the kind in small letters.
+ plural Plural resource name, used in URLs.
+ singular Singular resource name. Defaults to the lowercase kind.
  shortNames Short names for kubectl.
- kind The kind of an object.
- listKind The kind of a list; without it, the kind with List behind it.
- categories Groups that kubectl knows it by, such as all.
+ kind Kind of the custom resource.
+ listKind Kind of the resource's lists. Defaults to the kind with the suffix List.
+ categories Categories that kubectl get lists the resource under, such as all.
 CustomResourceDefinitionSpec
- group Its group.
- names Its names.
- scope Cluster or Namespaced.
- versions Its versions.
- conversion How objects get from one version to another.
- preserveUnknownFields Of older versions; must be false.
+ group API group of the custom resource.
+ names Resource and kind names of the custom resource.
+ scope Resource scope: Cluster or Namespaced.
+ versions API versions of the custom resource.
+ conversion How objects are converted between versions.
+ preserveUnknownFields Deprecated; must be false.
 CustomResourceDefinitionStatus
- acceptedNames The names that it has.
+ acceptedNames Names under which the resource is actually served.
  storedVersions Versions in which objects are or were stored.
 CustomResourceDefinitionVersion
- name Its name, such as v1beta1.
- served Whether it can be used.
- storage Whether objects are stored in it; one version has this.
- deprecated Whether users are warned.
- deprecationWarning What the warning says.
- schema What its objects look like.
- subresources Whether they have a status of their own, and can be scaled.
- additionalPrinterColumns Columns of its table.
- selectableFields Fields that lists can be selected by.
+ name Version name, such as v1beta1.
+ served Whether the API serves this version.
+ storage Whether objects are stored in this version. Must be true for exactly one version.
+ deprecated Whether requests to this version return a deprecation warning.
+ deprecationWarning Custom text for the deprecation warning.
+ schema Schema for validating, pruning and defaulting objects.
+ subresources Enables the status and scale subresources.
+ additionalPrinterColumns Additional columns for kubectl get.
+ selectableFields Fields that can be used in field selectors.
 CustomResourceSubresourceScale
- specReplicasPath Where the wanted number is, such as .spec.replicas.
- statusReplicasPath Where the number is that there are.
- labelSelectorPath Where the selector of its pods is, as a text.
+ specReplicasPath JSONPath of the desired replica count, such as .spec.replicas.
+ statusReplicasPath JSONPath of the observed replica count.
+ labelSelectorPath JSONPath of the Pod label selector in string form.
 CustomResourceSubresources
- status Whether the status is written by itself, at /status.
- scale Where the numbers are that /scale shows.
+ status Enables the /status subresource. Status can then be written only through it.
+ scale Enables the /scale subresource and maps its fields.
 CustomResourceValidation
- openAPIV3Schema The schema.
+ openAPIV3Schema OpenAPI v3 schema of the custom resource.
 ExternalDocumentation
- description What is there.
- url Where.
+ description Summary of the linked documentation.
+ url URL of the documentation.
 JSONSchemaProps
- id Not for use.
- $schema Not for use.
- $ref Not for use.
- description What it is; kubectl explain shows it.
- type object, array, string, integer, number or boolean.
- format What a text or number stands for, such as date-time.
- title A name for people.
- default The value that it gets when it is not there.
- maximum The largest number.
+ id Not supported.
+ $schema Not supported.
+ $ref Not supported.
+ description Description of the field, shown by kubectl explain.
+ type Value type: object, array, string, integer, number or boolean.
+ format Format of a string or number, such as date-time.
+ title Human-readable title.
+ default Value to use if the field is omitted.
+ maximum Upper bound of a number.
  exclusiveMaximum Whether the number must be smaller than maximum.
- minimum The smallest number.
+ minimum Lower bound of a number.
  exclusiveMinimum Whether the number must be larger than minimum.
- maxLength The most characters.
- minLength The fewest characters.
- pattern A regular expression that the text must fit.
- maxItems The most items.
- minItems The fewest items.
- uniqueItems Must be false; x-kubernetes-list-type says set instead.
- multipleOf The number must be a multiple of it.
- enum The values that there are.
- maxProperties The most properties.
- minProperties The fewest properties.
- required Properties that must be there.
- items What each item looks like.
- allOf Schemas that must all fit.
- oneOf Schemas of which one must fit, and no other.
- anyOf Schemas of which one must fit.
- not A schema that must not fit.
- properties What each property looks like.
- additionalProperties What properties look like that are not named.
- patternProperties Not for use.
- dependencies Not for use.
- additionalItems Not for use.
- definitions Not for use.
- externalDocs Where to read more.
- example An example.
- nullable Whether it can be null.
- x-kubernetes-preserve-unknown-fields Whether fields stay that the schema does not name.
- x-kubernetes-embedded-resource Whether it is a whole object, with apiVersion, kind and metadata.
- x-kubernetes-int-or-string Whether it is a number or a text.
- x-kubernetes-list-map-keys Properties that tell the items of a map-like list apart.
- x-kubernetes-list-type atomic, set or map: how changes of several owners come together.
- x-kubernetes-map-type granular or atomic: the same for an object.
- x-kubernetes-validations What must hold beside, in CEL.
+ maxLength Maximum string length in characters.
+ minLength Minimum string length in characters.
+ pattern Regular expression that a string must match.
+ maxItems Maximum number of array items.
+ minItems Minimum number of array items.
+ uniqueItems Must be false. Use x-kubernetes-list-type: set instead.
+ multipleOf A number must be a multiple of this value.
+ enum Allowed values.
+ maxProperties Maximum number of properties.
+ minProperties Minimum number of properties.
+ required Names of the required properties.
+ items Schema of the array's items.
+ allOf The value must match all of these schemas.
+ oneOf The value must match exactly one of these schemas.
+ anyOf The value must match at least one of these schemas.
+ not The value must not match this schema.
+ properties Schemas of the object's properties, by name.
+ additionalProperties Schema of properties that are not listed in properties.
+ patternProperties Not supported.
+ dependencies Not supported.
+ additionalItems Not supported.
+ definitions Not supported.
+ externalDocs Link to external documentation.
+ example An example value.
+ nullable Whether the value can be null.
+ x-kubernetes-preserve-unknown-fields Whether fields outside the schema are kept instead of pruned.
+ x-kubernetes-embedded-resource Whether the value is a Kubernetes object with apiVersion, kind and metadata.
+ x-kubernetes-int-or-string Whether the value can be an integer or a string.
+ x-kubernetes-list-map-keys Properties that uniquely identify the items of a list of type map.
+ x-kubernetes-list-type How server-side apply merges the list: atomic, set or map.
+ x-kubernetes-map-type How server-side apply merges the object: granular or atomic.
+ x-kubernetes-validations CEL validation rules for the value.
 SelectableField
- jsonPath Where the field is, such as .spec.color.
+ jsonPath JSONPath of the field, such as .spec.color.
 ServiceReference
- path The path of the URL.
- port The port; 443 without it.
+ path URL path of the webhook.
+ port Service port. Defaults to 443.
 ValidationRule
- rule Must be true, in CEL; self is the value.
- message What the refusal says.
- messageExpression Makes the message in CEL.
- reason The refusal's reason, such as FieldValueInvalid.
- fieldPath The field that the refusal names.
- optionalOldSelf Whether the rule also holds for new values; then oldSelf is optional.
+ rule CEL expression that must be true; self is the value being validated.
+ message Error message for a failed validation.
+ messageExpression CEL expression that returns the error message.
+ reason Reason for a failed validation, such as FieldValueInvalid.
+ fieldPath Path of the field to report in the error.
+ optionalOldSelf Whether a transition rule also runs without an old value. If true, oldSelf is a CEL optional.
 WebhookClientConfig
- url Its URL, when it is not a service.
- service The service.
- caBundle Certificates of the authority that its own is from, in PEM.
+ url HTTPS URL of the webhook. Set either url or service.
+ service Service that exposes the webhook.
+ caBundle CA certificates in PEM format that verify the webhook's serving certificate.
 WebhookConversion
- clientConfig Where the server is.
- conversionReviewVersions Versions of the question that it knows.
+ clientConfig How to connect to the webhook.
+ conversionReviewVersions ConversionReview versions that the webhook accepts.
 @apiregistration.v1
-APIService: Another server that has a part of the API.
+APIService: Registers the server for an API group version with the aggregation layer.
 APIServiceSpec
- service The service that answers; without it, this server does.
- group The group.
- version The version.
- insecureSkipTLSVerify Whether its certificate is not looked at.
- caBundle Certificates of the authority that its own is from, in PEM.
- groupPriorityMinimum Groups with a higher number come first where a name is in several.
- versionPriority Versions with a higher number come first.
+ service Service of the extension API server. If unset, the API is served locally.
+ group API group to serve.
+ version API version to serve.
+ insecureSkipTLSVerify Whether to skip verifying the extension API server's certificate.
+ caBundle CA certificates in PEM format that verify the extension API server's certificate.
+ groupPriorityMinimum Minimum priority of the group. Clients prefer groups with higher values.
+ versionPriority Priority of the version within its group. Higher values come first.
 ServiceReference
- port The port; 443 without it.
+ port Service port. Defaults to 443.
 `

@@ -2,251 +2,251 @@
 export const volumes = () => `
 @core.v1
 Volume PersistentVolumeSpec
- awsElasticBlockStore A disk of Amazon's Elastic Block Store. Its CSI driver serves it.
- azureDisk A disk of Azure. Its CSI driver serves it.
- azureFile A share of Azure's file storage. Its CSI driver serves it.
- cephfs A directory of CephFS. Kubernetes has dropped it.
- cinder A volume of OpenStack. Its CSI driver serves it.
- flexVolume Storage of a FlexVolume driver, which CSI drivers have replaced.
- flocker A dataset of Flocker. Kubernetes has dropped it.
- gcePersistentDisk A disk of Google's Compute Engine. Its CSI driver serves it.
- gitRepo The content of a git repository. An init container that clones does the same.
- glusterfs A volume of GlusterFS. Kubernetes has dropped it.
- iscsi A disk that is reached by iSCSI.
- fc A disk that is reached by Fibre Channel.
- photonPersistentDisk A disk of a Photon controller. Kubernetes has dropped it.
- portworxVolume A volume of Portworx. Its CSI driver serves it.
- quobyte A volume of Quobyte. Kubernetes has dropped it.
- rbd An image of Ceph's block storage. Kubernetes has dropped it.
- scaleIO A volume of ScaleIO. Kubernetes has dropped it.
- storageos A volume of StorageOS. Kubernetes has dropped it.
- vsphereVolume A disk of vSphere. Its CSI driver serves it.
- volumeAttributesClassName The class of attributes that can change later.
+ awsElasticBlockStore An AWS Elastic Block Store volume. Deprecated; handled by its CSI driver.
+ azureDisk An Azure data disk. Deprecated; handled by its CSI driver.
+ azureFile An Azure Files share. Deprecated; handled by its CSI driver.
+ cephfs A CephFS directory. No longer supported by Kubernetes.
+ cinder An OpenStack Cinder volume. Deprecated; handled by its CSI driver.
+ flexVolume A volume from a FlexVolume driver. Deprecated in favor of CSI.
+ flocker A Flocker dataset. No longer supported by Kubernetes.
+ gcePersistentDisk A Google Compute Engine persistent disk. Deprecated; handled by its CSI driver.
+ gitRepo A clone of a Git repository. Deprecated; clone in an init container instead.
+ glusterfs A GlusterFS volume. No longer supported by Kubernetes.
+ iscsi An iSCSI disk.
+ fc A Fibre Channel disk.
+ photonPersistentDisk A Photon Controller disk. No longer supported by Kubernetes.
+ portworxVolume A Portworx volume. Deprecated; handled by its CSI driver.
+ quobyte A Quobyte volume. No longer supported by Kubernetes.
+ rbd A Ceph RBD image. No longer supported by Kubernetes.
+ scaleIO A ScaleIO volume. No longer supported by Kubernetes.
+ storageos A StorageOS volume. No longer supported by Kubernetes.
+ vsphereVolume A vSphere disk. Deprecated; handled by its CSI driver.
+ volumeAttributesClassName Name of the volume's VolumeAttributesClass. Can change after creation.
 AWSElasticBlockStoreVolumeSource
- volumeID The id of the disk at Amazon.
- partition The number of the partition; 0 for the whole disk.
+ volumeID ID of the EBS volume.
+ partition Number of the partition to mount; 0 for the whole disk.
 AzureDiskVolumeSource
  diskName The name of the disk.
- diskURI Where the disk is in Azure.
- cachingMode How the machine caches it: None, ReadOnly or ReadWrite.
+ diskURI URI of the disk in Azure.
+ cachingMode Caching on the host: None, ReadOnly or ReadWrite.
 AzureFileVolumeSource AzureFilePersistentVolumeSource
- secretName The secret with the account's name and key.
- secretNamespace Where that secret is; without it, beside the claim.
+ secretName Secret with the storage account's name and key.
+ secretNamespace Namespace of the Secret. Defaults to the claim's namespace.
  shareName The name of the share.
 CSIPersistentVolumeSource CSIVolumeSource
  driver The name of the CSI driver.
- volumeHandle The id by which the driver knows the volume.
- volumeAttributes What the driver is told about the volume.
- controllerPublishSecretRef The secret for attaching it to a node and detaching it.
- nodeStageSecretRef The secret for preparing it on a node.
- nodePublishSecretRef The secret for mounting it into a pod.
- controllerExpandSecretRef The secret for making it larger.
- nodeExpandSecretRef The secret for making its file system larger on a node.
+ volumeHandle Unique ID that the CSI driver uses for the volume.
+ volumeAttributes Volume properties passed to the CSI driver.
+ controllerPublishSecretRef Secret that the driver uses to attach and detach the volume.
+ nodeStageSecretRef Secret that the driver uses to stage the volume on a node.
+ nodePublishSecretRef Secret that the driver uses to mount the volume into a Pod.
+ controllerExpandSecretRef Secret that the driver's controller uses to expand the volume.
+ nodeExpandSecretRef Secret that the driver uses to expand the filesystem on a node.
 CephFSVolumeSource CephFSPersistentVolumeSource
- monitors Addresses of Ceph's monitors.
- path The directory to mount; / without it.
- user The Ceph user; admin without it.
- secretFile The file of the node with the user's key.
- secretRef The secret with the user's key, instead of a file.
+ monitors Addresses of the Ceph monitors.
+ path Directory to mount. Defaults to /.
+ user Ceph user. Defaults to admin.
+ secretFile Path of the user's key file on the node.
+ secretRef Secret with the user's key. Overrides secretFile.
 CinderVolumeSource CinderPersistentVolumeSource
- volumeID The id of the volume in Cinder.
- secretRef The secret with credentials for OpenStack.
+ volumeID ID of the Cinder volume.
+ secretRef Secret with OpenStack credentials.
 ClusterTrustBundleProjection
- name One bundle, by name.
- signerName All bundles of this signer that the labels choose.
- labelSelector Which bundles of the signer; none without it.
- optional Whether the pod starts without any such bundle.
- path The file that gets the certificates.
- user The id of the user who owns the file.
+ name Name of a single ClusterTrustBundle to project.
+ signerName Selects this signer's ClusterTrustBundles that match labelSelector.
+ labelSelector Label selector for the signer's bundles. If unset, no bundle matches.
+ optional Whether the Pod can start if no matching bundle exists.
+ path Relative path of the file to write the certificates to.
+ user UID of the file's owner.
 ConfigMapVolumeSource SecretVolumeSource DownwardAPIVolumeSource ProjectedVolumeSource
- defaultUser The id of the user who owns the files that name no other.
+ defaultUser Owner UID for files that do not specify one.
 KeyToPath DownwardAPIVolumeFile ServiceAccountTokenProjection PodCertificateProjection
- user The id of the user who owns the file.
+ user UID of the file's owner.
 PodCertificateProjection
- signerName Who is to sign the certificate.
- keyType What key the node makes, such as ED25519 or ECDSAP256.
- maxExpirationSeconds The longest life that the certificate may have.
- credentialBundlePath One file with key and certificates.
- keyPath The file with the key alone.
- certificateChainPath The file with the certificates alone.
- userAnnotations What the signer is told beside; nobody checks it.
+ signerName Signer that should issue the certificate.
+ keyType Type of key that the kubelet generates, such as ED25519 or ECDSAP256.
+ maxExpirationSeconds Maximum certificate lifetime in seconds.
+ credentialBundlePath Path of a single file with the private key and certificate chain.
+ keyPath Path of a file with only the private key.
+ certificateChainPath Path of a file with only the certificate chain.
+ userAnnotations Annotations passed to the signer. The values are not verified.
 EmptyDirVolumeSource
- mode The mode of the directory; 0777 without it.
+ mode Permission bits of the directory. Defaults to 0777.
 FCVolumeSource
- targetWWNs World wide names of the targets; with them a lun is needed.
- lun The number of the disk at the target.
- wwids World wide ids of the disk, instead of targets and lun.
+ targetWWNs World Wide Names of the targets. Requires lun.
+ lun Logical unit number of the disk on the target.
+ wwids World Wide Identifiers of the volume, as an alternative to targetWWNs and lun.
 FlexVolumeSource FlexPersistentVolumeSource
  driver The name of the driver.
- secretRef The secret that the driver gets.
- options What the driver is told beside.
+ secretRef Secret passed to the driver.
+ options Additional options passed to the driver.
 FlockerVolumeSource
- datasetName The dataset by its old name.
- datasetUUID The dataset by its id.
+ datasetName Name of the dataset. Deprecated.
+ datasetUUID UUID of the dataset.
 GCEPersistentDiskVolumeSource
- pdName The name of the disk at Google.
- partition The number of the partition; 0 for the whole disk.
+ pdName Name of the persistent disk in Compute Engine.
+ partition Number of the partition to mount; 0 for the whole disk.
 GitRepoVolumeSource
  repository The URL of the repository.
  revision The commit to check out.
- directory Where it goes in the volume; . for the volume itself.
+ directory Directory in the volume to clone into; . for the volume root.
 GlusterfsVolumeSource GlusterfsPersistentVolumeSource
- endpoints The Endpoints object that has the servers' addresses.
- endpointsNamespace Where that object is; without it, beside the claim.
- path The name of the volume.
+ endpoints Endpoints object that lists the GlusterFS servers.
+ endpointsNamespace Namespace of the Endpoints object. Defaults to the claim's namespace.
+ path Name of the GlusterFS volume.
 ISCSIVolumeSource ISCSIPersistentVolumeSource
  targetPortal Address and port of the target.
- portals Further addresses of it, for several ways to the disk.
- iqn The name of the target.
- lun The number of the disk at the target.
- iscsiInterface The initiator's interface; default means TCP.
- chapAuthDiscovery Whether finding the target needs CHAP credentials.
- chapAuthSession Whether using it needs CHAP credentials.
- secretRef The secret with the CHAP credentials.
- initiatorName The name that the node uses toward the target.
+ portals Additional target portals for multipath access.
+ iqn iSCSI Qualified Name of the target.
+ lun Logical unit number of the disk on the target.
+ iscsiInterface Name of the initiator's interface. Defaults to "default", which uses TCP.
+ chapAuthDiscovery Whether target discovery uses CHAP authentication.
+ chapAuthSession Whether sessions use CHAP authentication.
+ secretRef Secret with the CHAP credentials.
+ initiatorName Custom iSCSI initiator name for the node.
 ImageVolumeSource
- reference The image, named as those of containers are.
+ reference Image reference, in the same format as a container's image.
  pullPolicy When the image is pulled: Always, IfNotPresent or Never.
 LocalVolumeSource
- path The disk or directory on the node.
+ path Path of the block device or directory on the node.
 PhotonPersistentDiskVolumeSource
- pdID The id of the disk.
+ pdID ID of the Photon Controller disk.
 PortworxVolumeSource
- volumeID The id of the volume.
+ volumeID ID of the Portworx volume.
 QuobyteVolumeSource
- registry Addresses of Quobyte's registries.
+ registry Addresses of the Quobyte registries, as comma-separated host:port pairs.
  volume The name of the volume.
- user The user who accesses it; root without it.
- group The group that accesses it; none without it.
- tenant Who owns the volume in Quobyte.
+ user User to access the volume as. Defaults to root.
+ group Group to access the volume as. Defaults to none.
+ tenant Quobyte tenant that owns the volume.
 RBDVolumeSource RBDPersistentVolumeSource
- monitors Addresses of Ceph's monitors.
- image The name of the image.
- pool The pool that has the image; rbd without it.
- user The Ceph user; admin without it.
- keyring The file of the node with the user's key.
- secretRef The secret with the user's key, instead of a file.
+ monitors Addresses of the Ceph monitors.
+ image Name of the RBD image.
+ pool Pool that contains the image. Defaults to rbd.
+ user Ceph user. Defaults to admin.
+ keyring Path of the user's keyring file on the node.
+ secretRef Secret with the user's key. Overrides keyring.
 ScaleIOVolumeSource ScaleIOPersistentVolumeSource
- gateway Where the API gateway is.
+ gateway Address of the ScaleIO API gateway.
  system The name of the storage system.
- secretRef The secret with credentials for it.
- sslEnabled Whether the gateway is reached by TLS.
- protectionDomain The protection domain that has the storage.
- storagePool The pool that has the volume.
- storageMode ThickProvisioned or ThinProvisioned.
- volumeName The name of a volume that exists.
+ secretRef Secret with ScaleIO credentials.
+ sslEnabled Whether connections to the gateway use TLS.
+ protectionDomain Protection domain that contains the storage pool.
+ storagePool Storage pool that contains the volume.
+ storageMode Provisioning mode: ThickProvisioned or ThinProvisioned.
+ volumeName Name of an existing ScaleIO volume.
 StorageOSVolumeSource StorageOSPersistentVolumeSource
  volumeName The name of the volume.
- volumeNamespace Its scope in StorageOS.
- secretRef The secret with credentials for its API.
+ volumeNamespace StorageOS namespace of the volume.
+ secretRef Secret with credentials for the StorageOS API.
 VsphereVirtualDiskVolumeSource
- volumePath Where the disk is in vSphere.
- storagePolicyName The storage policy that it is kept by.
- storagePolicyID The same, by id.
+ volumePath Path of the VMDK file in vSphere.
+ storagePolicyName Name of the disk's storage policy.
+ storagePolicyID ID of the disk's storage policy.
 VolumeNodeAffinity
- required What a node must have to reach it.
+ required Node selector that a node must match to access the volume.
 PersistentVolumeClaimStatus
- allocatedResources How much storage was set aside, also while it is still growing.
- allocatedResourceStatuses How far a change of size has come.
- currentVolumeAttributesClassName The class of attributes that holds.
- modifyVolumeStatus How far a change of that class has come.
- healthStatus What its driver says is wrong with it.
+ allocatedResources Storage allocated to the claim, including any expansion in progress.
+ allocatedResourceStatuses Progress of a resize, per resource.
+ currentVolumeAttributesClassName The VolumeAttributesClass currently applied to the volume.
+ modifyVolumeStatus Progress of a change of VolumeAttributesClass.
+ healthStatus Volume health as reported by the CSI driver.
 ModifyVolumeStatus
- targetVolumeAttributesClassName The class that is to hold.
- status Pending, InProgress, or Infeasible when the driver refuses it.
+ targetVolumeAttributesClassName The VolumeAttributesClass being applied.
+ status State of the change: Pending, InProgress, or Infeasible if the driver rejected it.
 VolumeHealthStatus PodVolumeHealth
- name The volume, as the pod names it.
- healthConditions What is wrong; nothing when empty.
- lastTransitionTime Since when it is so.
+ name Name of the volume in the Pod spec.
+ healthConditions Problems reported for the volume; empty if there are none.
+ lastTransitionTime Time when the health conditions last changed.
 VolumeHealthCondition
- status What sort of trouble it is, such as Inaccessible or DataLoss.
+ status Type of problem, such as Inaccessible or DataLoss.
 VolumeMount
- bindMountOptions Further options of the mount: noexec, nodev or nosuid.
+ bindMountOptions Additional bind mount options: noexec, nodev or nosuid.
 VolumeMountStatus
- mountPath Where it is mounted.
- readOnly Whether the container can only read it.
- recursiveReadOnly The same for mounts inside of it: Enabled or Disabled.
- volumeStatus What only some sorts of volumes tell.
+ mountPath Path of the mount in the container.
+ readOnly Whether the mount is read-only.
+ recursiveReadOnly Whether submounts are also read-only: Enabled or Disabled.
+ volumeStatus Status specific to the volume type.
 VolumeStatus
- image Of a volume that is an image.
+ image Status of an image volume.
 ImageVolumeStatus
  imageRef The digest of the image.
 AttachedVolume
- devicePath The device that it is on the node.
+ devicePath Path of the volume's device on the node.
 @storage.v1
-CSIDriver: How a CSI driver wants to be called.
-CSINode: The CSI drivers of a node.
-CSIStorageCapacity: How much storage is left for a class, somewhere.
-VolumeAttachment: That a volume is to be at a node.
-VolumeAttributesClass: Attributes that volumes can change to.
+CSIDriver: Describes a CSI driver's capabilities and how Kubernetes calls it.
+CSINode: Lists the CSI drivers installed on a node.
+CSIStorageCapacity: Reports the capacity available to a StorageClass in one topology segment.
+VolumeAttachment: Requests that a volume be attached to a node.
+VolumeAttributesClass: A named set of volume attributes that can be changed after provisioning.
 CSIDriverSpec
- attachRequired Whether its volumes must be attached to a node first.
- podInfoOnMount Whether it is told for which pod it mounts.
- volumeLifecycleModes Persistent for claims, Ephemeral for volumes that live with their pod.
- storageCapacity Whether the scheduler looks at the capacity that it reports.
- fsGroupPolicy Whether the owner and mode of files may be changed: File, None or ReadWriteOnceWithFSType.
- tokenRequests Tokens of the pod's service account that it gets, by audience.
- requiresRepublish Whether it is called again and again, to refresh what it has mounted.
- seLinuxMount Whether it can mount with an SELinux context.
- nodeAllocatableUpdatePeriodSeconds How often a node asks how many volumes it can take.
- serviceAccountTokenInSecrets Whether tokens reach it among the secrets, not among the attributes.
- preventPodSchedulingIfMissing Whether pods with its volumes stay away from nodes without it.
+ attachRequired Whether volumes must be attached to a node before they are mounted.
+ podInfoOnMount Whether the kubelet passes Pod information to the driver when mounting.
+ volumeLifecycleModes Supported modes: Persistent for PersistentVolumes, Ephemeral for inline volumes.
+ storageCapacity Whether the scheduler considers the capacity that the driver reports.
+ fsGroupPolicy Whether fsGroup changes file ownership and permissions: File, None or ReadWriteOnceWithFSType.
+ tokenRequests Tokens for the Pod's ServiceAccount that the driver receives, one per audience.
+ requiresRepublish Whether the kubelet calls NodePublishVolume periodically to refresh mounted volumes.
+ seLinuxMount Whether the driver can mount volumes with an SELinux context option.
+ nodeAllocatableUpdatePeriodSeconds Interval in seconds between updates of a node's allocatable volume count.
+ serviceAccountTokenInSecrets Whether the driver receives tokens in the secrets field instead of the volume context.
+ preventPodSchedulingIfMissing Whether Pods that use the driver are kept off nodes where it is not installed.
 CSINodeSpec
- drivers The drivers that are there.
+ drivers CSI drivers installed on the node.
 CSINodeDriver
  name The name of the driver.
- nodeID How the driver names the node.
- topologyKeys Labels of nodes that say from where its volumes are reached.
- allocatable How many of its volumes fit.
+ nodeID ID that the driver uses for the node.
+ topologyKeys Node label keys that the driver uses for topology.
+ allocatable The driver's volume limit on the node.
 CSINodeStatus
- storageHealth What drivers say is wrong with their storage.
+ storageHealth Storage backend health as reported by each CSI driver.
 StorageHealth
  name The name of the driver.
- healthConditions What is wrong.
+ healthConditions Problems reported for the storage backend.
 StorageHealthCondition
- status StorageUnreachable or StorageDegraded.
- accessMode The access mode that it is about; all without it.
- volumeMode Filesystem or Block; both without it.
+ status Type of problem: StorageUnreachable or StorageDegraded.
+ accessMode The affected access mode. If unset, all are affected.
+ volumeMode The affected volume mode: Filesystem or Block. If unset, both are affected.
 CSIStorageCapacity
- nodeTopology The nodes from which this storage is reached.
- storageClassName The class that it is about.
- capacity How much is left.
- maximumVolumeSize The largest volume that can be made.
+ nodeTopology Label selector for the nodes that can access the storage.
+ storageClassName StorageClass that the capacity is reported for.
+ capacity Capacity available for new volumes, in bytes.
+ maximumVolumeSize Size of the largest volume that can be provisioned, in bytes.
 StorageClass
- provisioner Who makes the volumes.
- parameters What it is told.
- reclaimPolicy What becomes of a volume when its claim is gone: Delete or Retain.
- mountOptions Options with which its volumes are mounted.
- allowVolumeExpansion Whether claims can be made larger.
- volumeBindingMode Immediate, or WaitForFirstConsumer: when a pod has its node.
- allowedTopologies Where volumes may be made.
+ provisioner Name of the provisioner that creates the volumes, such as a CSI driver.
+ parameters Provisioner-specific settings for new volumes.
+ reclaimPolicy What happens to a volume when its claim is deleted: Delete or Retain.
+ mountOptions Mount options for volumes of this class.
+ allowVolumeExpansion Whether claims of this class can be expanded.
+ volumeBindingMode When claims are bound: Immediate, or WaitForFirstConsumer to wait until a Pod is being scheduled.
+ allowedTopologies Topology domains, such as zones, in which volumes may be provisioned.
 TokenRequest
- audience For whom the token is.
- expirationSeconds How long it holds.
+ audience Intended recipient of the token.
+ expirationSeconds Token lifetime in seconds.
 VolumeAttachmentSpec
- attacher The driver that does it.
- source The volume.
- nodeName The node.
+ attacher Name of the driver that must attach the volume.
+ source The volume to attach.
+ nodeName Node to attach the volume to.
 VolumeAttachmentSource
- persistentVolumeName The name of the volume.
- inlineVolumeSpec A volume that a pod names itself, when it is moved to a CSI driver.
+ persistentVolumeName Name of the PersistentVolume to attach.
+ inlineVolumeSpec Spec translated from a Pod's inline volume. Used only for CSI migration.
 VolumeAttachmentStatus
- attached Whether it is attached.
- attachmentMetadata What the driver tells of it, for mounting.
- attachError Why attaching failed.
- detachError Why detaching failed.
+ attached Whether the volume is attached.
+ attachmentMetadata Data from the attach operation that the driver needs for mounting.
+ attachError Most recent error from attaching the volume.
+ detachError Most recent error from detaching the volume.
 VolumeAttributesClass
- driverName The driver that knows the attributes.
- parameters The attributes.
+ driverName CSI driver that the class applies to.
+ parameters Driver-specific volume attributes.
 VolumeError
- time When it happened.
- errorCode The code of the driver's answer.
+ time Time when the error occurred.
+ errorCode gRPC status code returned by the driver.
 VolumeNodeResources
- count How many volumes; any number without it.
+ count Maximum number of the driver's volumes on the node. If unset, there is no limit.
 @storagemigration.v1
-StorageVersionMigration: Writes all objects of a resource again, so that they are stored in today's version.
+StorageVersionMigration: Rewrites all objects of a resource so that they are stored in the current storage version.
 StorageVersionMigrationSpec
- resource The resource.
+ resource The resource to migrate.
 StorageVersionMigrationStatus
- resourceVersion Objects older than this are written again.
+ resourceVersion Resource version at the start of the migration. Older objects are rewritten.
 `
