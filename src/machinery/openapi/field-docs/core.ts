@@ -1,237 +1,237 @@
 /** `kubectl explain` descriptions of the smaller core/v1 and meta/v1 types, in the format that `text.ts` parses. */
 export const core = () => `
 @core.v1
-Binding: Puts a pod on a node.
- target The node.
-ComponentStatus: Whether a part of the control plane is well. Nothing uses it any more.
+Binding: Assigns a pod to a node.
+ target The node to bind the pod to.
+ComponentStatus: Health of a control plane component. Deprecated.
 ComponentCondition
- error Why it is not well.
-PodTemplate: A template for pods, kept by itself.
+ error Error from the component's health check.
+PodTemplate: A pod template stored as a standalone object.
 ConfigMapNodeConfigSource
- resourceVersion The version that is meant.
- kubeletConfigKey The key that has the configuration.
+ resourceVersion Resource version of the ConfigMap.
+ kubeletConfigKey ConfigMap key that holds the kubelet configuration.
 ContainerExtendedResourceRequest
- containerName The container that asks.
- resourceName What it asks for.
- requestName Which request of the claim stands for it.
+ containerName Name of the requesting container.
+ resourceName Name of the extended resource.
+ requestName The corresponding request in the ResourceClaim.
 ContainerImage
- names The names that it is known by.
- sizeBytes How large it is.
+ names Tags and digests that refer to the image.
+ sizeBytes Image size, in bytes.
 ContainerRestartRule
- action Restart is the only one.
- exitCodes For which exit codes.
+ action Action to take when the rule matches, such as Restart.
+ exitCodes Exit codes that trigger the rule.
 ContainerRestartRuleOnExitCodes
  operator In or NotIn.
- values The exit codes.
+ values Exit codes to compare with.
 ContainerStatus
- allocatedResourcesStatus How its devices and other resources are.
- stopSignal The signal that it is stopped with.
+ allocatedResourcesStatus Health of the container's devices and other allocated resources.
+ stopSignal Signal used to stop the container.
 ContainerUser
- linux On Linux.
+ linux User identity in a Linux container.
 LinuxContainerUser
- uid The id of the user that its first process has.
- gid The id of that user's group.
- supplementalGroups Further groups of it.
+ uid UID of the container's first process.
+ gid Primary GID of the container's first process.
+ supplementalGroups Additional GIDs of the container's first process.
 DaemonEndpoint
- Port The port.
+ Port The port number.
 Endpoints
- subsets The addresses, with their ports.
+ subsets Sets of addresses that share the same ports.
 EndpointSubset
- addresses Those that are ready.
- notReadyAddresses Those that are not ready.
- ports The ports that all of them have.
+ addresses Addresses that are ready for traffic.
+ notReadyAddresses Addresses that are not ready for traffic.
+ ports Ports exposed on every address.
 EndpointAddress
- ip The address.
- hostname A name for it in DNS.
- nodeName The node that it is at.
- targetRef What has this address, most often a pod.
+ ip IP address of the endpoint.
+ hostname DNS hostname of the endpoint.
+ nodeName Node that hosts the endpoint.
+ targetRef Object behind the address, usually a pod.
 EndpointPort
- name Its name, that of the service's port.
- port The port.
+ name Name of the corresponding Service port.
+ port The port number.
  protocol TCP, UDP or SCTP.
- appProtocol What is spoken on it, such as kubernetes.io/h2c.
+ appProtocol Application protocol, such as kubernetes.io/h2c.
 EphemeralContainer
- ports It can have none.
+ ports Must be unset in an ephemeral container.
  envFrom ConfigMaps and Secrets whose keys become environment variables.
- resources It can have none of its own.
- livenessProbe It can have none.
- readinessProbe It can have none.
- startupProbe It can have none.
+ resources Must be unset in an ephemeral container.
+ livenessProbe Must be unset in an ephemeral container.
+ readinessProbe Must be unset in an ephemeral container.
+ startupProbe Must be unset in an ephemeral container.
  imagePullPolicy When the image is pulled: Always, IfNotPresent or Never.
  securityContext Security settings of the container.
 EventSeries
- count How often it happened.
- lastObservedTime When it happened last.
+ count Number of occurrences so far.
+ lastObservedTime When the event last occurred.
 EventSource
- component Who tells it.
- host The node from which it is told.
+ component Component that reported the event.
+ host Node that the event was reported from.
 EvictionResponder
- name Who is asked before the pod is evicted, as DOMAIN/NAME.
- priority The highest is asked first.
+ name Responder consulted before the pod is evicted, as DOMAIN/NAME.
+ priority Responders with a higher priority are consulted first.
 FileKeySelector
- volumeName The volume that has the file.
- path Where the file is in it.
- key Which of its variables.
+ volumeName Volume that contains the env file.
+ path Path of the file within the volume.
+ key Variable to read from the file.
  optional Whether the file or the key may be missing.
 GRPCAction
- mode Plaintext, or TLS without a look at the certificate.
+ mode Plaintext, or TLS without certificate verification.
 HTTPGetAction
- protocol What is spoken; HTTP/1.1 without it.
+ protocol HTTP version of the request. HTTP/1.1 is used if unset.
 NodeAllocatableMappedResources
- name The resource, such as cpu.
- quantity How much the claim has of it.
+ name Resource name, such as cpu.
+ quantity Amount allocated through the claim.
 NodeAllocatableOverheadResources
- name The resource, such as memory.
- perPod How much each pod needs beside.
- perContainer How much each container with the device needs beside.
+ name Resource name, such as memory.
+ perPod Overhead per pod.
+ perContainer Overhead per container that uses the device.
 NodeAllocatableResourceClaimStatus
- resourceClaimName The claim whose devices take from the node's resources.
- containers The containers that use it.
- mapping What its devices are made of.
- overhead What its devices need beside.
+ resourceClaimName ResourceClaim whose devices consume node allocatable resources.
+ containers Containers that use the claim.
+ mapping Node resources that the devices represent.
+ overhead Node resources that the devices need as overhead.
 NodeConfigSource
- configMap A ConfigMap. Kubelets do not read it any more.
+ configMap Deprecated ConfigMap reference that kubelets no longer read.
 NodeConfigStatus
- assigned The configuration that it is to have.
- active The configuration that it has.
- lastKnownGood The configuration that it falls back to.
- error Why it does not have the one that it should.
+ assigned Configuration assigned to the kubelet.
+ active Configuration that the kubelet is using.
+ lastKnownGood Configuration that the kubelet falls back to.
+ error Why the assigned configuration is not active.
 NodeDaemonEndpoints
  kubeletEndpoint Where the kubelet listens.
 NodeFeatures
- supplementalGroupsPolicy Whether its runtime knows the policy for groups of containers.
+ supplementalGroupsPolicy Whether the container runtime supports supplementalGroupsPolicy.
 NodePodPreemptionPolicy
- disableResizePreemption Who has asked that no pod ends so that another can grow.
-NodeProxyOptions PodProxyOptions ServiceProxyOptions: How a request is passed on.
- path The path of the request, from there on.
+ disableResizePreemption Owners that have disabled preemption for in-place pod resizes on this node.
+NodeProxyOptions PodProxyOptions ServiceProxyOptions: Options for a request to the proxy subresource.
+ path URL path to request from the proxy target.
 NodeRuntimeHandler
- name Its name; empty for the default.
- features What it can do.
+ name Handler name; empty for the default handler.
+ features Features that the handler supports.
 NodeRuntimeHandlerFeatures
- recursiveReadOnlyMounts Whether mounts inside of a read-only one can be read-only, too.
- userNamespaces Whether pods can have users of their own.
+ recursiveReadOnlyMounts Whether the handler supports recursive read-only mounts.
+ userNamespaces Whether the handler supports user namespaces.
 NodeSpec
- configSource Where the kubelet's configuration is. Nothing reads it any more.
- externalID An id that nothing uses any more.
- podPreemptionPolicy For what pods may end here, so that others have room.
+ configSource Source of the dynamic kubelet configuration. Deprecated and ignored.
+ externalID Deprecated node ID that is no longer used.
+ podPreemptionPolicy Controls pod preemption on this node.
 NodeStatus
- phase Nothing sets it any more.
- config The kubelet's configuration, when it came from the API.
- runtimeHandlers The container runtimes that pods can ask for.
- features What the container runtime can do.
- declaredFeatures Features that the node says it has.
+ phase Deprecated and no longer set.
+ config Status of the dynamic kubelet configuration.
+ runtimeHandlers Runtime handlers available on the node.
+ features Features that the container runtime supports.
+ declaredFeatures Features that the node declares support for.
 NodeSwapStatus
- capacity How much there is, in bytes.
+ capacity Total swap space, in bytes.
 NodeSystemInfo
- machineID The id that the operating system gave the machine.
- systemUUID The id that the hardware has.
- bootID Changes whenever the machine starts.
+ machineID Machine ID assigned by the operating system.
+ systemUUID UUID reported by the hardware.
+ bootID ID that changes on every boot.
  kernelVersion The version of the kernel.
- osImage Which operating system it is, with its version.
- containerRuntimeVersion The container runtime, with its version.
+ osImage Name and version of the operating system.
+ containerRuntimeVersion Name and version of the container runtime.
  kubeletVersion The version of the kubelet.
- kubeProxyVersion Not filled in any more.
+ kubeProxyVersion Deprecated; do not rely on this value.
  operatingSystem linux or windows.
- architecture Of the processor, such as amd64.
- swap Its swap space.
- runningInUserNamespace Whether the kubelet is without root's power over the machine.
+ architecture CPU architecture, such as amd64.
+ swap Swap space of the node.
+ runningInUserNamespace Whether the kubelet runs in a user namespace (rootless mode).
 PodExtendedResourceClaimStatus
- requestMappings Which container asked for which device.
- resourceClaimName The claim that was made for the pod.
-PodPortForwardOptions: Which ports are forwarded.
- ports The ports of the pod.
-PodExecOptions: How a command is run in a container.
-PodAttachOptions: How somebody attaches to a container.
+ requestMappings Maps the containers' extended resources to requests in the claim.
+ resourceClaimName ResourceClaim generated for the pod.
+PodPortForwardOptions: Options for forwarding ports to a pod.
+ ports Pod ports to forward.
+PodExecOptions: Options for running a command in a container.
+PodAttachOptions: Options for attaching to a running container.
 PodResourceClaimStatus
- name The claim, as the pod names it.
- resourceClaimName The ResourceClaim that it is; none when there was no need.
+ name Name of the entry in the pod's spec.resourceClaims.
+ resourceClaimName ResourceClaim generated for the pod. Unset if none was needed.
 PodSchedulingGroup
  podGroupName The PodGroup that the pod is scheduled with.
 PodSpec
- schedulingGroup With which others it is scheduled.
- evictionResponders Who is asked before it is evicted.
+ schedulingGroup The group that the pod is scheduled with.
+ evictionResponders Responders consulted before the pod is evicted.
 PodStatus
- extendedResourceClaimStatus The claim for devices that it asked for by the name of a resource.
- allocatedResources What the node has set aside for it.
- resources Requests and limits of the whole pod, as they hold.
- nodeAllocatableResourceClaimStatuses What its claims take from the node's resources.
- volumeHealth What its node says is wrong with its volumes.
+ extendedResourceClaimStatus The ResourceClaim that backs the pod's extended resource requests.
+ allocatedResources Resources that the node has allocated to the pod.
+ resources Pod-level requests and limits currently in effect.
+ nodeAllocatableResourceClaimStatuses Node allocatable resources consumed by the pod's claims.
+ volumeHealth Volume health problems reported by the pod's node.
 PortStatus
- port The port.
+ port The port number.
  protocol TCP, UDP or SCTP.
- error Why the port does not work, in a word.
+ error Problem with the port, as a CamelCase code.
 ReplicationControllerSpec
- replicas How many pods are wanted.
+ replicas Desired number of pods. Defaults to 1.
  minReadySeconds Seconds a pod must be ready before it counts as available.
- selector Which pods belong to it, by label.
- template What its pods look like.
+ selector Labels that select the managed pods.
+ template Template for new pods.
 ReplicationControllerStatus
- replicas How many pods there are.
- fullyLabeledReplicas How many have all labels of the template.
- readyReplicas How many are ready.
- availableReplicas How many are available.
+ replicas Current number of pods.
+ fullyLabeledReplicas Number of pods that have all the template's labels.
+ readyReplicas Number of ready pods.
+ availableReplicas Number of available pods.
 ResourceClaim
- name The claim, as the pod names it.
- request One request of it; all without it.
+ name Name of the entry in the pod's spec.resourceClaims.
+ request Request within the claim to use. All requests if empty.
 ResourceHealth
- resourceID Which device it is.
+ resourceID Unique ID of the device.
  health Healthy, Unhealthy or Unknown.
 ResourceStatus
- name The resource.
- resources How each device of it is.
+ name Name of the resource.
+ resources Health of each allocated device.
 ScopeSelector
- matchExpressions What must hold, all of it.
+ matchExpressions Scope requirements, all of which must match.
 ScopedResourceSelectorRequirement
- scopeName The scope, such as PriorityClass.
+ scopeName The quota scope, such as PriorityClass.
  operator In, NotIn, Exists or DoesNotExist.
- values The values, for In and NotIn.
+ values Values for the In and NotIn operators.
 TopologySelectorLabelRequirement
- key The key of the label.
- values Values that it may have.
+ key The topology label key.
+ values Allowed values of the label.
 TopologySelectorTerm
- matchLabelExpressions Labels that must fit, all of them.
+ matchLabelExpressions Label requirements, all of which must match.
 TypedLocalObjectReference TypedObjectReference
- apiGroup The group of its kind; empty for core.
+ apiGroup API group of the referenced object; empty for the core group.
 WindowsSecurityContextOptions
- gmsaCredentialSpecName The GMSA credential spec, by name.
- gmsaCredentialSpec The same, written out.
- runAsUserName The user that its processes run as.
- hostProcess Whether it runs outside of a container, as a process of the node.
+ gmsaCredentialSpecName Name of the GMSA credential spec.
+ gmsaCredentialSpec Inline contents of the GMSA credential spec.
+ runAsUserName Windows user that the container's processes run as.
+ hostProcess Whether to run directly on the node as a HostProcess container.
 @meta
-DeleteOptions: How something is deleted.
- orphanDependents The old form of propagationPolicy.
- ignoreStoreReadErrorWithClusterBreakingPotential Deletes an object that can not be read any more, without its finalizers.
+DeleteOptions: Options for a delete request.
+ orphanDependents Deprecated; use propagationPolicy.
+ ignoreStoreReadErrorWithClusterBreakingPotential Force-deletes a corrupt object, bypassing its finalizers.
 FieldSelectorRequirement
- key The field.
+ key Path of the field to match.
  operator In, NotIn, Exists or DoesNotExist.
- values The values, for In and NotIn.
+ values Values for the In and NotIn operators.
 GroupResource
- group The group; empty for core.
- resource Its name in the plural.
+ group API group; empty for the core group.
+ resource Plural resource name.
 ListMeta
- selfLink Not filled in any more.
- resourceVersion The version of the whole list; a watch can begin there.
- continue What to send for the next part of the list.
- remainingItemCount How many objects come after this part.
- shardInfo Which part of all objects the list is of.
+ selfLink Deprecated and no longer set.
+ resourceVersion Resource version of the list, from which a watch can start.
+ continue Token for requesting the next page of the list.
+ remainingItemCount Number of items after this page.
+ shardInfo The shard of the collection that this list covers.
 ManagedFieldsEntry
- fieldsType The form of the field set; FieldsV1 is the only one.
+ fieldsType Format of the field set; always FieldsV1.
 ObjectMeta
- selfLink Not filled in any more.
+ selfLink Deprecated and no longer set.
 Preconditions
- uid The uid that the object must have.
- resourceVersion The version that the object must have.
+ uid The UID that the object must have.
+ resourceVersion The resource version that the object must have.
 ShardInfo
- selector What the list was asked to hold.
-Status: What became of a request.
+ selector The shard selector of the request.
+Status: The outcome of an API request.
  status Success or Failure.
- details More about it, for programs.
- code The status code of HTTP.
+ details Machine-readable details of the outcome.
+ code The HTTP status code.
 StatusCause
- field The field that it is about.
+ field Path of the field that caused the error.
 StatusDetails
- name The object.
- group The group of its kind.
- causes What was wrong, one by one.
- retryAfterSeconds When another try is worth it.
+ name Name of the affected object.
+ group API group of the affected object.
+ causes Individual causes of the failure.
+ retryAfterSeconds Seconds to wait before retrying.
 `

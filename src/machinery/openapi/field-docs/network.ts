@@ -1,143 +1,143 @@
 /** `kubectl explain` descriptions of networking and coordination types, in the format that `text.ts` parses. */
 export const network = () => `
 @networking.v1
-IPAddress: An address that is taken.
-ServiceCIDR: A range from which services get their addresses.
+IPAddress: An allocated IP address, such as a Service's cluster IP.
+ServiceCIDR: An IP range from which Services get their cluster IPs.
 HTTPIngressPath
- path The path, beginning with /.
+ path URL path to match, starting with /.
  pathType Exact, Prefix, or ImplementationSpecific.
- backend Where its requests go.
+ backend Backend that receives matching requests.
 HTTPIngressRuleValue
- paths Where requests go, by path.
+ paths Routes from URL paths to backends.
 IPAddressSpec
- parentRef Who has it.
+ parentRef Object that the address is allocated to.
 IPBlock
- cidr The range.
- except Parts of it that do not count.
+ cidr IP range, in CIDR notation.
+ except CIDRs to exclude from the range.
 IngressBackend
- service A service.
- resource Another object that the ingress class knows, instead of a service.
+ service Service to route to.
+ resource Another object to route to, instead of a Service.
 IngressClassParametersReference
- apiGroup The group of its kind; empty for core.
+ apiGroup API group of the referenced object; empty for the core group.
  scope Cluster or Namespace.
 IngressClassSpec
- controller Who implements it, as DOMAIN/NAME.
- parameters An object with more settings.
+ controller Ingress controller that implements the class, as DOMAIN/NAME.
+ parameters Object with additional controller configuration.
 IngressLoadBalancerIngress
- ip The address.
- hostname A name instead of an address.
- ports How its ports are.
+ ip IP address of the load balancer.
+ hostname DNS name of the load balancer.
+ ports Status of the load balancer's ports.
 IngressLoadBalancerStatus
- ingress Addresses at which traffic comes in.
+ ingress Addresses of the load balancer.
 IngressPortStatus
- port The port.
+ port The port number.
  protocol TCP, UDP or SCTP.
- error Why the port does not work, in a word.
+ error Problem with the port, as a CamelCase code.
 IngressRule
- host The host that is asked for; all without it. * may stand for its first part.
- http Where its requests go.
+ host Host to match; the first DNS label may be the wildcard *. All hosts if empty.
+ http HTTP routes for the host.
 IngressServiceBackend
- port The port of the service.
+ port Service port, by name or number.
 IngressSpec
- ingressClassName Who implements it; without it, the default class.
- defaultBackend Where requests go that no rule fits.
- tls Certificates, by host.
- rules Where requests go, by host.
+ ingressClassName IngressClass that handles this Ingress. The default class if unset.
+ defaultBackend Backend for requests that match no rule.
+ tls TLS certificates, by host.
+ rules Routing rules, by host.
 IngressStatus
- loadBalancer Where traffic comes in.
+ loadBalancer Status of the load balancer.
 IngressTLS
  hosts The hosts that the certificate is for.
- secretName The secret with certificate and key.
+ secretName Secret that holds the TLS certificate and key.
 NetworkPolicyEgressRule
- ports To these ports; all without any.
- to To these peers; all without any.
+ ports Allowed destination ports. All ports if empty.
+ to Allowed destinations. All destinations if empty.
 NetworkPolicyIngressRule
- ports To these ports; all without any.
- from From these peers; all without any.
+ ports Allowed ports on the selected pods. All ports if empty.
+ from Allowed sources. All sources if empty.
 NetworkPolicyPeer
- podSelector Pods, by label.
- namespaceSelector Of which namespaces, by label; without it, of the policy's own.
- ipBlock Addresses, instead of pods.
+ podSelector Selects peer pods by label.
+ namespaceSelector Selects peer namespaces by label. The policy's own namespace if unset.
+ ipBlock Selects an IP range instead of pods.
 NetworkPolicyPort
  protocol TCP, UDP or SCTP.
- port The port, by number or name; all without it.
+ port Port number or name. All ports if unset.
  endPort The last port of a range that begins with port.
 NetworkPolicySpec
- podSelector The pods that it is about; all of the namespace when empty.
- ingress What may come in.
- egress What may go out.
- policyTypes Which of both it restricts: Ingress, Egress.
+ podSelector Pods that the policy applies to. All pods in the namespace if empty.
+ ingress Rules that allow incoming traffic.
+ egress Rules that allow outgoing traffic.
+ policyTypes Directions that the policy restricts: Ingress, Egress or both.
 ParentReference
- group The group; empty for core.
- resource What it is, such as services.
+ group API group of the parent; empty for the core group.
+ resource Resource type of the parent, such as services.
 ServiceBackendPort
- number Its number, instead of its name.
+ number Service port number, as an alternative to name.
 ServiceCIDRSpec
- cidrs The range, or one of each family.
+ cidrs IP ranges in CIDR notation, at most one per IP family.
 @discovery.v1
 Endpoint
- addresses Its addresses; all lead to the same.
- conditions Whether it takes traffic.
- hostname A name for it in DNS.
- targetRef What has this address, most often a pod.
- deprecatedTopology Where it is, as older versions told it.
- nodeName The node that it is at.
- zone The zone that it is in.
- hints Who should use it.
+ addresses Addresses that all lead to this endpoint.
+ conditions Readiness and termination state of the endpoint.
+ hostname DNS hostname of the endpoint.
+ targetRef Object behind the endpoint, usually a pod.
+ deprecatedTopology Topology labels from v1beta1. Use zone and nodeName instead.
+ nodeName Node that hosts the endpoint.
+ zone Zone of the endpoint.
+ hints Hints for topology-aware routing.
 EndpointConditions
- ready Whether it takes traffic.
- serving Whether it works, also while it is about to end.
- terminating Whether it is about to end.
+ ready Whether the endpoint should receive new traffic.
+ serving Whether the endpoint can serve traffic, even while terminating.
+ terminating Whether the endpoint is terminating.
 EndpointHints
- forZones Zones whose traffic should come here.
- forNodes Nodes whose traffic should come here.
+ forZones Zones whose traffic should go to this endpoint.
+ forNodes Nodes whose traffic should go to this endpoint.
 EndpointPort
- name Its name, that of the service's port.
+ name Name of the corresponding Service port.
  protocol TCP, UDP or SCTP.
- port The port; all without it.
- appProtocol What is spoken on it, such as kubernetes.io/h2c.
+ port The port number. Unrestricted if unset.
+ appProtocol Application protocol, such as kubernetes.io/h2c.
 EndpointSlice
  addressType IPv4, IPv6 or FQDN.
- endpoints The addresses, with how they are.
- ports The ports that all of them have.
+ endpoints The endpoints, with their addresses and conditions.
+ ports Ports exposed on every endpoint.
 ForNode ForZone
- name Its name.
+ name Name of the node or zone.
 @coordination.v1
 LeaseSpec
- holderIdentity Who holds it.
- leaseDurationSeconds Seconds without renewal after which others may take it.
- acquireTime Since when this one holds it.
- renewTime When it was last renewed.
- leaseTransitions How often it has passed to another.
- strategy How the control plane picks who gets it.
- preferredHolder Who should get it next.
+ holderIdentity Identity of the current holder.
+ leaseDurationSeconds Seconds after the last renewal until others may acquire the lease.
+ acquireTime When the current holder acquired the lease.
+ renewTime When the lease was last renewed.
+ leaseTransitions Number of times the lease has changed holders.
+ strategy How coordinated leader election picks the holder.
+ preferredHolder Candidate that should hold the lease next.
 @events.v1
-Event: Something that happened to an object.
- eventTime When it happened first.
- series How often and until when it happened again.
- reportingController Who tells it.
- reportingInstance Which one of them.
- action What was done.
- reason What happened, in a word.
- regarding What it happened to.
- related Another object that has to do with it.
- note What happened, as a sentence.
+Event: A report of something that happened to an object.
+ eventTime When the event first occurred.
+ series Count and latest occurrence of a recurring event.
+ reportingController Controller that reported the event.
+ reportingInstance ID of the reporting controller instance.
+ action Action that was taken or attempted.
+ reason Short CamelCase reason for the event.
+ regarding Object that the event is about.
+ related A second object involved in the event.
+ note Human-readable description of the event.
  type Normal or Warning.
- deprecatedSource Who tells it, as older versions said it.
- deprecatedFirstTimestamp When it happened first, as older versions said it.
- deprecatedLastTimestamp When it happened last, as older versions said it.
- deprecatedCount How often it happened, as older versions said it.
+ deprecatedSource Deprecated equivalent of source in a core/v1 Event.
+ deprecatedFirstTimestamp Deprecated equivalent of firstTimestamp in a core/v1 Event.
+ deprecatedLastTimestamp Deprecated equivalent of lastTimestamp in a core/v1 Event.
+ deprecatedCount Deprecated equivalent of count in a core/v1 Event.
 EventSeries
- count How often it happened.
- lastObservedTime When it happened last.
+ count Number of occurrences so far.
+ lastObservedTime When the event last occurred.
 @node.v1
 Overhead
- podFixed How much each pod needs beside its containers.
+ podFixed Resources that each pod needs in addition to its containers.
 RuntimeClass
- handler How nodes name it.
- overhead What it needs itself.
- scheduling The nodes that have it.
+ handler Handler name in the container runtime's configuration.
+ overhead Per-pod resource overhead of this runtime.
+ scheduling Restricts pods to nodes that support this runtime.
 Scheduling
- nodeSelector Labels of these nodes.
- tolerations Taints of nodes that do not keep its pods away.
+ nodeSelector Labels of the nodes that support this runtime.
+ tolerations Tolerations added to pods that use this RuntimeClass.
 `

@@ -2,398 +2,398 @@
 export const workloads = () => `
 @apps.v1
 ControllerRevision
- data The template as it was.
- revision Its number; the highest is the newest.
+ data Snapshot of the template at this revision.
+ revision Revision number; the highest is the newest.
 DeploymentSpec
- progressDeadlineSeconds Seconds without progress after which it counts as stuck.
+ progressDeadlineSeconds Seconds without progress before the rollout is reported as stalled. Defaults to 600.
 DeploymentStatus ReplicaSetStatus StatefulSetStatus
- replicas How many pods there are.
- updatedReplicas How many have the newest template.
- readyReplicas How many are ready.
- availableReplicas How many are available.
- unavailableReplicas How many are missing or not available.
- terminatingReplicas How many are about to end.
- fullyLabeledReplicas How many have all labels of the template.
- collisionCount How often a name that was made had been taken.
- currentReplicas How many have the template of currentRevision.
- currentRevision The revision that pods have which are not updated.
- updateRevision The revision that pods get.
+ replicas Current number of pods.
+ updatedReplicas Number of pods with the latest template.
+ readyReplicas Number of ready pods.
+ availableReplicas Number of available pods.
+ unavailableReplicas Number of pods that are missing or unavailable.
+ terminatingReplicas Number of terminating pods.
+ fullyLabeledReplicas Number of pods that have all the template's labels.
+ collisionCount Number of hash collisions in generated revision names.
+ currentReplicas Number of pods at currentRevision.
+ currentRevision Revision of the pods that are not yet updated.
+ updateRevision Revision that pods are updated to.
 DaemonSetSpec
  updateStrategy How old pods are replaced by new ones.
 DaemonSetStatus
- currentNumberScheduled Nodes that should have its pod and do.
- numberMisscheduled Nodes that have its pod and should not.
- desiredNumberScheduled Nodes that should have its pod.
- numberReady Nodes whose pod is ready.
- updatedNumberScheduled Nodes whose pod has the newest template.
- numberAvailable Nodes whose pod is available.
- numberUnavailable Nodes that should have an available pod and have none.
- collisionCount How often a name that was made had been taken.
+ currentNumberScheduled Number of eligible nodes that run the daemon pod.
+ numberMisscheduled Number of ineligible nodes that run the daemon pod.
+ desiredNumberScheduled Number of nodes eligible for the daemon pod.
+ numberReady Number of nodes whose daemon pod is ready.
+ updatedNumberScheduled Number of nodes whose daemon pod has the latest template.
+ numberAvailable Number of nodes whose daemon pod is available.
+ numberUnavailable Number of eligible nodes without an available daemon pod.
+ collisionCount Number of hash collisions in generated revision names.
 DaemonSetUpdateStrategy StatefulSetUpdateStrategy
- type RollingUpdate, or OnDelete: when somebody deletes the old pod.
- rollingUpdate Settings of RollingUpdate.
+ type RollingUpdate (default), or OnDelete to update a pod only when it is deleted.
+ rollingUpdate Settings for the RollingUpdate strategy.
 DeploymentStrategy
- type RollingUpdate, or Recreate: all old pods end first.
- rollingUpdate Settings of RollingUpdate.
+ type RollingUpdate (default), or Recreate to terminate all old pods first.
+ rollingUpdate Settings for the RollingUpdate strategy.
 RollingUpdateDaemonSet RollingUpdateDeployment RollingUpdateStatefulSetStrategy
- maxUnavailable How many may be missing meanwhile, as a number or in percent.
- maxSurge How many there may be beyond the wanted number, as a number or in percent.
- partition Pods whose number is smaller keep the old template.
+ maxUnavailable Number or percentage of pods that may be unavailable during an update.
+ maxSurge Number or percentage of extra pods allowed during an update.
+ partition Pods with an ordinal below this value keep the old template.
 StatefulSetOrdinals
- start The number of the first pod; 0 without it.
+ start Ordinal of the first pod. Defaults to 0.
 StatefulSetPersistentVolumeClaimRetentionPolicy
- whenDeleted What becomes of claims when the set is deleted: Retain or Delete.
- whenScaled What becomes of claims whose pod is no more wanted: Retain or Delete.
+ whenDeleted What happens to PVCs when the StatefulSet is deleted: Retain (default) or Delete.
+ whenScaled What happens to the PVCs of pods removed by a scale-down: Retain (default) or Delete.
 StatefulSetSpec
- podManagementPolicy OrderedReady for one pod after the other, or Parallel.
+ podManagementPolicy OrderedReady (default) to create and delete pods one at a time, or Parallel.
  updateStrategy How old pods are replaced by new ones.
- persistentVolumeClaimRetentionPolicy What becomes of the claims of pods that are gone.
- ordinals How its pods are numbered.
+ persistentVolumeClaimRetentionPolicy Whether PVCs are kept after a scale-down or deletion of the StatefulSet.
+ ordinals How the pods are numbered.
 @batch.v1
 CronJobSpec
- schedule When, in the five fields of cron.
- timeZone The time zone of the schedule, such as Europe/Berlin; without it, that of the control plane.
- startingDeadlineSeconds How late a job may still begin.
- concurrencyPolicy What happens while one still runs: Allow, Forbid or Replace.
- suspend Whether no new jobs are made.
- jobTemplate What its jobs look like.
- successfulJobsHistoryLimit How many jobs that succeeded are kept.
- failedJobsHistoryLimit How many jobs that failed are kept.
+ schedule When to run Jobs, as a five-field cron expression.
+ timeZone Time zone of the schedule, such as Europe/Berlin. Defaults to the control plane's time zone.
+ startingDeadlineSeconds How many seconds late a Job may still start.
+ concurrencyPolicy How to handle overlapping runs: Allow (default), Forbid or Replace.
+ suspend Whether the creation of new Jobs is paused.
+ jobTemplate Template for the Job of each run.
+ successfulJobsHistoryLimit Number of successful Jobs to keep. Defaults to 3.
+ failedJobsHistoryLimit Number of failed Jobs to keep. Defaults to 1.
 CronJobStatus
- active Its jobs that run.
- lastScheduleTime When the last job was made.
- lastSuccessfulTime When a job last succeeded.
+ active References to the running Jobs.
+ lastScheduleTime When a Job was last scheduled.
+ lastSuccessfulTime When a Job last succeeded.
 JobSchedulingConfiguration
- schedulingPolicy Pod by pod, or all at once.
- schedulingConstraints How near to each other its pods must be.
- disruptionMode Whether its pods may be taken down one by one, or only together.
- resourceClaims Claims that its pods share.
+ schedulingPolicy Whether pods are scheduled individually or as a gang.
+ schedulingConstraints Topology constraints on the Job's pods.
+ disruptionMode Whether pods may be disrupted individually or only together.
+ resourceClaims Resource claims shared by the Job's pods.
 JobSpec
- activeDeadlineSeconds Seconds after which it fails, whatever its pods do.
- podFailurePolicy What a failure means, by its exit code or the pod's conditions.
- successPolicy When it has succeeded before all of its pods have.
- backoffLimitPerIndex Failures before an index fails.
- maxFailedIndexes Failed indexes before the job fails.
- selector Which pods belong to it. Made by the server.
- manualSelector Whether the selector is yours.
- ttlSecondsAfterFinished Seconds after its end until it is deleted.
- completionMode NonIndexed, or Indexed: each pod has a number of its own.
- suspend Whether it has no pods for now.
- podReplacementPolicy When a pod is replaced: TerminatingOrFailed, or Failed for once it has ended.
- managedBy The controller that runs it; without it, the built-in one.
- scheduling How its pods are scheduled together.
+ activeDeadlineSeconds Seconds the Job may be active before it is terminated and marked as failed.
+ podFailurePolicy How pod failures are handled, by exit code or pod condition.
+ successPolicy When an Indexed Job may succeed before all its indexes have.
+ backoffLimitPerIndex Number of retries before an index fails.
+ maxFailedIndexes Number of failed indexes tolerated before the Job fails.
+ selector Label selector for the Job's pods. Generated unless manualSelector is true.
+ manualSelector Whether you supply the selector instead of having it generated.
+ ttlSecondsAfterFinished Seconds until a finished Job is deleted automatically.
+ completionMode NonIndexed (default), or Indexed to give each pod a completion index.
+ suspend Whether the Job is suspended. A suspended Job runs no pods.
+ podReplacementPolicy When a pod is replaced: TerminatingOrFailed, or Failed to wait until it has terminated.
+ managedBy Controller that manages the Job. Defaults to the built-in Job controller.
+ scheduling How the Job's pods are scheduled as a group.
 JobStatus
- startTime When it began.
- completionTime When it succeeded.
- active How many pods run or wait to.
- succeeded How many pods have succeeded.
- failed How many pods have failed.
- terminating How many pods are about to end.
+ startTime When the Job was started or last resumed.
+ completionTime When the Job succeeded.
+ active Number of pending or running pods.
+ succeeded Number of succeeded pods.
+ failed Number of failed pods.
+ terminating Number of terminating pods.
  completedIndexes Indexes that have succeeded, such as 1,3-5.
  failedIndexes Indexes that have failed, such as 1,3-5.
- uncountedTerminatedPods Pods that have ended and are not yet in the numbers.
- ready How many pods are ready.
+ uncountedTerminatedPods Terminated pods not yet counted in succeeded or failed.
+ ready Number of ready pods.
 PodFailurePolicy
- rules The first one that fits holds.
+ rules Ordered rules; the first match applies.
 PodFailurePolicyOnExitCodesRequirement
- containerName The container; any without it.
+ containerName Container to check. All containers if unset.
  operator In or NotIn.
- values The exit codes.
+ values Exit codes to compare with.
 PodFailurePolicyOnPodConditionsPattern
- type The condition.
+ type Pod condition type to match.
  status True, False or Unknown.
 PodFailurePolicyRule
  action FailJob, FailIndex, Ignore or Count.
- onExitCodes Fits by the exit code.
- onPodConditions Fits by conditions of the pod.
+ onExitCodes Matches by container exit code.
+ onPodConditions Matches by pod condition.
 SuccessPolicy
- rules One of them is enough.
+ rules The Job succeeds once any of these rules is met.
 SuccessPolicyRule
  succeededIndexes Indexes that must succeed, such as 1,3-5.
- succeededCount How many must succeed.
+ succeededCount Number of indexes that must succeed.
 UncountedTerminatedPods
- succeeded Uids of those that succeeded.
- failed Uids of those that failed.
+ succeeded UIDs of the succeeded pods.
+ failed UIDs of the failed pods.
 @autoscaling.v1
-Scale: How many pods something has and should have.
-HorizontalPodAutoscaler: Changes the number of pods by measured load.
+Scale: The desired and current replica count of a scalable resource.
+HorizontalPodAutoscaler: Adjusts a workload's replica count based on observed load.
 CrossVersionObjectReference
- kind Its kind.
+ kind Kind of the referenced object.
 HorizontalPodAutoscalerSpec
- scaleTargetRef What it scales.
- minReplicas The fewest pods.
- maxReplicas The most pods.
- targetCPUUtilizationPercentage How busy pods should be, in percent of the processor time that they request.
+ scaleTargetRef The workload to scale.
+ minReplicas Minimum number of replicas. Defaults to 1.
+ maxReplicas Maximum number of replicas.
+ targetCPUUtilizationPercentage Target average CPU usage, as a percentage of the pods' CPU requests.
 HorizontalPodAutoscalerStatus
- lastScaleTime When it last changed the number.
- currentReplicas How many pods there are.
- desiredReplicas How many there should be.
- currentCPUUtilizationPercentage How busy they are, in percent of what they request.
+ lastScaleTime When the replica count was last changed.
+ currentReplicas Current number of replicas.
+ desiredReplicas Replica count last computed by the autoscaler.
+ currentCPUUtilizationPercentage Average CPU usage, as a percentage of the pods' CPU requests.
 ScaleSpec
- replicas How many pods are wanted.
+ replicas Desired number of replicas.
 ScaleStatus
- replicas How many pods there are.
- selector Their labels, as a text.
+ replicas Current number of replicas.
+ selector Label selector for the pods, in string form.
 @autoscaling.v2
 CrossVersionObjectReference
- kind Its kind.
+ kind Kind of the referenced object.
 ContainerResourceMetricSource ContainerResourceMetricStatus
- name The resource, such as cpu.
- target How much there should be.
- current How much there is.
- container The container.
+ name Resource name, such as cpu.
+ target Target value of the metric.
+ current Current value of the metric.
+ container Name of the container to measure.
 ExternalMetricSource ExternalMetricStatus
- metric Which one.
- target How much there should be.
- current How much there is.
+ metric Metric name and selector.
+ target Target value of the metric.
+ current Current value of the metric.
 HPAScalingPolicy
- type Pods for a number, Percent for a part of those that are there.
- value How many.
- periodSeconds In how many seconds.
+ type Pods for an absolute number, or Percent for a share of the current replicas.
+ value Maximum change per period.
+ periodSeconds Length of the period, in seconds.
 HPAScalingRules
- stabilizationWindowSeconds Seconds to look back, so that the number does not go up and down.
- selectPolicy Which policy holds: Max, Min, or Disabled for no change.
- policies How fast the number may change.
- tolerance How far from its target a metric may be without a change.
+ stabilizationWindowSeconds Seconds of earlier recommendations to consider, to prevent flapping.
+ selectPolicy Which policy applies: Max (default), Min, or Disabled for no scaling in this direction.
+ policies Limits on the rate of scaling.
+ tolerance Relative deviation from the target that does not trigger scaling.
 HorizontalPodAutoscalerBehavior
- scaleUp On the way up.
- scaleDown On the way down.
+ scaleUp Rules for scaling up.
+ scaleDown Rules for scaling down.
 HorizontalPodAutoscalerSpec
- scaleTargetRef What it scales.
- minReplicas The fewest pods.
- maxReplicas The most pods.
- metrics What it goes by; the one that asks for most pods holds.
- behavior How fast it may go.
+ scaleTargetRef The workload to scale.
+ minReplicas Minimum number of replicas. Defaults to 1.
+ maxReplicas Maximum number of replicas.
+ metrics Metrics to scale on. The one that yields the most replicas wins.
+ behavior Rate limits and stabilization for scaling up and down.
 HorizontalPodAutoscalerStatus
- lastScaleTime When it last changed the number.
- currentReplicas How many pods there are.
- desiredReplicas How many there should be.
- currentMetrics What it last measured.
+ lastScaleTime When the replica count was last changed.
+ currentReplicas Current number of replicas.
+ desiredReplicas Replica count last computed by the autoscaler.
+ currentMetrics Most recently observed metric values.
 MetricIdentifier
- selector Labels of the metric.
+ selector Label selector that narrows the metric.
 MetricSpec MetricStatus
- type Which of the other fields is set.
- object A metric of one object, such as requests to an ingress.
- pods A metric that each pod has.
- resource Processor or memory of the pods.
- containerResource The same of one of their containers.
- external A metric from outside of the cluster.
+ type Metric source: Object, Pods, Resource, ContainerResource or External.
+ object A metric of one object, such as an Ingress's request rate.
+ pods A per-pod metric, averaged over the pods.
+ resource CPU or memory usage of the pods.
+ containerResource CPU or memory usage of one container in each pod.
+ external A metric from outside the cluster.
 MetricTarget
  type Utilization, Value or AverageValue.
- value So much in all.
- averageValue So much for each pod.
- averageUtilization In percent of what the pods request.
+ value Target total value.
+ averageValue Target average value per pod.
+ averageUtilization Target average usage, as a percentage of the pods' requests.
 MetricValueStatus
- value So much in all.
- averageValue So much for each pod.
- averageUtilization In percent of what the pods request.
+ value Current total value.
+ averageValue Current average value per pod.
+ averageUtilization Current average usage, as a percentage of the pods' requests.
 ObjectMetricSource ObjectMetricStatus
- describedObject The object.
- target How much there should be.
- metric Which one.
- current How much there is.
+ describedObject The object that the metric describes.
+ target Target value of the metric.
+ metric Metric name and selector.
+ current Current value of the metric.
 PodsMetricSource PodsMetricStatus
- metric Which one.
- target How much there should be.
- current How much there is.
+ metric Metric name and selector.
+ target Target value of the metric.
+ current Current value of the metric.
 ResourceMetricSource ResourceMetricStatus
- name The resource, such as cpu.
- target How much there should be.
- current How much there is.
+ name Resource name, such as cpu.
+ target Target value of the metric.
+ current Current value of the metric.
 @policy.v1
-Eviction: Asks a pod to go, where its disruption budget lets it.
- deleteOptions How it is deleted.
+Eviction: A request to evict a pod, granted only if its PodDisruptionBudget allows.
+ deleteOptions Options for deleting the pod.
 PodDisruptionBudgetSpec
- minAvailable How many must stay, as a number or in percent.
- selector Which pods it is about, by label.
- maxUnavailable How many may be missing, as a number or in percent.
- unhealthyPodEvictionPolicy When pods that are not ready may go: IfHealthyBudget or AlwaysAllow.
+ minAvailable Number or percentage of pods that must remain available.
+ selector Label selector for the pods that the budget covers.
+ maxUnavailable Number or percentage of pods that may be unavailable.
+ unhealthyPodEvictionPolicy When unready pods may be evicted: IfHealthyBudget (default) or AlwaysAllow.
 PodDisruptionBudgetStatus
- disruptedPods Pods that were told to go and are still there, with the time.
- disruptionsAllowed How many may go.
- currentHealthy How many are ready.
- desiredHealthy How many must be ready.
- expectedPods How many pods there are.
+ disruptedPods Evicted pods whose deletion is not yet observed, with the time of eviction.
+ disruptionsAllowed Number of pods that may be evicted now.
+ currentHealthy Number of healthy pods.
+ desiredHealthy Number of healthy pods required.
+ expectedPods Total number of pods that the budget expects.
 @scheduling.v1
 PriorityClass
- value The number; pods with a higher one come first.
- globalDefault Whether pods that name no class have this one.
- description When to use it.
- preemptionPolicy PreemptLowerPriority, or Never: then others are not ended to make room.
+ value Priority of pods in this class; higher values are scheduled first.
+ globalDefault Whether this class applies to pods without a priorityClassName.
+ description Free-form guidance on when to use this class.
+ preemptionPolicy PreemptLowerPriority (default), or Never to not preempt other pods.
 @scheduling.v1alpha3
 TopologyConstraint
- key The label of nodes whose value all pods share.
+ key Node label that must have the same value for all pods in the group.
 WorkloadPodGroupDisruptionMode
- single One by one.
- all Only together.
+ single Pods may be disrupted individually.
+ all Pods may only be disrupted together.
 WorkloadPodGroupGangSchedulingPolicy
- minCount How many must find a place, before any of them starts.
+ minCount Number of pods that must be schedulable before any is bound.
 WorkloadPodGroupResourceClaim
- name Its name in the group.
- resourceClaimName The claim.
- resourceClaimTemplateName The template that the claim is made from.
+ name Name of the claim within the pod group.
+ resourceClaimName Name of an existing ResourceClaim.
+ resourceClaimTemplateName ResourceClaimTemplate to create the claim from.
 WorkloadPodGroupSchedulingConstraints
- topology By labels of nodes.
+ topology Placement constraints based on node labels.
 WorkloadPodGroupSchedulingPolicy
- basic Pod by pod.
- gang Enough of them, or none.
+ basic Schedules each pod independently.
+ gang Schedules at least minCount pods together, or none.
 @resource.v1
-DeviceClass: Devices that claims can ask for by one name.
-DeviceTaintRule: Puts a taint on devices.
+DeviceClass: A named category of devices that claims can request.
+DeviceTaintRule: Applies a taint to the selected devices.
 ResourceClaim: A request for devices.
-ResourceClaimTemplate: From this each pod gets a claim of its own.
-ResourceSlice: Some of the devices that a driver offers.
+ResourceClaimTemplate: A template for creating one ResourceClaim per pod.
+ResourceSlice: All or part of a pool of devices published by a driver.
 AllocatedDeviceStatus DeviceRequestAllocationResult DeviceTaintSelector
- request The request that it is for.
- driver The driver that has it.
- pool The pool that it is in.
- device Its name in the pool.
- adminAccess Whether it was given for looking after it, beside those who use it.
- tolerations Taints that do not matter to the request.
- bindingConditions Conditions that must come true before the pod has its node.
- bindingFailureConditions Conditions with which that has failed.
- shareID Which share of it this is.
- consumedCapacity How much of it is used.
- skipNodeOperations Steps that its driver does not need on the node.
- data What the driver tells beside.
- networkData How it is seen on the network.
+ request Request that the device was allocated for.
+ driver Name of the device's DRA driver.
+ pool Name of the device's pool.
+ device Name of the device within the pool.
+ adminAccess Whether the device was allocated for administrative access.
+ tolerations Device tolerations copied from the request.
+ bindingConditions Conditions that must be True before the pod is bound to a node.
+ bindingFailureConditions Conditions that signal a binding failure when True.
+ shareID Identifies this share of a shared device.
+ consumedCapacity Device capacity consumed by this allocation.
+ skipNodeOperations Node operations that the kubelet skips for this device.
+ data Additional driver-specific data.
+ networkData Network details of the device.
 AllocationResult
- devices The devices.
- nodeSelector The nodes where they can be used; all without it.
- allocationTimestamp Since when they are given.
+ devices The allocated devices.
+ nodeSelector Nodes that can access the devices. All nodes if unset.
+ allocationTimestamp When the devices were allocated.
 CELDeviceSelector
- expression Tells in CEL whether a device fits.
+ expression CEL expression that is true for matching devices.
 CapacityRequestPolicy
- default How much is used when the request does not say.
- validValues Amounts that can be asked for.
- validRange The same as a range.
+ default Amount consumed when the request specifies none.
+ validValues Amounts that can be requested.
+ validRange Range of amounts that can be requested.
 CapacityRequestPolicyRange
- min The least.
- max The most.
- step Amounts grow by this.
+ min Minimum amount.
+ max Maximum amount.
+ step Increment between valid amounts.
 CapacityRequirements
- requests How much of which.
+ requests Required amounts, by capacity name.
 Counter
- value How much there is.
+ value Quantity of the counter.
 CounterSet
- counters What can be used up, by name.
+ counters Counters that devices can consume, by name.
 Device
- attributes What it is, by name.
- capacity What it has, by name.
- consumesCounters What it uses up of what several devices share.
- nodeName The node that it is at.
- nodeSelector The nodes from which it can be used.
- allNodes Whether it can be used from everywhere.
- taints What keeps claims away that do not tolerate it.
- bindsToNode Whether it can be used only at the node that was chosen with it.
- bindingConditions Conditions that must come true before a pod with it has its node.
- bindingFailureConditions Conditions with which that has failed.
- allowMultipleAllocations Whether several requests can have it.
- nodeAllocatableResources What it takes from the node's processors, memory and the like.
+ attributes Device attributes, by name.
+ capacity Device capacities, by name.
+ consumesCounters Shared counters that the device consumes.
+ nodeName Node that provides the device.
+ nodeSelector Nodes that can access the device.
+ allNodes Whether every node can access the device.
+ taints Taints that repel claims without a matching toleration.
+ bindsToNode Whether an allocation is usable only on the node selected with it.
+ bindingConditions Conditions that must be True before a pod using the device is bound to a node.
+ bindingFailureConditions Conditions that signal a binding failure when True.
+ allowMultipleAllocations Whether several requests can share the device.
+ nodeAllocatableResources Node resources, such as CPU and memory, that the device consumes.
 DeviceAllocationConfiguration DeviceClaimConfiguration DeviceClassConfiguration
- source Whether the class or the claim says so: FromClass or FromClaim.
- requests For which requests; all without it.
- opaque Settings that only the driver knows.
+ source Origin of the configuration: FromClass or FromClaim.
+ requests Requests that the configuration applies to. All if empty.
+ opaque Driver-specific configuration.
 DeviceAllocationResult
- results The devices.
- config How they are set up.
+ results The allocated devices.
+ config Device configuration from the claim and its classes.
 DeviceAttribute
- int A number.
- bool True or false.
- string A text.
- version A version, such as 1.2.3.
- ints Several numbers.
- bools Several times true or false.
- strings Several texts.
- versions Several versions.
+ int An integer.
+ bool A boolean.
+ string A string.
+ version A semantic version, such as 1.2.3.
+ ints A list of integers.
+ bools A list of booleans.
+ strings A list of strings.
+ versions A list of semantic versions.
 DeviceCapacity
- value How much there is.
- requestPolicy How much one can ask for.
+ value Total amount of this capacity.
+ requestPolicy Rules for the amounts that can be requested.
 DeviceClaim
- requests The devices that are wanted.
- constraints What must hold among them.
- config How they are set up.
+ requests The requested devices.
+ constraints Constraints across the allocated devices.
+ config Configuration for the devices.
 DeviceClassSpec
- selectors Which devices belong to it.
- config How they are set up.
- extendedResourceName The name by which pods can ask for them like for processors.
+ selectors Selectors that every device in the class must match.
+ config Configuration for devices in the class.
+ extendedResourceName Extended resource name by which pods can request these devices.
 DeviceConstraint
- requests Among which requests; all without it.
- matchAttribute An attribute that is the same for all.
- distinctAttribute An attribute that is another for each.
+ requests Requests that the constraint applies to. All if empty.
+ matchAttribute Attribute that must be equal on all devices.
+ distinctAttribute Attribute that must differ on every device.
 DeviceCounterConsumption
- counterSet From which set.
- counters How much of which.
- compatibilityGroups Only devices that have one of these in common are used at a time.
+ counterSet Name of the counter set to consume from.
+ counters Amounts consumed, by counter name.
+ compatibilityGroups Devices can be allocated at the same time only if they share one of these groups.
 DeviceDerivedAttribute
- name A name for constraints to use.
- expression Makes the value in CEL, from what the device has.
+ name Attribute name for use in constraints.
+ expression CEL expression that computes the value from the device.
 DeviceRequest
- exactly What is wanted.
- firstAvailable The first of these that can be had.
+ exactly A single request with no alternatives.
+ firstAvailable Prioritized subrequests; the first satisfiable one is used.
 DeviceSelector
- cel An expression that tells which devices fit.
+ cel Selects devices with a CEL expression.
 ExactDeviceRequest DeviceSubRequest
- deviceClassName The class of the devices.
- selectors What must hold of them, beside the class.
- allocationMode ExactCount for a number of them, or All.
- count How many; 1 without it.
- adminAccess Whether it is for looking after devices, also such as others use.
- tolerations Taints that do not matter.
- capacity How much of each is wanted.
- derivedAttributes Attributes that are computed, for constraints.
+ deviceClassName DeviceClass to allocate from.
+ selectors Selectors that devices must match, besides those of the class.
+ allocationMode ExactCount (default) for a fixed number of devices, or All.
+ count Number of devices for ExactCount. Defaults to 1.
+ adminAccess Whether to request administrative access, including to devices in use.
+ tolerations Tolerations for device taints.
+ capacity Capacity required of each device.
+ derivedAttributes Computed attributes for use in constraints.
 DeviceTaint
- key Its key.
- value Its value.
- effect None, NoSchedule, or NoExecute, which also ends pods that use it.
- timeAdded Since when it is there.
+ key The taint key.
+ value The taint value.
+ effect None, NoSchedule, or NoExecute, which also evicts pods using the device.
+ timeAdded When the taint was added.
 DeviceTaintRuleSpec
- deviceSelector Which devices.
- taint The taint.
+ deviceSelector Selects the devices to taint.
+ taint The taint to apply.
 DeviceToleration
- key The taint's key; all without it.
- operator Exists, or Equal for a certain value.
- value The taint's value.
- effect The taint's effect; all without it.
- tolerationSeconds Seconds that NoExecute waits.
+ key Taint key to match. All keys if empty.
+ operator Equal (default) to match the value, or Exists for any value.
+ value Taint value to match.
+ effect Taint effect to match. All effects if empty.
+ tolerationSeconds Seconds to tolerate a NoExecute taint before eviction.
 NetworkDeviceData
- interfaceName The network interface in the pod.
- ips Its addresses.
- hardwareAddress Its MAC address or the like.
+ interfaceName Name of the network interface in the pod.
+ ips Interface addresses, in CIDR notation.
+ hardwareAddress Hardware address, such as a MAC address.
 NodeAllocatableMapping
- capacityKey The capacity that is made of the node's resource.
- capacityMultiplier How much of the resource one of it is.
- deviceMultiplier How much of the resource one device is.
+ capacityKey Device capacity that maps to the node resource.
+ capacityMultiplier Amount of the node resource per unit of capacity.
+ deviceMultiplier Amount of the node resource per device.
 NodeAllocatableOverhead
- perPod How much each pod needs beside.
- perContainer How much each container with the device needs beside.
+ perPod Overhead per pod.
+ perContainer Overhead per container that uses the device.
 NodeAllocatableResource
- mapping For a device that is a part of the resource itself.
- overhead For a device that needs some of the resource to work.
+ mapping Set when the device represents part of the node resource itself.
+ overhead Set when using the device costs some of the node resource.
 OpaqueDeviceConfiguration
- driver The driver that it is for.
- parameters The settings.
+ driver Driver that receives the parameters.
+ parameters Driver-specific parameters.
 ResourceClaimConsumerReference
- apiGroup The group; empty for core.
- resource What it is, most often pods.
+ apiGroup API group of the consumer; empty for the core group.
+ resource Resource type of the consumer, usually pods.
 ResourceClaimSpec
- devices The devices that are wanted.
+ devices The requested devices.
 ResourceClaimStatus
- allocation What it was given.
- reservedFor Who may use it.
- devices What drivers tell of its devices.
+ allocation The devices allocated to the claim.
+ reservedFor Consumers, usually pods, that may use the claim.
+ devices Driver-reported status of the allocated devices.
 ResourcePool
- generation Grows when the pool changes; older slices do not count.
- resourceSliceCount How many slices it is made of.
+ generation Increases when the pool changes. Slices of older generations are ignored.
+ resourceSliceCount Number of ResourceSlices in the pool.
 ResourceSliceSpec
- driver The driver that offers them.
- pool The pool that they are in.
- nodeName The node that has them.
- nodeSelector The nodes from which they can be used.
- allNodes Whether they can be used from everywhere.
- devices The devices.
- perDeviceNodeSelection Whether each device says where it can be used.
- sharedCounters What several of them share and use up.
- partitionTypeAttribute The attribute that says what part of a whole a device is.
- skipNodeOperations Steps that the driver does not need on the node.
+ driver DRA driver that publishes the devices.
+ pool Pool that the devices belong to.
+ nodeName Node that provides the devices.
+ nodeSelector Nodes that can access the devices.
+ allNodes Whether every node can access the devices.
+ devices The devices in this slice.
+ perDeviceNodeSelection Whether node access is specified per device.
+ sharedCounters Counter sets shared by the pool's devices.
+ partitionTypeAttribute Attribute that identifies a device's partition type.
+ skipNodeOperations Node operations that the kubelet skips for these devices.
 `
