@@ -4,13 +4,13 @@
 export type Fields = Readonly<Record<string, string>>
 
 export const condition: Fields = {
-  type: 'What it is about.',
-  status: 'Whether it holds: True, False or Unknown.',
-  observedGeneration: 'The generation of the object that it is about.',
-  lastProbeTime: 'When it was last looked at.',
-  lastTransitionTime: 'Since when it is so.',
-  lastUpdateTime: 'When it was last told.',
-  lastHeartbeatTime: 'When it was last told.',
-  reason: 'Why, in a word.',
-  message: 'Why, as a sentence.',
+  type: 'The condition type.',
+  status: 'The condition status: True, False or Unknown.',
+  observedGeneration: 'The metadata.generation that the condition reflects.',
+  lastProbeTime: 'When the condition was last probed.',
+  lastTransitionTime: 'When the condition last changed status.',
+  lastUpdateTime: 'When the condition was last updated.',
+  lastHeartbeatTime: 'When the condition was last reported.',
+  reason: 'A CamelCase reason for the last status change.',
+  message: 'A human-readable explanation of the condition.',
 }
