@@ -44,7 +44,7 @@ suite('pause and resume', () => {
       assert.deepEqual(new Set([...(await kinds()), 'pods']), before)
       assert.match(
         (await cli.run(`connect ${engine} --kubeconfig ${file}`)).stderr,
-        /is Paused, not Running\n"tenantry resume/,
+        /is Paused, not Running\nResume it with "tenantry resume/,
       )
       // It stays so when the manager starts again.
       await manager[Symbol.asyncDispose]()
