@@ -126,6 +126,7 @@ export function tenantView({
     volume: () => undefined,
     snapshot: () => undefined,
     storage: {
+      has: () => true,
       resolveName: (_, namespace, name) => tenant.placement.sealedName(namespace, name),
       listByVolume: () => [],
       listRetained: () => [],

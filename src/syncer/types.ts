@@ -332,6 +332,8 @@ export interface TenantStorage {
    * @param uid of the tenant's object, if the object exists
    */
   resolveName(kind: StorageKind, namespace: string, name: string, uid: string | undefined): string | undefined
+  /** Whether a claim or snapshot of this name has a host object. */
+  has(kind: StorageKind, namespace: string, name: string): boolean
   /** The host objects of a volume or content. There are two while a volume moves between namespaces. */
   listByVolume(kind: StorageKind, volumeName: string): readonly KubeObject[]
   listRetained(kind: StorageKind): readonly KubeObject[]

@@ -247,6 +247,20 @@ for (const placement of ['namespaces', 'single'] as const) {
       await isGone('the host snapshot', getHostSnapshot)
     })
 
+    test('a claim that is created before its snapshot has bound restores from the retained data', async () => {
+      const { content, hostName, getHostSnapshot } = await retainSnapshot('tuesday')
+      const dataSource = { apiGroup: SNAPSHOT_API_GROUP, kind: 'VolumeSnapshot', name: 'late' }
+      await client.create(claims, claimOf('early', { dataSource }), at)
+      await warned('early', 'is not on the host yet')
+      await patch(volumeSnapshotContents, content, { spec: { volumeSnapshotRef: { name: 'late', uid: null } } })
+      await client.create(volumeSnapshots, snapshotOf('late', { volumeSnapshotContentName: content }), at)
+      const restored = await eventually('the host claim', () => user.hostClaim('early'))
+      assert.equal(restored['spec'].dataSource.name, hostName)
+      await client.delete(volumeSnapshots, 'late', at)
+      await client.delete(volumeSnapshotContents, content)
+      await isGone('the host snapshot', getHostSnapshot)
+    })
+
     test('the content of a Velero backup cannot be deleted with Retain, and is imported by its handle', async () => {
       const { content, hostName, getHostSnapshot } = await retainSnapshot('backup')
       const { spec, status } = await patch(volumeSnapshotContents, content, {

@@ -5,7 +5,7 @@
 import type { TenantView } from '../../types.ts'
 import { isOffered } from '../custom-resource.ts'
 import { allowsGateways } from '../../policy/host-rules.ts'
-import { resolveHostName } from './references.ts'
+import { resolveSourceName } from './references.ts'
 import { SNAPSHOT_API_GROUP } from './snapshot-api.ts'
 
 /** The value of `dataSource` or `dataSourceRef`. */
@@ -30,7 +30,7 @@ export function translateDataSource(source: DataSource, own: string, view: Tenan
   const of = namespace || own
   const hostName =
     isClaim(source) || isSnapshot(source)
-      ? resolveHostName(view, isClaim(source) ? 'PersistentVolumeClaim' : 'VolumeSnapshot', of, name)
+      ? resolveSourceName(view, isClaim(source) ? 'PersistentVolumeClaim' : 'VolumeSnapshot', of, name)
       : view.tenant.placement.name(of, name)
   return hostName === undefined ? undefined : { ...(apiGroup !== undefined && { apiGroup }), kind, name: hostName }
 }

@@ -85,6 +85,7 @@ export class HostStorage {
         const taken = this.#isUsualNameTaken(kind, tenant, namespace, name)
         return taken ? undefined : tenant.placement.sealedName(namespace, name)
       },
+      has: (kind, namespace, name) => this.find(kind, tenant, namespace, name) !== undefined,
       listByVolume: (kind, volumeName) => list(kind, VOLUME_INDEX, `${tenant.uid}/${volumeName}`),
       listRetained: (kind) => list(kind, RETAINED_INDEX, tenant.uid),
     }

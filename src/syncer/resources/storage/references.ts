@@ -14,6 +14,26 @@ export function resolveHostName(
 }
 
 /**
+ * Returns the host name of the source of a claim or snapshot, or undefined if the reference has to wait for it. The
+ * reference is immutable on the host, so the name is not predicted while the source may still take over retained data.
+ */
+export function resolveSourceName(
+  view: TenantView,
+  kind: StorageKind,
+  namespace: string,
+  name: string,
+): string | undefined {
+  if (!view.storage.has(kind, namespace, name)) {
+    const namedData: unknown =
+      kind === 'VolumeSnapshot'
+        ? view.snapshot(namespace, name)?.['spec']?.source?.volumeSnapshotContentName
+        : view.claim(namespace, name)?.['spec'].volumeName
+    if (namedData !== undefined || view.storage.listRetained(kind).length > 0) return undefined
+  }
+  return resolveHostName(view, kind, namespace, name)
+}
+
+/**
  * Keeps an unscheduled pod off the host while it would mount other data than its claims have. The volumes of a pod are
  * immutable, so a host pod that refers to an outdated name is removed and created again.
  *

@@ -9,7 +9,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { getVolumeName } from './host-storage.ts'
 import { isBinding, matchRetained } from './matching.ts'
-import { resolveHostName } from './references.ts'
+import { resolveSourceName } from './references.ts'
 import { volumeSnapshots } from './snapshot-api.ts'
 import { buildMirroredContent, needsUpdate } from './mirrored-volume.ts'
 import { translateMessage } from '../../translate/event.ts'
@@ -36,7 +36,7 @@ export const snapshots: Descriptor = {
     const { source, volumeSnapshotClassName } = specOf(snapshot)
     const { persistentVolumeClaimName: claim } = source
     let className = host === undefined ? volumeSnapshotClassName : specOf(host).volumeSnapshotClassName
-    const hostClaim = claim && resolveHostName(view, 'PersistentVolumeClaim', namespace, claim)
+    const hostClaim = claim && resolveSourceName(view, 'PersistentVolumeClaim', namespace, claim)
     if (host === undefined) {
       const match = matchRetained('VolumeSnapshot', snapshot, view)
       // The snapshot takes over the host snapshot of a retained content.
