@@ -67,14 +67,14 @@ export async function connectToBackupServer(
 ): Promise<BackupConnection> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
   const asked = own.annotations[TRANSFER_ANNOTATION]
-  let door: BackupEndpoint | 'taken' = 'taken'
+  let backupEndpoint: BackupEndpoint | 'taken' = 'taken'
   for (
     let now = object;
-    door === 'taken';
+    backupEndpoint === 'taken';
     now = await host.client.get(resources.virtualclusters, name, { namespace })
   ) {
     if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== asked) await annotate(host, object, own.annotations)
-    door = await waitFor(host, {
+    backupEndpoint = await waitFor(host, {
       namespace,
       name,
       seconds,
@@ -88,13 +88,13 @@ export async function connectToBackupServer(
         return requested === asked ? undefined : 'taken'
       },
     })
-    if (door === 'taken') await delay(Math.random() * 500)
+    if (backupEndpoint === 'taken') await delay(Math.random() * 500)
   }
   const known = await hashKubeconfigSecret(host, object)
-  if (door.seal !== computeSeal(door, known))
+  if (backupEndpoint.seal !== computeSeal(backupEndpoint, known))
     throw new CliError(`cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${BACKUP_ENDPOINT_ANNOTATION} failed its integrity check`, exitCodes.failed, 'Try again. If the error persists, something else is editing the VirtualCluster object.') // prettier-ignore
   const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
-  const [port, close] = await openLocalPort(host, door)
+  const [port, close] = await openLocalPort(host, backupEndpoint)
   // A pooled connection would keep this process alive.
   const at = { host: '127.0.0.1', port, headers, agent: false } as const
   return {

@@ -30,9 +30,9 @@ async function bring(
   how: Partial<InstallAddOnsOptions>,
   version = facts.version,
 ): Promise<string[]> {
-  const told: string[] = []
-  await installAddOns(client, { ...facts, version }, { isNew: false, ...how, report: (text) => told.push(text) })
-  return told
+  const reported: string[] = []
+  await installAddOns(client, { ...facts, version }, { isNew: false, ...how, report: (text) => reported.push(text) })
+  return reported
 }
 
 const find = ({ find: ask }: LoopCluster, resource: Resource, name: string) => ask(resource, 'kube-system', name)
@@ -82,8 +82,8 @@ test('installAddOns keeps and reports changes by the tenant', async () => {
   assert.equal(scaled?.['spec']?.replicas, 5)
 
   await patch(resources.deployments, 'coredns', { spec: { template: { spec: { containers } } } })
-  const [told, ...more] = await bring(one, {})
-  assert.match(told!, /^add-on dns was not updated.*"--add-ons dns".*kubectl-edit/s)
+  const [message, ...more] = await bring(one, {})
+  assert.match(message!, /^add-on dns was not updated.*"--add-ons dns".*kubectl-edit/s)
   assert.deepEqual(more, [])
   assert.equal(imageOf(await find(one, resources.deployments, 'coredns')), image)
 
