@@ -14,9 +14,8 @@ import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
 import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
-import { listen, type Credentials, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
+import { listen, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
 import type { Client } from '../client/contract.ts'
-import type { LazyController } from '../controllers/contract.ts'
 import { firstAddress } from '../machinery/ip.ts'
 import type { Range } from '../store/contract.ts'
 import { createBackup, type BackupMetadata } from './backup/create.ts'
@@ -35,14 +34,15 @@ import {
 import { buildInitialObjects } from './startup/initial-objects.ts'
 import { formatAdminKubeconfig } from './pki/kubeconfig.ts'
 import { checkObservedRevision } from './storage/revision-check.ts'
-import { ThrottledClient } from '../client/middleware/throttled.ts'
 import { LazyClient } from '../client/middleware/lazy.ts'
-import { candidatePorts } from './startup/ports.ts'
 import { openRange } from './storage/keyspace.ts'
 import { prepareResume } from './storage/resume.ts'
 import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contract.ts'
-import { createApiServer, getProxyCaBundle, getTrustSettings, type ApiServer } from './apiserver.ts'
+import { createApiServer, type ApiServer } from './apiserver.ts'
+import { getTrustSettings } from './apiserver/authentication.ts'
 import { LazyControllers } from './startup/lazy-controllers.ts'
+import { startControllers, startLazyControllers } from './controllers.ts'
+import { toDialAddress, getTlsCredentials, openListener } from './listener.ts'
 
 /**
  * - `listening`: the cluster has only a port, a CA and an admin certificate. It has no API server, controllers or syncer session.
@@ -407,36 +407,6 @@ class EmbeddedCluster implements Cluster {
 const PREPARATION_FAILED = 'failed to prepare a cluster for its first request'
 
 type InitialObjects = ReturnType<typeof buildInitialObjects>
-type Controllers = ReturnType<ClusterOptions['runtime']['engine']['add']>
-
-function startControllers(options: ClusterOptions, client: Client, facts: ClusterFacts): Controllers {
-  const { runtime, id } = options
-  const turn = (inFlight = 1) => runtime.fairShare.follow(id, inFlight)
-  // Only tenants are throttled: the controllers of a host cluster work for all of them.
-  const throttled = options.lazyStart === true && { client: new ThrottledClient(client, turn), turn }
-  const controllers = runtime.engine.add({ id, client, ...throttled }, [])
-  runtime.startupQueue.startGroup(options.controllers?.(facts) ?? [], (factory) => controllers.start(factory, true))
-  return controllers
-}
-
-function startLazyControllers(
-  options: ClusterOptions,
-  range: Range,
-  facts: ClusterFacts,
-  controllers: Controllers,
-  initialRevision: number | undefined,
-): LazyControllers<ClusterFacts> {
-  // A controller that the constructor starts works on objects from before this process.
-  let isBacklog = true
-  const start = (controller: LazyController<ClusterFacts>): void => {
-    const factory = controller.of(facts)
-    if (factory !== undefined) controllers.start(factory, isBacklog)
-  }
-  const lazyControllers = new LazyControllers(range, options.sleepers ?? [], start, initialRevision)
-  isBacklog = false
-  return lazyControllers
-}
-
 async function openOrRestoreRange(
   { runtime, id, seen, incoming, serviceHost }: ClusterOptions,
   serviceCidr: string,
@@ -452,40 +422,3 @@ async function openOrRestoreRange(
   await incoming.done?.()
   return range
 }
-
-/** Maps a wildcard listen address to the loopback address that a local client dials. */
-function toDialAddress(address: string): string {
-  return address === '0.0.0.0' ? '127.0.0.1' : address === '::' ? '::1' : address
-}
-
-function getTlsCredentials(identity: ClusterIdentity, { frontProxy }: ClusterOptions): Credentials {
-  return {
-    key: identity.server.key,
-    cert: identity.server.certificate,
-    clientCa: identity.ca.certificate,
-    proxyCa: getProxyCaBundle(identity, frontProxy),
-  }
-}
-
-/** Listens on the configured port. Without one, prefers the previous port and falls back to a free one. */
-async function openListener(
-  callbacks: Pick<ListenOptions, 'credentials' | 'handler'>,
-  previousPort: number,
-  { runtime, port = 0 }: ClusterOptions,
-  host: string,
-): Promise<Listener> {
-  const onError = (error: unknown) => runtime.log.error('a connection failed', { error: String(error) })
-  const at = (one: number): Promise<Listener> => listen({ ...callbacks, host, port: one, onError })
-  if (port !== 0) return at(port)
-  for (const one of candidatePorts(previousPort, runtime.random)) {
-    try {
-      return await at(one)
-    } catch (error) {
-      if (!PORT_UNAVAILABLE_CODES.has((error as NodeJS.ErrnoException).code)) throw error
-    }
-  }
-  return at(0)
-}
-
-/** Windows reports a port of one of its reserved ranges as EACCES. */
-const PORT_UNAVAILABLE_CODES: ReadonlySet<string | undefined> = new Set(['EADDRINUSE', 'EACCES'])

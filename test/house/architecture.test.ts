@@ -29,8 +29,8 @@ const SUBLAYERS = {
   manager: `setup.ts manager.ts metrics.ts cluster-api controller escalation backup engines memory networking pod-proxy isolation
     state leader-election api`,
   syncer: `syncer.ts fixture.ts explain engine lifecycle work tenant from-host host resources translate types.ts policy throttle identity.ts`,
-  cluster: `cluster.ts apiserver.ts raw.ts simulated.ts contract.ts runtime startup authentication backup pki storage builtin.ts
-    version.ts log.ts`,
+  cluster: `cluster.ts controllers.ts listener.ts apiserver.ts apiserver raw.ts simulated.ts contract.ts runtime startup
+    authentication backup pki storage builtin.ts version.ts log.ts`,
 }
 /** The modules of Node that the lowest layer may use. None of them does I/O. */
 const PURE = new Set(['node:crypto', 'node:buffer'])

@@ -1,0 +1,75 @@
+/** The outgoing connections of a cluster's API server: to webhooks, aggregated servers, OIDC issuers and pods. */
+import { createConnectors } from '../../apiserver/connect/connectors.ts'
+import { NodeTunnels } from '../../apiserver/connect/node-tunnels.ts'
+import { rangeObjects } from '../../apiserver/connect/objects.ts'
+import { objectOf } from '../../apiserver/contract.ts'
+import type { Dialer } from '../../apiserver/dial/contract.ts'
+import { createEgressPolicy, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import { endpointResolver } from '../../apiserver/dial/services.ts'
+import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
+import type { Range } from '../../store/contract.ts'
+import { createClientCertificates } from '../pki/identity.ts'
+import type { ClusterOptions } from '../contract.ts'
+
+/** The API server's outgoing connections. */
+export interface Egress {
+  readonly objects: ReturnType<typeof rangeObjects>
+  readonly tunnels: NodeTunnels | undefined
+  /** Dials webhooks, aggregated servers and kubelets. */
+  readonly dialler: Dialer
+  /** Dials OIDC issuers. */
+  readonly issuerDialler: Dialer
+  readonly vacant: (address: string) => boolean | Promise<boolean>
+}
+
+export function createEgress(options: ClusterOptions, range: Range): Egress {
+  const { runtime, mixed = false } = options
+  const nodes = () => range.list('core/nodes/').entries.map(objectOf)
+  const vacant = (address: string) => options.vacant?.(address, nodes) ?? false
+  const objects = rangeObjects(range)
+  // The host's nodes do not open tunnels to virtual clusters.
+  const tunnels = options.elsewhere === undefined || mixed ? new NodeTunnels(objects) : undefined
+  const ownServices = () =>
+    endpointResolver(
+      objects,
+      runtime.random,
+      tunnels && ((namespace, endpoint) => tunnels.toEndpoint(namespace, endpoint)),
+    )
+  const dials = (cluster: string, allowed: ReachOptions | undefined): Dialer =>
+    runtime.dials.dialler({
+      cluster,
+      services: options.services ?? ownServices(),
+      vacant,
+      ...(allowed === undefined ? {} : { reach: createEgressPolicy(allowed) }),
+    })
+  return {
+    objects,
+    tunnels,
+    dialler: dials(options.id, options.reach),
+    // Issuers come from the cluster's configuration, whose author is allowed to name external hosts.
+    issuerDialler: dials(`${options.id} issuers`, options.reach && { ...options.reach, outside: true }),
+    vacant,
+  }
+}
+
+/** Creates the handlers of `log`, `exec`, `attach`, `portforward` and `proxy`. */
+export function createPodConnectors(
+  options: ClusterOptions,
+  { objects, dialler, tunnels }: Egress,
+  kubeletClient: ReturnType<typeof createClientCertificates>['kubelets'],
+): ReturnType<typeof createConnectors> {
+  const { runtime, mixed = false } = options
+  return createConnectors({
+    objects,
+    dialler,
+    kubeletClient,
+    logs: mixed
+      ? (pod, query, node, signal) =>
+          node === undefined || isMirroredNode(node) ? options.logs(pod, query, node, signal) : undefined
+      : options.logs,
+    ...(tunnels !== undefined && { tunnels }),
+    ...(options.absent !== undefined && { absent: options.absent }),
+    ...(options.elsewhere !== undefined && { elsewhere: options.elsewhere, mixed }),
+    random: runtime.random,
+  })
+}

@@ -1,0 +1,122 @@
+/** Serves the requests that a dedicated control plane sends to the manager, and receives its backups. */
+import type { ChildProcess } from 'node:child_process'
+import { PassThrough } from 'node:stream'
+import type { BackupMetadata } from '../../cluster/backup/create.ts'
+import type { GivenService, ServiceHost } from '../../apiserver/registry/services/host.ts'
+import { StatusError } from '../../machinery/status.ts'
+import type { Usage } from '../../store/usage.ts'
+import { startPodProxy, type PodProxy, type PodProxyOptions } from '../pod-proxy/server.ts'
+import type { ChildRequest, BackupChunk, ManagerMessage, ManagerResponse } from './child-protocol.ts'
+
+interface ChildChannelOptions extends PodProxyOptions {
+  readonly vacant: ((address: string) => boolean | Promise<boolean>) | undefined
+  readonly serviceHost: ServiceHost
+  onRenewal(): void
+  onUsage(usage: Usage): void
+}
+
+/** The manager's side of the IPC channel to one child process. */
+export class ChildChannel {
+  readonly #options: ChildChannelOptions
+  #proxy: Promise<PodProxy> | undefined
+  /** Proxies from before a certificate renewal, which may still carry connections. */
+  readonly #retiredProxies: Promise<PodProxy>[] = []
+  /** Service writes in progress, by request id. */
+  readonly #serviceWrites = new Map<number, GivenService>()
+  /** Backups in progress. */
+  readonly #backups = new Map<number, PassThrough>()
+  #lastBackupId = 0
+  #closed = false
+
+  constructor(options: ChildChannelOptions) {
+    this.#options = options
+  }
+
+  follow(child: ChildProcess): void {
+    child.on('message', (message) => {
+      const request = message as ChildRequest & { readonly id: number }
+      void this.#handle(request)
+        .catch((error: unknown): ManagerResponse => ({
+          error: error instanceof Error ? error.message : String(error),
+          ...(error instanceof StatusError && { status: error.status }),
+        }))
+        .then((answer) => child.connected && child.send({ id: request.id, ...answer }))
+    })
+  }
+
+  async #handle(request: ChildRequest & { readonly id: number }): Promise<ManagerResponse> {
+    const { connections, serviceHost } = this.#options
+    if ('ask' in request) {
+      const given = await serviceHost.ask(request.ask)
+      // The child process has exited in the meantime.
+      if (this.#closed) given.end()
+      else if (!request.ask.dryRun) this.#serviceWrites.set(request.id, given)
+      return { given: { spec: given.spec, warnings: given.warnings } }
+    }
+    if ('end' in request) {
+      this.#serviceWrites.get(request.end)?.end(request.revision)
+      this.#serviceWrites.delete(request.end)
+      return {}
+    }
+    if ('stored' in request) {
+      this.#options.onUsage(request.stored)
+      return {}
+    }
+    if ('backup' in request) return this.#writeChunk(request)
+    if ('service' in request) {
+      const { namespace, name, port } = request.service
+      return { address: await connections.services.resolve(namespace, name, port) }
+    }
+    if ('vacant' in request) return { vacant: (await this.#options.vacant?.(request.vacant)) ?? false }
+    if ('usage' in request) {
+      const used = await connections.usage.used(request.usage, request.names)
+      return used === undefined ? {} : { used }
+    }
+    if ('pod' in request) return { ip: await connections.address({ metadata: request.pod }) }
+    if ('renewed' in request) {
+      // The proxy's certificates are just as old, so the next request starts a new proxy.
+      if (this.#proxy !== undefined) this.#retiredProxies.push(this.#proxy)
+      this.#proxy = undefined
+      this.#options.onRenewal()
+      return {}
+    }
+    // The proxy starts at the first request. After a failure, the next request tries again.
+    this.#proxy ??= startPodProxy(this.#options).catch((error: unknown) => {
+      this.#proxy = undefined
+      throw error
+    })
+    return { gate: (await this.#proxy).connection }
+  }
+
+  /** Streams a backup from the child process. */
+  backup(child: ChildProcess, about: BackupMetadata): PassThrough {
+    const id = ++this.#lastBackupId
+    const file = new PassThrough()
+    this.#backups.set(id, file)
+    file.once('close', () => this.#backups.delete(id))
+    child.send({ save: { id, about } } satisfies ManagerMessage, (error) => error && file.destroy(error))
+    return file
+  }
+
+  async #writeChunk({ backup, piece, failed }: BackupChunk): Promise<ManagerResponse> {
+    const file = this.#backups.get(backup)
+    if (file === undefined || file.destroyed) return { error: 'the backup download was cancelled' }
+    if (failed !== undefined) file.destroy(new Error(failed))
+    else if (piece === undefined) file.end()
+    else if (!file.write(Buffer.from(piece, 'base64')))
+      await new Promise<void>((resolve) => {
+        file.once('drain', resolve)
+        file.once('close', resolve)
+      })
+    return {}
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    for (const file of this.#backups.values())
+      file.destroy(new Error("the control plane's process exited during the backup"))
+    for (const given of this.#serviceWrites.values()) given.end()
+    this.#serviceWrites.clear()
+    for (const opened of [...this.#retiredProxies, this.#proxy]) await (await opened?.catch(() => undefined))?.close()
+  }
+}
