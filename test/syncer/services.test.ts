@@ -10,6 +10,7 @@ import {
   type KubeObject,
   type TestVirtualCluster,
 } from '../../src/index.ts'
+import { Host } from '../../src/syncer/host/host.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -58,19 +59,19 @@ for (const engine of ['packed', 'dedicated'] as const) {
     /** Checks that the response matches the host Service and that no later write follows. */
     async function settled({ metadata, spec }: KubeObject): Promise<void> {
       const name = metadata.name!
-      const twin = (await onHost(name))!
-      assert.equal(twin.metadata.annotations!['tenantry.dev/uid'], metadata.uid)
+      const copy = (await onHost(name))!
+      assert.equal(copy.metadata.annotations!['tenantry.dev/uid'], metadata.uid)
       for (const field of ['type', 'clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'])
-        assert.deepEqual(spec[field], twin['spec'][field], field)
-      assert.deepEqual(spec.ports, twin['spec'].ports)
+        assert.deepEqual(spec[field], copy['spec'][field], field)
+      assert.deepEqual(spec.ports, copy['spec'].ports)
       await (await host.manager()).syncer.scan()
       await new Promise((resolve) => setTimeout(resolve, 150))
-      assert.equal((await onHost(name))!.metadata.resourceVersion, twin.metadata.resourceVersion, 'the host Service')
+      assert.equal((await onHost(name))!.metadata.resourceVersion, copy.metadata.resourceVersion, 'the host Service')
       const now = await tenant.client.get(resources.services, name, at)
       assert.equal(now.metadata.resourceVersion, metadata.resourceVersion, 'the Service')
     }
 
-    test('created', async () => {
+    test('a created Service has the address of the host', async () => {
       const made = await create(service('plain'))
       assert.match(made['spec'].clusterIP, /^10\.96\./)
       await settled(made)
@@ -123,7 +124,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.equal(await onHost('dry'), undefined)
     })
 
-    test('changed in type, there and back', async () => {
+    test('a change of type and its reversal reach the host', async () => {
       await create(service('turning', { type: 'ExternalName', externalName: 'db.example', ports: [] }))
       const first = await patch('turning', { type: 'ClusterIP', externalName: null, ports: [{ port: 80 }] })
       assert.match(first['spec'].clusterIP, /^10\.96\./)
@@ -162,15 +163,15 @@ for (const engine of ['packed', 'dedicated'] as const) {
       await tenant.client.delete(quotas, 'few', at)
     })
 
-    test('two of one name', async () => {
-      const both = await Promise.allSettled([create(service('twin')), create(service('twin'))])
+    test('of two concurrent creates with one name, one succeeds', async () => {
+      const both = await Promise.allSettled([create(service('same')), create(service('same'))])
       const [made] = both.filter((one) => one.status === 'fulfilled')
       const [refused] = both.filter((one) => one.status === 'rejected')
-      assert.equal((refused!.reason as Error).message, 'services "twin" already exists')
+      assert.equal((refused!.reason as Error).message, 'services "same" already exists')
       await settled(made!.value)
     })
 
-    test('Services from before, whose addresses are not the host’s, get these', async () => {
+    test('a Service whose addresses differ from the host’s gets those of the host', async () => {
       const made = await create(service('former', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' }))
       const { clusterIP, healthCheckNodePort, ports } = made['spec']
       const { client } = (await host.manager()).controlPlane(tenant.object.metadata.uid!)!
@@ -214,10 +215,43 @@ for (const engine of ['packed', 'dedicated'] as const) {
       await tenant.client.delete(resources.servicecidrs, 'own')
     })
 
-    test('a hundred at once', async () => {
+    test('a hundred concurrent creates all succeed', async () => {
       const all = await Promise.all(Array.from({ length: 100 }, (_, i) => create(service(`many-${i}`))))
       assert.equal(new Set(all.map((one) => one['spec'].clusterIP)).size, 100)
       await settled(all[99]!)
     })
   })
 }
+
+test('a create that loses the race for a name leaves the host Service of the winner alone', async (t) => {
+  await using host = await createCluster({ nodes: 1 })
+  await using tenant = await createVirtualCluster({ host, name: 'acme' })
+  const manager = await host.manager()
+  const { client } = manager.controlPlane(tenant.object.metadata.uid!)!
+  const [reached, looked] = [Promise.withResolvers<KubeObject>(), Promise.withResolvers<void>()]
+
+  // The winner is on the host, but not stored, until the loser has looked for it in the tenant.
+  const hostCreate = Host.prototype.create
+  t.mock.method(Host.prototype, 'create', async function (this: Host, ...words: Parameters<Host['create']>) {
+    const created = await hostCreate.apply(this, words)
+    if (created.kind !== 'Service') return created
+    reached.resolve(created)
+    await looked.promise
+    return created
+  })
+  const winner = tenant.client.create(resources.services, service('web'), at)
+  const { metadata } = await reached.promise
+
+  // The loser learns that the tenant has no such Service only when that is no longer true.
+  const get = client.get.bind(client)
+  t.mock.method(client, 'get', (...words: Parameters<typeof get>) =>
+    get(...words).finally(() => {
+      if (words[0].resource !== 'services') return undefined
+      looked.resolve()
+      return winner
+    }),
+  )
+  assert.match(await refusal(tenant.client.create(resources.services, service('web'), at)), /^409 .*already exists/)
+  const kept = await host.client.get(resources.services, metadata.name!, { namespace: metadata.namespace! })
+  assert.equal(kept.metadata.uid, metadata.uid)
+})

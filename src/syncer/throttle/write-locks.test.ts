@@ -5,43 +5,55 @@ import { WriteLocks } from './write-locks.ts'
 test('WriteLocks holds a key during its requests and until the caches have caught up', () => {
   let now = 0
   let behind = true
-  const holds = new WriteLocks(() => now)
-  assert.equal(holds.getDelay('a'), 0)
-  holds.acquire('a')
-  holds.acquire('a')
-  assert.deepEqual([holds.requests('a'), holds.getDelay('a')], [2, Infinity])
-  holds.release('a')
-  assert.equal(holds.getDelay('a'), Infinity)
-  holds.release('a', () => behind)
-  assert.ok(holds.getDelay('a') > 0 && holds.getDelay('a') < 1000)
+  const locks = new WriteLocks(() => now)
+  assert.equal(locks.getDelay('a'), 0)
+  locks.acquire('a', 'one')
+  locks.acquire('a', 'one')
+  assert.deepEqual(
+    [locks.isWriting('a', 'one'), locks.isWriting('a', 'two'), locks.getDelay('a')],
+    [true, false, Infinity],
+  )
+  locks.release('a', 'one')
+  assert.equal(locks.getDelay('a'), Infinity)
+  locks.release('a', 'one', () => behind)
+  assert.ok(locks.getDelay('a') > 0 && locks.getDelay('a') < 1000)
   behind = false
-  assert.equal(holds.getDelay('a'), 0)
+  assert.equal(locks.getDelay('a'), 0)
   behind = true
-  assert.equal(holds.getDelay('a'), 0, 'it is forgotten')
+  assert.equal(locks.getDelay('a'), 0, 'it is forgotten')
 })
 
 test('WriteLocks gives up on a change that the caches never show', () => {
   let now = 0
-  const holds = new WriteLocks(() => now)
-  holds.acquire('a')
-  holds.release('a', () => true)
-  for (let i = 0; i < 100; i++) assert.ok(holds.getDelay('a') > 0)
+  const locks = new WriteLocks(() => now)
+  locks.acquire('a', 'one')
+  locks.release('a', 'one', () => true)
+  for (let i = 0; i < 100; i++) assert.ok(locks.getDelay('a') > 0)
   now = 60_000
-  assert.equal(holds.getDelay('a'), 0)
+  assert.equal(locks.getDelay('a'), 0)
 })
 
 test('WriteLocks checks the caches a few more times after the process was suspended', () => {
   let now = 0
   let behind: boolean
-  const holds = new WriteLocks(() => now)
+  const locks = new WriteLocks(() => now)
   for (const comes of [true, false]) {
     behind = true
-    holds.acquire('a')
-    holds.release('a', () => behind)
+    locks.acquire('a', 'one')
+    locks.release('a', 'one', () => behind)
     now += 60_000
-    for (let i = 0; i < 10; i++) assert.ok(holds.getDelay('a') > 0)
+    for (let i = 0; i < 10; i++) assert.ok(locks.getDelay('a') > 0)
     behind = !comes
-    for (let i = 0; i < 10; i++) holds.getDelay('a')
-    assert.equal(holds.getDelay('a'), 0)
+    for (let i = 0; i < 10; i++) locks.getDelay('a')
+    assert.equal(locks.getDelay('a'), 0)
   }
+})
+
+test('WriteLocks keeps waiting for the caches when a later request fails', () => {
+  const locks = new WriteLocks(() => 0)
+  locks.acquire('a', 'winner')
+  locks.acquire('a', 'loser')
+  locks.release('a', 'winner', () => true)
+  locks.release('a', 'loser')
+  assert.ok(locks.getDelay('a') > 0)
 })

@@ -7,8 +7,8 @@
  */
 
 interface Lock {
-  /** Requests in flight. */
-  open: number
+  /** The object's uid for each request in flight. */
+  readonly uids: string[]
   /** Whether the caches still show the state before the request. */
   behind: () => boolean
   /** The end of the wait for the caches, in monotonic milliseconds. */
@@ -34,35 +34,39 @@ export class WriteLocks {
     this.#steady = steady
   }
 
-  /** Locks a key for a request. */
-  acquire(key: string): void {
-    const hold = this.#locks.get(key)
-    if (hold === undefined) this.#locks.set(key, { open: 1, behind: NEVER, until: 0, checks: 0 })
-    else hold.open++
+  /** Locks a key for a request that writes the object with this uid. */
+  acquire(key: string, uid: string): void {
+    const lock = this.#locks.get(key)
+    if (lock === undefined) this.#locks.set(key, { uids: [uid], behind: NEVER, until: 0, checks: 0 })
+    else lock.uids.push(uid)
   }
 
-  /** Ends a request. The key stays locked while `behind` returns true. */
-  release(key: string, behind: () => boolean = NEVER): void {
-    const hold = this.#locks.get(key)!
-    hold.open--
-    hold.behind = behind
-    hold.until = this.#steady() + CACHE_WAIT_MS
-    hold.checks = 0
+  /**
+   * Ends a request. The key stays locked while `behind` returns true. A request that changed nothing passes none, and
+   * leaves the wait for an earlier request in place.
+   */
+  release(key: string, uid: string, behind?: () => boolean): void {
+    const lock = this.#locks.get(key)!
+    lock.uids.splice(lock.uids.indexOf(uid), 1)
+    if (behind === undefined) return
+    lock.behind = behind
+    lock.until = this.#steady() + CACHE_WAIT_MS
+    lock.checks = 0
   }
 
-  /** Returns the number of requests in flight for a key. */
-  requests(key: string): number {
-    return this.#locks.get(key)?.open ?? 0
+  /** Whether a request for the object with this uid is in flight. */
+  isWriting(key: string, uid: string): boolean {
+    return this.#locks.get(key)?.uids.includes(uid) ?? false
   }
 
   /** Returns the milliseconds until the next check: 0 if the key is unlocked, Infinity while a request is in flight. */
   getDelay(key: string): number {
-    const hold = this.#locks.get(key)
-    if (hold === undefined) return 0
-    if (hold.open > 0) return Infinity
-    const waits = hold.until > this.#steady() || hold.checks < MIN_CACHE_CHECKS
-    hold.checks++
-    if (waits && hold.behind()) return CACHE_CHECK_INTERVAL_MS
+    const lock = this.#locks.get(key)
+    if (lock === undefined) return 0
+    if (lock.uids.length > 0) return Infinity
+    const waits = lock.until > this.#steady() || lock.checks < MIN_CACHE_CHECKS
+    lock.checks++
+    if (waits && lock.behind()) return CACHE_CHECK_INTERVAL_MS
     this.#locks.delete(key)
     return 0
   }

@@ -76,10 +76,9 @@ export class ServiceRequests {
       return { spec: host['spec'], warnings, end: () => {} }
     }
     const end = this.#lock(session, service)
-    const own = keyOf(service.metadata)
     const pending: HasPendingRequest = (host) => {
-      const key = keyOf(identityOf(host)!)
-      return this.#locks.get(session)!.requests(key) > (key === own ? 1 : 0)
+      const identity = identityOf(host)!
+      return this.#locks.get(session)!.isWriting(keyOf(identity), identity.uid!)
     }
     const writing = queues.runRequest(session, () =>
       old === undefined ? writer.create(session, service, pending) : writer.update(session, service, pending),
@@ -102,14 +101,14 @@ export class ServiceRequests {
 
   /** Locks a Service against the sync engine until the returned function is called. */
   #lock(session: Session, service: KubeObject): (done?: HostWrite, revision?: number) => void {
-    let holds = this.#locks.get(session)
-    if (holds === undefined) this.#locks.set(session, (holds = new WriteLocks(this.#options.steady)))
-    const { namespace, name } = service.metadata as { namespace: string; name: string }
+    let locks = this.#locks.get(session)
+    if (locks === undefined) this.#locks.set(session, (locks = new WriteLocks(this.#options.steady)))
+    const { namespace, name, uid } = service.metadata as { namespace: string; name: string; uid: string }
     const key = keyOf(service.metadata)
-    holds.acquire(key)
+    locks.acquire(key, uid)
     return (done, revision = 0) => {
       const stored = (): number => Number(session.get('Service', namespace, name)?.metadata.resourceVersion ?? 0)
-      holds.release(key, done && (() => stored() < revision || done.isCacheStale()))
+      locks.release(key, uid, done && (() => stored() < revision || done.isCacheStale()))
       for (const direction of ['down', 'up'] as const)
         this.#options.queues.addObject(direction, session, 'Service', namespace, name)
     }

@@ -31,7 +31,7 @@ export interface HostWrite {
   isCacheStale(): boolean
 }
 
-/** Whether a request other than the caller's is in flight for a host Service of the tenant. */
+/** Whether a request is in flight for the tenant's Service that a host Service belongs to. */
 export type HasPendingRequest = (host: KubeObject) => boolean
 
 /** How long a write waits for a conflicting object to be deleted. */
@@ -209,8 +209,11 @@ export class ServiceWriter {
       desired.metadata.name = other
       return true
     }
-    if (identity?.tenant !== session.tenant.uid || (await existsInTenant(session, existing))) return false
-    if (!pending(existing)) await this.#remove(existing)
+    if (identity?.tenant !== session.tenant.uid) return false
+    // The order matters: a request that ends during the lookup may store its Service after the lookup missed it.
+    const writing = pending(existing)
+    if (await existsInTenant(session, existing)) return false
+    if (!writing) await this.#remove(existing)
     return true
   }
 
