@@ -9,7 +9,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ReachOptions } from './apiserver/dial/egress-policy.ts'
+import type { EgressOptions } from './apiserver/dial/egress-policy.ts'
 import type { Client } from './client/contract.ts'
 import { waitForReadyNodes, waitForDefaultServiceAccount } from './client/informer/wait.ts'
 import { parseKubeconfig } from './client/kubeconfig.ts'
@@ -30,7 +30,7 @@ import { KUBECONFIG_KEY, type VirtualCluster, type VirtualClusterSpec } from './
 export { resources } from './client/resources.ts'
 export { StatusError } from './machinery/status.ts'
 export type { Client, Informer, InformerEvent, Resource, WatchEvent } from './client/contract.ts'
-export type { ReachOptions as EgressOptions, ReachOptions } from './apiserver/dial/egress-policy.ts'
+export type { EgressOptions, EgressOptions as ReachOptions } from './apiserver/dial/egress-policy.ts'
 export type { KubeObject, KubeList, ObjectMeta } from './machinery/object.ts'
 export { defaultRules, type HostRules } from './syncer/policy/host-rules.ts'
 export type { VirtualCluster, VirtualClusterSpec } from './manager/api/virtual-cluster.ts'
@@ -53,9 +53,9 @@ export interface CreateClusterOptions {
    * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
    * `{ allowed: ['127.0.0.0/8'] }`. @default this machine's addresses and metadata services are denied
    */
-  readonly egress?: ReachOptions
+  readonly egress?: EgressOptions
   /** Alias of `egress`, which takes precedence if both are set. */
-  readonly reach?: ReachOptions
+  readonly reach?: EgressOptions
   /** The policy for what virtual clusters may sync to this host. @default {@link defaultRules} */
   readonly rules?: Partial<HostRules>
   /** Receives the clusters' log messages. @default no logging */
@@ -81,7 +81,7 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   const runtime = new Runtime({ log, store: await openStore({ store, dataDir }) })
   const cluster = await startHost(runtime, options)
   const { rules, controllers = 'all', nodes = 3 } = options
-  const reach = options.egress ?? options.reach
+  const egress = options.egress ?? options.reach
   const host = new HostCluster({
     cluster,
     runtime,
@@ -89,7 +89,7 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
     store,
     dataDir,
     temporary,
-    ...(reach === undefined ? {} : { reach }),
+    ...(egress === undefined ? {} : { egress }),
     ...(rules === undefined ? {} : { rules }),
   })
   try {
@@ -109,7 +109,7 @@ interface HostParts {
   readonly store: 'sqlite' | 'memory'
   readonly dataDir: string
   readonly temporary: boolean
-  readonly reach?: ReachOptions
+  readonly egress?: EgressOptions
   readonly rules?: Partial<HostRules>
 }
 

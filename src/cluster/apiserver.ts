@@ -52,7 +52,7 @@ export interface ApiServer {
   readonly events: Registry['events']
   readonly aggregated: Aggregator
   vacant(address: string): boolean | Promise<boolean>
-  closeDiallers(): Promise<unknown>
+  closeDialers(): Promise<unknown>
   clientAs(user: UserInfo | undefined): Client
   setAuthentication(authentication: CheckedAuthentication | undefined): void
   setPodGuard(guard: PodGuard | undefined): void
@@ -84,7 +84,7 @@ export function createApiServer(
     now,
   })
   const egress = createEgress(options, range)
-  const { dialler, tunnels } = egress
+  const { dialer, tunnels } = egress
   let audit = createAuditor(options.audit, runtime)
   const metrics: ClusterMetrics = new ClusterMetrics(() => [
     ...stateMetrics({ range, catalog: api.catalog, audit, seats: runtime.fairShare.seats }),
@@ -100,16 +100,16 @@ export function createApiServer(
     tokens,
     bearers,
     podPolicy,
-    dialler,
+    dialer,
     metrics,
   })
   const { catalog } = api
-  const crds = startCustomResources({ range, catalog, api, log, dialler, metrics, now })
+  const crds = startCustomResources({ range, catalog, api, log, dialer, metrics, now })
   const identities: Identities = new WeakMap()
   const authenticate = createAuthenticator(options, identities, bearers, metrics)
   const own = createClientCertificates(identity, now)
   const quotaView = podPolicy.ledger && startQuotaView(runtime, range, podPolicy.ledger)
-  const aggregator = new Aggregator({ range, catalog, api, dialler, client: own.frontProxy, log, now, uuid })
+  const aggregator = new Aggregator({ range, catalog, api, dialer, client: own.frontProxy, log, now, uuid })
   const trust = syncAuthenticationConfigMap({ range, api, ...getTrustSettings(identity, options), log })
   const connectors = createPodConnectors(options, egress, own.kubelets)
   const flows = new FlowClassifier(range)
@@ -148,7 +148,7 @@ export function createApiServer(
     trustPublished: trust.ready,
     events: api.events,
     vacant: egress.vacant,
-    closeDiallers: () => Promise.all([dialler.close(), egress.issuerDialler.close()]),
+    closeDialers: () => Promise.all([dialer.close(), egress.issuerDialer.close()]),
     setAuthentication: (authentication) => bearers.set(authentication),
     setPodGuard: (guard) => podPolicy.setGuard(guard),
     setAudit: (next) => void (audit = createAuditor(next, runtime)),

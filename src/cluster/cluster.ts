@@ -14,7 +14,7 @@ import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
 import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
-import { listen, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
+import type { Listener, ListenOptions } from '../apiserver/transport/listen.ts'
 import type { Client } from '../client/contract.ts'
 import { firstAddress } from '../machinery/ip.ts'
 import type { Range } from '../store/contract.ts'
@@ -309,7 +309,7 @@ class EmbeddedCluster implements Cluster {
     await this.#listener.close()
     if (components === undefined) return
     await components.client.close()
-    await components.server.closeDiallers()
+    await components.server.closeDialers()
     components.server.close()
     this.#options.runtime.metrics.forget(this.#options.id)
   }

@@ -12,7 +12,7 @@ import type { CheckedAuthentication } from '../apiserver/authn/oidc/config.ts'
 import type { FrontProxyOptions } from '../apiserver/authn/front-proxy.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
 import type { ServiceResolver } from '../apiserver/dial/contract.ts'
-import { type ReachOptions } from '../apiserver/dial/egress-policy.ts'
+import { type EgressOptions } from '../apiserver/dial/egress-policy.ts'
 import type { ServiceHost } from '../apiserver/registry/services/host.ts'
 import type { StoreLimits } from '../apiserver/registry/store-limit.ts'
 import type { Client } from '../client/contract.ts'
@@ -66,7 +66,7 @@ export interface ClusterOptions {
   /** Returns the controllers that start with the cluster. Called once. */
   controllers?(facts: ClusterFacts): readonly ControllerFactory[]
   /** Controllers that start when the first object that concerns them appears. All clusters can share one array. */
-  readonly sleepers?: readonly LazyController<ClusterFacts>[]
+  readonly lazyControllers?: readonly LazyController<ClusterFacts>[]
   /** Whether `/metrics` includes the metrics of the whole process. Never set it for a tenant. @default false */
   readonly processMetrics?: boolean
   /** Serves `pods/log` instead of a kubelet. */
@@ -83,7 +83,7 @@ export interface ClusterOptions {
    * The egress policy: the addresses at which the API server may call webhooks and aggregated servers.
    * @default all addresses, which is safe only if the cluster's users may reach everything that the process can
    */
-  readonly reach?: ReachOptions
+  readonly egress?: EgressOptions
   /** Whether an address belongs to a simulated pod or node, so that nothing listens there. @default see Dialer */
   readonly vacant?: (address: string, nodes: () => readonly KubeObject[]) => boolean | Promise<boolean>
   /** Authentication in addition to the cluster's own certificates and tokens. @default none */

@@ -31,7 +31,7 @@ export function startLazyControllers(
     const factory = controller.of(facts)
     if (factory !== undefined) controllers.start(factory, isBacklog)
   }
-  const lazyControllers = new LazyControllers(range, options.sleepers ?? [], start, initialRevision)
+  const lazyControllers = new LazyControllers(range, options.lazyControllers ?? [], start, initialRevision)
   isBacklog = false
   return lazyControllers
 }

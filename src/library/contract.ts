@@ -3,7 +3,7 @@
  * `execFileSync` of kubectl) and can use any Node version and test runner.
  */
 import type { Limit } from '../apiserver/admission/limit-ranger.ts'
-import type { ReachOptions } from '../apiserver/dial/egress-policy.ts'
+import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
 import type {
   DeleteQuery,
   Informer,
@@ -115,9 +115,9 @@ export interface CreateClusterOptions extends Definitions {
    * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
    * `{ allowed: ['127.0.0.0/8'] }`. @default both external addresses and this machine's addresses are denied
    */
-  readonly egress?: ReachOptions
+  readonly egress?: EgressOptions
   /** Alias of `egress`, which takes precedence if both are set. */
-  readonly reach?: ReachOptions
+  readonly reach?: EgressOptions
   /** The policy for what virtual clusters may sync to this host. @default `defaultRules` */
   readonly rules?: Partial<HostRules>
   /**

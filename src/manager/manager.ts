@@ -1,5 +1,5 @@
 /** The manager runs a virtual cluster for each VirtualCluster on the host. This file starts, connects and stops its parts. */
-import type { ReachOptions } from '../apiserver/dial/egress-policy.ts'
+import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
 import { every, type Clock } from '../client/clock.ts'
 import type { Client, Informer } from '../client/contract.ts'
 import { createEventRecorder } from '../client/events.ts'
@@ -83,8 +83,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly advertised?: readonly string[]
   /** The address that DNS servers listen on. @default '127.0.0.1' */
   readonly address?: string
-  /** Addresses at which the manager may check external endpoints. @default see ReachOptions */
-  readonly reach?: ReachOptions | undefined
+  /** Addresses at which the manager may check external endpoints. @default see EgressOptions */
+  readonly egress?: EgressOptions | undefined
   /** Ports for DNS servers. @default see DnsServersOptions */
   readonly dnsPortRange?: PortRange | undefined
   /** Concurrent reconciliations. Their writes are batched into shared commits. @default 64 */
@@ -314,7 +314,7 @@ export class Manager {
     })
     return new Reconciler({
       clock,
-      reach: this.#options.reach,
+      egress: this.#options.egress,
       services: this.#services,
       ...(this.#options.isolation !== undefined && { isolation: this.#options.isolation }),
       dns: this.#dns,

@@ -1,6 +1,6 @@
 /** Builds a manager with its engines, and the embedded host cluster that `tenantry up` runs it on. */
 import { join } from 'node:path'
-import type { ReachOptions } from '../apiserver/dial/egress-policy.ts'
+import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
 import type { Client } from '../client/contract.ts'
 import type { Connection } from '../client/connection.ts'
@@ -33,7 +33,7 @@ export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'store
   /** Simulated nodes. @default 3 */
   readonly nodes?: number
   /** Addresses that tenants' API servers may call. @default see PackedOptions */
-  readonly reach?: ReachOptions
+  readonly egress?: EgressOptions
   /** See ManagerSetup. */
   readonly rules?: Partial<HostRules>
   /** Defaults for `spec.isolation`. */
@@ -75,7 +75,7 @@ export interface ManagerSetup
   /** The host, if it is embedded in this process. @default an external cluster with its own network */
   readonly embedded?: Pick<Cluster, 'vacant' | 'kubeconfig' | 'onRenewal'>
   /** Addresses that tenants' API servers may call. @default see PackedOptions */
-  readonly reach?: ReachOptions
+  readonly egress?: EgressOptions
   /** The host rules, which limit what tenants may sync to the host. @default see `defaultRules` */
   readonly rules?: Partial<HostRules>
   /** Defaults for `spec.isolation`. */
@@ -102,7 +102,7 @@ export function createManager({
   log,
   dataDir,
   store,
-  reach: given,
+  egress: given,
   rules,
   isolation,
   address,
@@ -119,7 +119,7 @@ export function createManager({
   const place = getStoreLocation({ store, dataDir })
   const auditDir = join(dataDir, 'audit')
   // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
-  const reach = embedded === undefined ? given : { outside: false, ...given }
+  const egress = embedded === undefined ? given : { outside: false, ...given }
   const by = embedded === undefined ? 'cluster-ip' : 'endpoints'
   const vacant = (address: string) => embedded?.vacant(address) ?? manager.syncer.isVacant(address)
   const listens = {
@@ -152,7 +152,7 @@ export function createManager({
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
     dnsPortRange,
-    reach,
+    egress,
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),
     ...(isolation !== undefined && { isolation }),
@@ -167,7 +167,7 @@ export function createManager({
         serviceHost,
         serviceRange,
         connections,
-        ...(reach === undefined ? {} : { reach }),
+        ...(egress === undefined ? {} : { egress }),
         vacant,
         onRenewal: (stateId) => manager.renewed(stateId),
       }),
@@ -182,7 +182,7 @@ export function createManager({
         serviceHost,
         serviceRange,
         clock: runtime.clock,
-        ...(reach === undefined ? {} : { reach }),
+        ...(egress === undefined ? {} : { egress }),
         vacant,
         onRenewal: (stateId) => manager.renewed(stateId),
         onExit: (stateId, reason) => {

@@ -152,6 +152,6 @@ suite('addresses that nobody is called at for a tenant', () => {
     'what is no address': ['', 'localhost', '127.1', '1.2.3.4.5', '::g'],
   }))
     test(what, () => {
-      for (const address of addresses) assert.equal(createEgressPolicy({}).way(address), 'no', address)
+      for (const address of addresses) assert.equal(createEgressPolicy({}).classify(address), 'no', address)
     })
 })

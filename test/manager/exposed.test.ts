@@ -9,7 +9,7 @@ import { addressed, readPort } from '../support/addressed.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 
-const allowsLoopback = { ...addressed, reach: { allowed: ['127.0.0.0/8'] } }
+const allowsLoopback = { ...addressed, egress: { allowed: ['127.0.0.0/8'] } }
 
 /** Forwards connections to the loopback port `target`, or closes them while it is undefined. */
 async function startProxy() {

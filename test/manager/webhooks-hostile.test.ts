@@ -27,14 +27,14 @@ interface Answered {
 /** An admin's requests over TLS. */
 function admin(t: TestContext, { kubeconfig }: Cluster) {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
-  const dialler = new DialPools({ lanes: { own: 1000, each: 1000 }, memory: { own: 512 * MI } }).dialler({
+  const dialer = new DialPools({ lanes: { own: 1000, each: 1000 }, memory: { own: 512 * MI } }).createDialer({
     cluster: 'test',
     services: { resolve: () => ({ host: '', port: 0 }) },
   })
-  t.after(() => dialler.close())
+  t.after(() => dialer.close())
   return async (method: string, path: string, body?: object): Promise<Answered> => {
     const mark = path.indexOf('?')
-    const answer = await dialler.call({
+    const answer = await dialer.call({
       destination: { url: server + (mark < 0 ? path : path.slice(0, mark)) },
       ...(mark < 0 ? {} : { query: path.slice(mark + 1) }),
       caBundle: ca!,

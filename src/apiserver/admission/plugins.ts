@@ -50,7 +50,7 @@ export interface PluginOptions {
   /** Whether the controller that takes storage finalizers off is running. @default false */
   readonly storageProtection?: boolean
   /** The dialer for webhook calls. @default webhooks are not called */
-  readonly dialler?: Dialer
+  readonly dialer?: Dialer
   /** Pod restrictions that override the cluster's own policies. @default only the cluster's policies apply */
   readonly podGuard?: () => PodGuard | undefined
   /** The cluster-wide quota. @default only the cluster's ResourceQuotas apply */
@@ -62,8 +62,8 @@ export interface PluginOptions {
 }
 
 export function defaultPlugins(options: PluginOptions): readonly AdmissionPlugin[] {
-  const { rules, storageProtection = false, dialler, podGuard: guard, ledger, mixed = false, now = Date.now } = options
-  const caller = dialler === undefined ? undefined : new WebhookCaller({ dialler, uuid: randomUUID })
+  const { rules, storageProtection = false, dialer, podGuard: guard, ledger, mixed = false, now = Date.now } = options
+  const caller = dialer === undefined ? undefined : new WebhookCaller({ dialer, uuid: randomUUID })
   return [
     namespaceLifecycle,
     limitRanger((object) => (mixed && runsOnOwnNodes(object) ? undefined : ledger?.limits)),

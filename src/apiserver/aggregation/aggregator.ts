@@ -32,7 +32,7 @@ export interface AggregatorOptions {
   readonly range: Range
   readonly catalog: LiveCatalog
   readonly api: Pick<Api, 'update'>
-  readonly dialler: Dialer
+  readonly dialer: Dialer
   /** Shows aggregated servers that requests come from this server. */
   readonly client: ProxyClient
   readonly log: HttpLog
@@ -90,7 +90,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
 
   constructor(options: AggregatorOptions) {
     this.#options = options
-    this.#backends = new Backends(options.dialler, options.client)
+    this.#backends = new Backends(options.dialer, options.client)
     this.#discovery = new RemoteDiscovery(this.#backends)
     this.#openapi = new RemoteOpenApi(this.#backends)
     this.#services = new ApiServices(options)

@@ -21,13 +21,13 @@ const IDLE = 8
 const IDLE_FOR = 60_000
 
 export class Backends {
-  readonly #dialler: Dialer
+  readonly #dialer: Dialer
   readonly #client: ProxyClient
   /** By name of the APIService: trust is its own. */
   readonly #agents = new Map<string, DialedAgent>()
 
-  constructor(dialler: Dialer, client: ProxyClient) {
-    this.#dialler = dialler
+  constructor(dialer: Dialer, client: ProxyClient) {
+    this.#dialer = dialer
     this.#client = client
   }
 
@@ -39,7 +39,7 @@ export class Backends {
   ): Promise<CallResponse> {
     const mark = path.indexOf('?')
     const bare = mark < 0 ? path : path.slice(0, mark)
-    return this.#dialler.call({
+    return this.#dialer.call({
       ...this.#trust(remote),
       destination: { service: { ...remote.service, path: bare } },
       method: 'GET',
@@ -82,7 +82,7 @@ export class Backends {
   }
 
   #connect(remote: RemoteService): Promise<Duplex> {
-    return this.#dialler.connect({ ...this.#trust(remote), destination: { service: remote.service }, timeout: CONNECT })
+    return this.#dialer.connect({ ...this.#trust(remote), destination: { service: remote.service }, timeout: CONNECT })
   }
 
   #trust({ caBundle, insecure }: RemoteService) {

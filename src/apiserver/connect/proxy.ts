@@ -14,7 +14,7 @@ import type { NodeTunnels } from './node-tunnels.ts'
 import type { ConnectLocation } from './location.ts'
 
 export interface ProxyContext {
-  readonly dialler: Dialer
+  readonly dialer: Dialer
   /** The PEM client certificate and key that identify this server to kubelets. */
   readonly kubeletClient: { readonly certificate: string; readonly key: string }
   /** The reverse tunnels that nodes have opened. @default every node is dialed directly */
@@ -40,7 +40,7 @@ const NAMED_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
 /** @throws StatusError 400 for an address that proxies may not reach; Error in Go's words */
 export async function dialLocation(
-  { dialler, kubeletClient, tunnels }: ProxyContext,
+  { dialer, kubeletClient, tunnels }: ProxyContext,
   place: ConnectLocation,
   signal: AbortSignal,
 ): Promise<Duplex> {
@@ -50,7 +50,7 @@ export async function dialLocation(
     throw errors.serviceUnavailable(
       'only the tunnel of its node leads there: "tenantry node-token --tunnel" has nodes hold one',
     )
-  return dialler.dial({
+  return dialer.dial({
     host: place.host,
     port,
     plain: place.scheme === 'http',

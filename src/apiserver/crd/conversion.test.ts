@@ -115,9 +115,9 @@ async function setup(t: TestContext): Promise<{ server: Server; hook: Webhook }>
   const caBundle = Buffer.from(ca).toString('base64')
   const hook: Webhook = { calls: [], spoil: undefined, delay: 0, admit: undefined, url, caBundle }
   const services = { resolve: () => ({ host: '127.0.0.1', port: 1 }) }
-  const dialler = new DialPools().dialler({ cluster: 'test', services })
-  t.after(() => dialler.close())
-  const server = await testServer({}, undefined, dialler)
+  const dialer = new DialPools().createDialer({ cluster: 'test', services })
+  t.after(() => dialer.close())
+  const server = await testServer({}, undefined, dialer)
   const made = await server.ask('POST', DEFINITIONS, definition(`${url}/convert`, ca))
   assert.equal(made.status, 201, made.text)
   await server.custom.idle()

@@ -19,12 +19,12 @@ const TIMEOUT = 30_000
 /** Maximum response size in bytes. Conversion may enlarge objects, but only up to this limit. */
 const MAX_ANSWER = 6 * 1024 * 1024
 
-/** Converters that call over `dialler`. */
-export function webhookConverters(dialler: Dialer, metrics?: Pick<ClusterMetrics, 'conversions'>): Converters {
+/** Converters that call over `dialer`. */
+export function webhookConverters(dialer: Dialer, metrics?: Pick<ClusterMetrics, 'conversions'>): Converters {
   return (definition) => {
     const { conversion } = definition.spec
     if (conversion?.strategy !== 'Webhook') return undefined
-    return new WebhookConversion(definition, dialler, metrics)
+    return new WebhookConversion(definition, dialer, metrics)
   }
 }
 
@@ -46,15 +46,15 @@ function kindOf({ apiVersion = '', kind = '' }: KubeObject): string {
 }
 
 class WebhookConversion implements Conversion {
-  readonly #dialler: Dialer
+  readonly #dialer: Dialer
   readonly #metrics: Pick<ClusterMetrics, 'conversions'> | undefined
   readonly #name: string
   readonly #destination: Destination | undefined
   readonly #caBundle: string | undefined
   readonly #version: string | undefined
 
-  constructor(definition: Definition, dialler: Dialer, metrics: Pick<ClusterMetrics, 'conversions'> | undefined) {
-    this.#dialler = dialler
+  constructor(definition: Definition, dialer: Dialer, metrics: Pick<ClusterMetrics, 'conversions'> | undefined) {
+    this.#dialer = dialer
     this.#metrics = metrics
     this.#name = definition.metadata.name ?? ''
     const { webhook } = definition.spec.conversion!
@@ -121,7 +121,7 @@ class WebhookConversion implements Conversion {
     }
     parts.push(TAIL)
     try {
-      return await postJson(this.#dialler, {
+      return await postJson(this.#dialer, {
         destination: this.#destination,
         ...(this.#caBundle === undefined ? {} : { caBundle: this.#caBundle }),
         body: Buffer.concat(parts),

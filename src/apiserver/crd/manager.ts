@@ -42,7 +42,7 @@ export interface CustomResourcesOptions {
   readonly api: Pick<Api, 'deleteCollection'>
   readonly log: HttpLog
   /** Calls conversion webhooks. @default none: versions of CRDs with a webhook differ in apiVersion only */
-  readonly dialler?: Dialer
+  readonly dialer?: Dialer
   /** @default conversions are not counted */
   readonly metrics?: Pick<ClusterMetrics, 'conversions'>
   /** Milliseconds since the epoch. */
@@ -82,8 +82,8 @@ class Follower implements CustomResources {
 
   constructor(options: CustomResourcesOptions) {
     this.#options = options
-    const { dialler } = options
-    this.#converters = dialler === undefined ? () => undefined : webhookConverters(dialler, options.metrics)
+    const { dialer } = options
+    this.#converters = dialer === undefined ? () => undefined : webhookConverters(dialer, options.metrics)
     const { entries, revision } = options.range.list(PREFIX)
     for (const entry of entries) this.#learn(entry)
     for (const { key } of entries) this.#publish(key)

@@ -22,7 +22,7 @@ const services: Record<string, Address> = {}
 function pools(options: DialPoolOptions = {}) {
   const shared = new DialPools(options)
   return (t: TestContext, cluster = 'a'): Dialer => {
-    const dialler = shared.dialler({
+    const dialer = shared.createDialer({
       cluster,
       services: {
         resolve(namespace, name) {
@@ -32,8 +32,8 @@ function pools(options: DialPoolOptions = {}) {
         },
       },
     })
-    t.after(() => dialler.close())
-    return dialler
+    t.after(() => dialer.close())
+    return dialer
   }
 }
 
@@ -53,9 +53,9 @@ test('a URL is called with its path and query, and connections are kept', async 
     seen.push(`${request.method} ${request.url} ${request.headers.host} ${body.toString()}`)
     response.writeHead(201, { 'x-a': 'b' }).end('done')
   })
-  const dialler = pools()(t)
+  const dialer = pools()(t)
   for (let i = 0; i < 3; i++) {
-    const answer = await dialler.call(
+    const answer = await dialer.call(
       post({ destination: { url: `${server.url}/a%20b/` }, caBundle: server.ca, query: 'timeout=10s' }),
     )
     assert.equal(answer.status, 201)
@@ -80,14 +80,14 @@ test('a Service is reached at its address under its own name', async (t) => {
     { dns: ['hook.system.svc'], ips: [] },
   )
   services['system/hook'] = { host: '127.0.0.1', port: server.port }
-  const dialler = pools()(t)
+  const dialer = pools()(t)
   const destination = { service: { namespace: 'system', name: 'hook', path: '/x' } }
-  await dialler.call(post({ destination, caBundle: server.ca }))
+  await dialer.call(post({ destination, caBundle: server.ca }))
   assert.equal(name, 'hook.system.svc')
   assert.equal(host, 'hook.system.svc')
   assert.equal(addressOf(destination, 'timeout=1s'), 'https://hook.system.svc:443/x?timeout=1s')
   const missing = { service: { namespace: 'system', name: 'other' } }
-  await assert.rejects(dialler.call(post({ destination: missing })), { message: 'service "other" not found' })
+  await assert.rejects(dialer.call(post({ destination: missing })), { message: 'service "other" not found' })
 })
 
 test('a Service that is not dialed directly is reached through its tunnel', async (t) => {
@@ -100,15 +100,15 @@ test('a Service that is not dialed directly is reached through its tunnel', asyn
     return Promise.resolve(connectTcp(server.port, '127.0.0.1'))
   }
   services['system/hook'] = { ...far, through }
-  const dialler = pools()(t)
+  const dialer = pools()(t)
   const destination = { service: { namespace: 'system', name: 'hook', path: '/x' } }
-  assert.equal((await dialler.call(post({ destination, caBundle: server.ca }))).body.toString(), '/x')
-  ;(await dialler.connect({ destination, caBundle: server.ca, timeout: 5000 })).destroy()
-  ;(await dialler.dial({ ...far, through, insecure: true, timeout: 5000 })).destroy()
+  assert.equal((await dialer.call(post({ destination, caBundle: server.ca }))).body.toString(), '/x')
+  ;(await dialer.connect({ destination, caBundle: server.ca, timeout: 5000 })).destroy()
+  ;(await dialer.dial({ ...far, through, insecure: true, timeout: 5000 })).destroy()
   assert.equal(led, 3)
-  await assert.rejects(dialler.connect({ destination, timeout: 5000 }), /certificate signed by unknown authority/)
+  await assert.rejects(dialer.connect({ destination, timeout: 5000 }), /certificate signed by unknown authority/)
   services['system/hook'] = { ...far, through: () => Promise.reject(new Error('the node has no tunnel')) }
-  await assert.rejects(dialler.connect({ destination, timeout: 5000 }), { message: 'the node has no tunnel' })
+  await assert.rejects(dialer.connect({ destination, timeout: 5000 }), { message: 'the node has no tunnel' })
 })
 
 test('a server that also speaks HTTP/2 is spoken to in HTTP/1.1', async (t) => {
@@ -121,8 +121,8 @@ test('a server that also speaks HTTP/2 is spoken to in HTTP/1.1', async (t) => {
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   t.after(() => server.close())
   const url = `https://127.0.0.1:${(server.address() as { port: number }).port}`
-  const dialler = pools()(t)
-  const answer = await dialler.call(post({ destination: { url }, caBundle: authority.certificate }))
+  const dialer = pools()(t)
+  const answer = await dialer.call(post({ destination: { url }, caBundle: authority.certificate }))
   assert.equal(answer.body.toString(), '1.1')
 })
 
@@ -130,8 +130,8 @@ test('certificates are checked as by Go, and errors have its words', async (t) =
   const server = await httpsServer(t, (_, response) => response.end('ok'))
   const old = await httpsServer(t, (_, response) => response.end('ok'), { now: Date.parse('2020-01-01'), days: 1 })
   const other = createCa({ commonName: 'other', now: Date.now() }).certificate
-  const dialler = pools()(t)
-  const call = (url: string, more: Partial<CallOptions> = {}) => dialler.call(post({ destination: { url }, ...more }))
+  const dialer = pools()(t)
+  const call = (url: string, more: Partial<CallOptions> = {}) => dialer.call(post({ destination: { url }, ...more }))
   const unknown = { message: 'tls: failed to verify certificate: x509: certificate signed by unknown authority' }
   await assert.rejects(call(server.url), unknown)
   await assert.rejects(call(server.url, { caBundle: other }), unknown)
@@ -143,7 +143,7 @@ test('certificates are checked as by Go, and errors have its words', async (t) =
   )
   services['system/hook'] = { host: '127.0.0.1', port: server.port }
   const destination = { service: { namespace: 'system', name: 'hook' } }
-  await assert.rejects(dialler.call(post({ destination, caBundle: server.ca })), {
+  await assert.rejects(dialer.call(post({ destination, caBundle: server.ca })), {
     message: 'tls: failed to verify certificate: x509: certificate is valid for localhost, not hook.system.svc',
   })
   await assert.rejects(call(server.url, { caBundle: 'nonsense' }), {
@@ -162,15 +162,15 @@ test('a client certificate is shown', async (t) => {
     { clientCa: clients.certificate },
   )
   const client = issueCertificate(clients, { commonName: 'proxy', usage: 'client', now: Date.now() })
-  const dialler = pools()(t)
-  const answer = await dialler.call(post({ destination: { url: server.url }, caBundle: server.ca, client }))
+  const dialer = pools()(t)
+  const answer = await dialer.call(post({ destination: { url: server.url }, caBundle: server.ca, client }))
   assert.equal(answer.body.toString(), 'proxy')
-  await assert.rejects(dialler.call(post({ destination: { url: server.url }, caBundle: server.ca })))
+  await assert.rejects(dialer.call(post({ destination: { url: server.url }, caBundle: server.ca })))
 })
 
 test('connection failures have the messages of Go', async (t) => {
-  const dialler = pools({ lookup: () => Promise.reject(new Error('lookup nowhere.invalid: no such host')) })(t)
-  const call = (url: string) => dialler.call(post({ destination: { url } }))
+  const dialer = pools({ lookup: () => Promise.reject(new Error('lookup nowhere.invalid: no such host')) })(t)
+  const call = (url: string) => dialer.call(post({ destination: { url } }))
   using closed = await closedPort()
   const { port } = closed
   await assert.rejects(call(`https://127.0.0.1:${port}/`), {
@@ -198,13 +198,13 @@ test('the timeout covers the whole call: connecting, queueing and an endless res
     response.on('close', () => clearInterval(timer))
   })
   const never = await httpsServer(t, () => undefined)
-  const dialler = pools()(t)
+  const dialer = pools()(t)
   const urls = [`https://127.0.0.1:${(silent.address() as { port: number }).port}`, drip.url, never.url]
   await Promise.all(
     urls.map(async (url) => {
       const started = performance.now()
       await assert.rejects(
-        dialler.call(post({ destination: { url }, timeout: 300, insecure: true })),
+        dialer.call(post({ destination: { url }, timeout: 300, insecure: true })),
         { message: 'context deadline exceeded' },
         url,
       )
@@ -215,7 +215,7 @@ test('the timeout covers the whole call: connecting, queueing and an endless res
   )
   const own = new AbortController()
   setTimeout(() => own.abort(new Error('gone')), 50)
-  const gone = dialler.call(post({ destination: { url: never.url }, insecure: true, signal: own.signal }))
+  const gone = dialer.call(post({ destination: { url: never.url }, insecure: true, signal: own.signal }))
   await assert.rejects(gone, { message: 'gone' })
 })
 
@@ -233,22 +233,22 @@ test('responses are limited in size and in total memory per cluster', async (t) 
     more()
   })
   const make = pools({ memory: { own: 100_000, each: 200_000, shared: 100_000 } })
-  const dialler = make(t)
-  const call = (maxAnswer: number) => dialler.call(post({ destination: { url: flood.url }, insecure: true, maxAnswer }))
+  const dialer = make(t)
+  const call = (maxAnswer: number) => dialer.call(post({ destination: { url: flood.url }, insecure: true, maxAnswer }))
   await assert.rejects(call(150_000), /the answer has more than \d+ bytes/)
   await assert.rejects(call(1e9), /the answer has more than \d+ bytes/)
   await eventually('the connections are closed', () => open === 0)
   assert.ok(sent < 20e6)
   const headers = await httpsServer(t, (_, response) => response.writeHead(200, { 'x-a': 'a'.repeat(64_000) }).end())
   const destination = { url: headers.url }
-  await assert.rejects(dialler.call(post({ destination, insecure: true })), /server response headers exceeded/)
+  await assert.rejects(dialer.call(post({ destination, insecure: true })), /server response headers exceeded/)
 })
 
 test('what is no HTTP is an error', async (t) => {
   const server = await httpsServer(t, (request) => request.socket.end('garbage\r\n\r\n'))
   const shut = await httpsServer(t, (request) => request.socket.destroy())
-  const dialler = pools()(t)
-  const call = (url: string) => dialler.call(post({ destination: { url }, insecure: true }))
+  const dialer = pools()(t)
+  const call = (url: string) => dialer.call(post({ destination: { url }, insecure: true }))
   await assert.rejects(call(server.url), /malformed HTTP response/)
   await assert.rejects(call(shut.url), /EOF|connection reset by peer/)
 })
@@ -262,9 +262,9 @@ test('a connection that the server closed meanwhile is replaced', async (t) => {
     else response.end('ok')
     used.add(request.socket)
   })
-  const dialler = pools()(t)
+  const dialer = pools()(t)
   const call = () =>
-    dialler.call({
+    dialer.call({
       destination: { url: server.url },
       insecure: true,
       method: 'GET',
@@ -285,9 +285,9 @@ test('a cluster whose calls all hang does not block other clusters', async (t) =
   const good = await httpsServer(t, (_, response) => response.end('ok'))
   const make = pools({ lanes: { own: 1, each: 5, shared: 6, queue: 3 } })
   const hostile = [make(t, 'h1'), make(t, 'h2')]
-  const hanging = hostile.flatMap((dialler) =>
+  const hanging = hostile.flatMap((dialer) =>
     Array.from({ length: 12 }, () =>
-      dialler.call(post({ destination: { url: never.url }, insecure: true, timeout: 60_000 })).catch(String),
+      dialer.call(post({ destination: { url: never.url }, insecure: true, timeout: 60_000 })).catch(String),
     ),
   )
   await sleep(50)
@@ -309,14 +309,14 @@ test('addresses are checked after names are resolved, for URLs and for Services'
   services['ns/denied'] = { host: '127.0.0.2', port: denied.port }
   const lookup = (name: string) => Promise.resolve(name === 'two.example' ? ['127.0.0.2', '127.0.0.1'] : ['127.0.0.2'])
   const shared = new DialPools({ lookup })
-  const dialler = shared.dialler({
+  const dialer = shared.createDialer({
     cluster: 'tenant',
     services: { resolve: (namespace, name) => services[`${namespace}/${name}`]! },
-    reach: createEgressPolicy({ denied: ['127.0.0.2/32'] }),
+    policy: createEgressPolicy({ denied: ['127.0.0.2/32'] }),
   })
-  t.after(() => dialler.close())
+  t.after(() => dialer.close())
   const refused = /may not connect to this address/
-  const call = (destination: CallOptions['destination']) => dialler.call(post({ destination, insecure: true }))
+  const call = (destination: CallOptions['destination']) => dialer.call(post({ destination, insecure: true }))
   for (const host of ['127.0.0.2', '[::ffff:127.0.0.2]', '2130706434', 'denied.example'])
     await assert.rejects(call({ url: `https://${host}:${denied.port}/` }), refused)
   await assert.rejects(call({ service: { namespace: 'ns', name: 'denied' } }), refused)
@@ -329,8 +329,12 @@ test('simulated addresses are not dialed, and local-only calls reach this machin
   const server = await httpsServer(t, (_, response) => response.end('ok'))
   const shared = new DialPools()
   const bounds = { cluster: 'tenant', services: { resolve: () => ({ host: '127.0.0.1', port: server.port }) } }
-  const empty = shared.dialler({ ...bounds, vacant: (address) => address === '127.0.0.1' })
-  const home = shared.dialler({ ...bounds, cluster: 'home', reach: createEgressPolicy({ denied: [], outside: false }) })
+  const empty = shared.createDialer({ ...bounds, vacant: (address) => address === '127.0.0.1' })
+  const home = shared.createDialer({
+    ...bounds,
+    cluster: 'home',
+    policy: createEgressPolicy({ denied: [], outside: false }),
+  })
   t.after(() => Promise.all([empty.close(), home.close()]))
   const message = `dial tcp 127.0.0.1:${server.port}: connect: connection refused`
   const service = { service: { namespace: 'ns', name: 'any' } }
@@ -344,18 +348,18 @@ test('simulated addresses are not dialed, and local-only calls reach this machin
 test('a connection is given out for what is spliced', async (t) => {
   const server = await httpsServer(t, (request, response) => response.end(request.url))
   const shared = new DialPools({ streams: 1 })
-  const dialler = shared.dialler({ cluster: 'a', services: { resolve: () => ({ host: '', port: 0 }) } })
+  const dialer = shared.createDialer({ cluster: 'a', services: { resolve: () => ({ host: '', port: 0 }) } })
   const options = { destination: { url: server.url }, caBundle: server.ca, timeout: 60_000 }
-  const socket = await dialler.connect(options)
-  await assert.rejects(dialler.connect(options), { message: 'too many connections of this cluster are open' })
+  const socket = await dialer.connect(options)
+  await assert.rejects(dialer.connect(options), { message: 'too many connections of this cluster are open' })
   socket.write('GET /hello HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n')
   const closed = once(socket, 'close')
   let text = ''
   for await (const chunk of socket) text += String(chunk)
   assert.match(text, /^HTTP\/1.1 200[^]*\/hello/)
   await closed
-  const again = await dialler.connect(options)
-  await dialler.close()
+  const again = await dialer.connect(options)
+  await dialer.close()
   assert.equal(again.destroyed, true)
-  await assert.rejects(dialler.connect({ ...options, caBundle: server.ca }), { message: 'the cluster is stopped' })
+  await assert.rejects(dialer.connect({ ...options, caBundle: server.ca }), { message: 'the cluster is stopped' })
 })

@@ -47,7 +47,7 @@ export interface DialerOptions {
   readonly cluster: string
   readonly services: ServiceResolver
   /** @default unrestricted, which suits only the administrator's own clusters */
-  readonly reach?: EgressPolicy
+  readonly policy?: EgressPolicy
   /**
    * Addresses at which nothing listens, such as those of simulated pods. They are refused without dialing.
    * @default none
@@ -57,7 +57,7 @@ export interface DialerOptions {
 
 /** The destinations that one cluster may reach. */
 interface Bounds {
-  readonly reach: EgressPolicy
+  readonly policy: EgressPolicy
   readonly vacant: (address: string) => boolean | Promise<boolean>
 }
 
@@ -115,8 +115,8 @@ export class DialPools {
     return { ...this.#lanes.load, pools: this.#kept.size }
   }
 
-  dialler({ cluster, services, reach = allowAllEgress, vacant = () => false }: DialerOptions): Dialer {
-    const bounds = { reach, vacant }
+  createDialer({ cluster, services, policy = allowAllEgress, vacant = () => false }: DialerOptions): Dialer {
+    const bounds = { policy, vacant }
     const closed = new AbortController()
     const prefix = `${cluster}\n`
     return {
@@ -326,25 +326,25 @@ export class DialPools {
   async #reachable(
     host: string,
     port: number,
-    { reach, vacant }: Bounds,
+    { policy, vacant }: Bounds,
     vet?: EndpointOptions['vet'],
   ): Promise<readonly Target[]> {
-    const found = isIP(host) === 0 ? await this.#find(host, reach.asks) : [host]
+    const found = isIP(host) === 0 ? await this.#find(host, policy.allowsDns) : [host]
     vet?.(found)
     const occupied: string[] = []
     for (const address of found) if (!(await vacant(address))) occupied.push(address)
     if (found.length > 0 && occupied.length === 0) throw connectionRefused(found[0]!, port)
     const targets = occupied.flatMap((address): Target[] => {
-      const route = reach.way(address)
-      return route === 'no' ? [] : [{ address, home: route === 'home' }]
+      const route = policy.classify(address)
+      return route === 'no' ? [] : [{ address, localOnly: route === 'local' }]
     })
     if (targets.length > 0) return targets
     throw egressDenied(found[0] ?? host, port)
   }
 
-  async #find(host: string, asks: boolean): Promise<readonly string[]> {
+  async #find(host: string, allowsDns: boolean): Promise<readonly string[]> {
     try {
-      return await this.#lookup(host, asks)
+      return await this.#lookup(host, allowsDns)
     } catch (error) {
       throw new Error(`dial tcp: ${(error as Error).message}`, { cause: error })
     }

@@ -11,7 +11,7 @@
 import { isInRange, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'
 
 /** CIDR ranges such as `10.0.0.0/8` and `fe80::/10`. An allowed range overrides a denied one. */
-export interface ReachOptions {
+export interface EgressOptions {
   /** @default {@link SENSITIVE_RANGES} */
   readonly denied?: readonly string[]
   /** @default none */
@@ -45,43 +45,43 @@ export const SENSITIVE_RANGES: readonly string[] = [
 ]
 
 export interface EgressPolicy {
-  /** Whether an address may be dialled. `home` allows only a connection that cannot leave this machine. */
-  way(address: string): 'no' | 'home' | 'any'
+  /** Whether an address may be dialled. `local` allows only a connection that cannot leave this machine. */
+  classify(address: string): 'no' | 'local' | 'any'
   /** Whether name servers may be queried. Otherwise only locally known names resolve. */
-  readonly asks: boolean
+  readonly allowsDns: boolean
 }
 
 /** The policy for the administrator's own clusters. */
-export const allowAllEgress: EgressPolicy = { way: () => 'any', asks: true }
+export const allowAllEgress: EgressPolicy = { classify: () => 'any', allowsDns: true }
 
 /** Policies cached by their serialized options, because the virtual clusters of a process share a few. */
-const made = new Map<string, EgressPolicy>()
-const MOST_MADE = 64
+const policies = new Map<string, EgressPolicy>()
+const MAX_POLICIES = 64
 
 /** @throws TypeError for an invalid CIDR range */
-export function createEgressPolicy(options: ReachOptions): EgressPolicy {
+export function createEgressPolicy(options: EgressOptions): EgressPolicy {
   const key = JSON.stringify(options)
-  let found = made.get(key)
+  let found = policies.get(key)
   if (found === undefined) {
-    found = make(options)
-    if (made.size >= MOST_MADE) made.clear()
-    made.set(key, found)
+    found = buildPolicy(options)
+    if (policies.size >= MAX_POLICIES) policies.clear()
+    policies.set(key, found)
   }
   return found
 }
 
-function make({ denied = SENSITIVE_RANGES, allowed = [], outside = true }: ReachOptions): EgressPolicy {
+function buildPolicy({ denied = SENSITIVE_RANGES, allowed = [], outside = true }: EgressOptions): EgressPolicy {
   const no = denied.map(matcher)
   const yes = allowed.map(matcher)
   return {
-    asks: outside || allowed.some((range) => !OWN.some((own) => isInRange(range.split('/')[0]!, own))),
-    way(text) {
+    allowsDns: outside || allowed.some((range) => !OWN.some((own) => isInRange(range.split('/')[0]!, own))),
+    classify(text) {
       const address = parseAddress(text)
       if (address === undefined) return 'no'
       const bytes = extractEmbeddedIPv4(address.bytes)
       if (yes.some((matches) => matches(bytes))) return 'any'
       if (no.some((matches) => matches(bytes))) return 'no'
-      return outside ? 'any' : 'home'
+      return outside ? 'any' : 'local'
     },
   }
 }

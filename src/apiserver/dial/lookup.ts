@@ -6,10 +6,10 @@ import { Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 
 /**
- * Resolves a name to addresses, best first. `asks` allows querying name servers in addition to the hosts file.
+ * Resolves a name to addresses, best first. `allowsDns` allows querying name servers in addition to the hosts file.
  * @throws Error with Go's message: `lookup x: no such host`
  */
-export type Lookup = (name: string, asks: boolean) => Promise<readonly string[]>
+export type Lookup = (name: string, allowsDns: boolean) => Promise<readonly string[]>
 
 export interface LookupOptions {
   /** @default '/etc/hosts' */
@@ -53,9 +53,9 @@ export function createLookup(options: LookupOptions = {}): Lookup {
     const none = failed?.code === 'ENOTFOUND' || failed?.code === 'ENODATA' || failed?.code === 'EBADNAME'
     throw new Error(`lookup ${name}: ${none ? 'no such host' : 'i/o timeout'}`)
   }
-  return async (asked, asks) => {
+  return async (asked, allowsDns) => {
     const name = asked.toLowerCase().replace(/\.$/, '')
-    if (!asks) {
+    if (!allowsDns) {
       const own = await here(name)
       if (own === undefined) throw new Error(`lookup ${name}: no such host`)
       return own

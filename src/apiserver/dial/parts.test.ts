@@ -32,25 +32,25 @@ test('sensitive addresses are denied in every notation', () => {
     'nonsense',
     '',
   ]) {
-    assert.equal(allowed.way(address), 'no', address)
+    assert.equal(allowed.classify(address), 'no', address)
   }
   for (const address of ['10.0.0.1', '192.168.1.1', '8.8.8.8', '2001:db8::1', 'fd12::1', '64:ff9b::808:808']) {
-    assert.equal(allowed.way(address), 'any', address)
+    assert.equal(allowed.classify(address), 'any', address)
   }
   const own = createEgressPolicy({ denied: ['10.0.0.0/8', '127.0.0.0/8'], allowed: ['10.1.2.3/32'] })
   const addresses = ['10.0.0.1', '10.1.2.3', '10.1.2.4', '11.0.0.1']
-  assert.deepEqual(addresses.map(own.way), ['no', 'any', 'no', 'any'])
+  assert.deepEqual(addresses.map(own.classify), ['no', 'any', 'no', 'any'])
   assert.throws(() => createEgressPolicy({ denied: ['10.0.0.0'] }), TypeError)
 })
 
 test('a local-only policy reaches allowed names and queries name servers only for them', () => {
-  const home = createEgressPolicy({ outside: false })
-  assert.deepEqual(['10.0.0.1', '127.0.0.1', '2001:db8::1'].map(home.way), ['home', 'no', 'home'])
-  assert.equal(home.asks, false)
-  assert.equal(createEgressPolicy({ outside: false, allowed: ['127.0.0.0/8'] }).asks, false)
+  const localOnly = createEgressPolicy({ outside: false })
+  assert.deepEqual(['10.0.0.1', '127.0.0.1', '2001:db8::1'].map(localOnly.classify), ['local', 'no', 'local'])
+  assert.equal(localOnly.allowsDns, false)
+  assert.equal(createEgressPolicy({ outside: false, allowed: ['127.0.0.0/8'] }).allowsDns, false)
   const some = createEgressPolicy({ outside: false, allowed: ['10.0.0.0/24'] })
-  assert.deepEqual(['10.0.0.1', '10.0.1.1'].map(some.way), ['any', 'home'])
-  assert.equal(some.asks, true)
+  assert.deepEqual(['10.0.0.1', '10.0.1.1'].map(some.classify), ['any', 'local'])
+  assert.equal(some.allowsDns, true)
 })
 
 test('CallLimiter keeps its limits, protects reserved slots and never queues a call that fits', () => {

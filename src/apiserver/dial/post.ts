@@ -30,11 +30,11 @@ const SHOWN = 2048
  * @throws StatusError for an error response, as the server returned it; Error `Post "https://…": …` if there is no
  * response
  */
-export async function postJson(dialler: Dialer, options: PostOptions): Promise<Record<string, unknown>> {
+export async function postJson(dialer: Dialer, options: PostOptions): Promise<Record<string, unknown>> {
   const { caBundle, body, timeout, signal, maxAnswer } = options
   const destination = cleaned(options.destination)
   const query = `timeout=${Math.ceil(timeout / 1000)}s`
-  const answer = await dialler
+  const answer = await dialer
     .call({
       destination,
       ...(caBundle === undefined ? {} : { caBundle }),

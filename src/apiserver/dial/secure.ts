@@ -12,7 +12,7 @@ export interface Target {
    * Whether the connection must stay on this machine. If so, the socket binds to the destination address, which the
    * kernel allows only for local addresses.
    */
-  readonly home: boolean
+  readonly localOnly: boolean
 }
 
 export interface PlainOptions {
@@ -71,16 +71,16 @@ async function firstOf<S>({ targets, signal }: PlainOptions, to: (target: Target
   throw first ?? new Error('no address')
 }
 
-const ends = ({ address, home }: Target, port: number) => ({
+const ends = ({ address, localOnly }: Target, port: number) => ({
   host: address,
   port,
   noDelay: true,
-  ...(home && { localAddress: address }),
+  ...(localOnly && { localAddress: address }),
 })
 
 /** Builds the error for a failed connection. */
-function refusal(error: unknown, { address, home }: Target, port: number): Error {
-  const elsewhere = home && (error as { code?: string }).code === 'EADDRNOTAVAIL'
+function refusal(error: unknown, { address, localOnly }: Target, port: number): Error {
+  const elsewhere = localOnly && (error as { code?: string }).code === 'EADDRNOTAVAIL'
   return elsewhere ? egressDenied(address, port) : connectFailure(error, joinHostPort(address, port))
 }
 

@@ -20,7 +20,7 @@ export type StreamedResponse =
   | { readonly response: IncomingMessage; readonly socket?: undefined }
   | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer }
 
-/** Connections come from a dialler. */
+/** Connections come from a dialer. */
 export class DialedAgent extends http.Agent {
   readonly #dial: () => Promise<Duplex>
 

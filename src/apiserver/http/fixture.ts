@@ -65,11 +65,11 @@ export interface Server extends TestCluster {
 export async function testServer(
   options: Partial<HandlerOptions> = {},
   authorizer: Authorizer = allowAll,
-  dialler?: Dialer,
+  dialer?: Dialer,
 ): Promise<Server> {
   const range = await memoryStore().open('test')
   // Webhooks are called only if the test supplies a dialer.
-  const plugins = dialler === undefined ? {} : { plugins: defaultPlugins({ dialler }) }
+  const plugins = dialer === undefined ? {} : { plugins: defaultPlugins({ dialer }) }
   const cluster = await testCluster({ range, authorizer, ...plugins })
   const logged: Server['logged'] = []
   const record = (msg: string, fields?: Record<string, unknown>) => void logged.push({ msg, fields })
@@ -81,7 +81,7 @@ export async function testServer(
     api: cluster.api,
     log,
     now,
-    ...(dialler === undefined ? {} : { dialler }),
+    ...(dialer === undefined ? {} : { dialer }),
   })
   const handler = createHandler({
     api: cluster.api,

@@ -228,11 +228,11 @@ export const command: Command = {
       ...(advertisePort !== undefined && { advertisePort }),
       ...(serviceIp !== undefined && { serviceIp }),
       names,
-      ...(tenants && { reach: readEgressFlags(input) }),
+      ...(tenants && { egress: readEgressFlags(input) }),
       ...(virtual
         ? {
             mixed,
-            sleepers: (mixed ? mixedControllers : virtualControllers).map(({ of, ...rest }) => ({
+            lazyControllers: (mixed ? mixedControllers : virtualControllers).map(({ of, ...rest }) => ({
               ...rest,
               of: (found) => of(asked(found)),
             })),

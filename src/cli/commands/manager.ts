@@ -135,7 +135,7 @@ export const command: Command = {
       dataDir,
       store,
       dnsPortRange,
-      reach: readEgressFlags(input),
+      egress: readEgressFlags(input),
       escalationPolicy: input.options['no-escalation-policy'] !== true,
       ...rules,
       ...memory,

@@ -89,7 +89,7 @@ export async function startUp(input: Input, dataDir = resolveDataDir(input)): Pr
       log,
       dataDir,
       store,
-      reach: readEgressFlags(input),
+      egress: readEgressFlags(input),
       ...rules,
       ...readMemoryFlags(input),
       ...(port !== undefined && { port }),

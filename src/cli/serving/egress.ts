@@ -1,5 +1,5 @@
 /** The flags for the egress policy: the addresses that tenants' API servers may connect to. */
-import { createEgressPolicy, SENSITIVE_RANGES, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import { createEgressPolicy, SENSITIVE_RANGES, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
@@ -25,9 +25,9 @@ export const egressOptions: Command['options'] = {
 }
 
 /** @throws CliError if a value is not a CIDR range */
-export function readEgressFlags(input: Input): ReachOptions {
+export function readEgressFlags(input: Input): EgressOptions {
   const list = (name: string) => (readString(input, name) ?? '').split(',').filter((range) => range !== '')
-  const options: ReachOptions = {
+  const options: EgressOptions = {
     allowed: list('allow-calls'),
     denied: [...SENSITIVE_RANGES, ...list('deny-calls')],
     ...(input.options['local-calls'] === true && { outside: false }),

@@ -28,7 +28,7 @@ export async function warmUp(): Promise<string[]> {
   const runtime = new Runtime({ log: silentLog, store: memoryStore() })
   try {
     const { now, store } = runtime
-    const options = { runtime, id: NAME, name: NAME, lazyStart: true, sleepers: virtualControllers }
+    const options = { runtime, id: NAME, name: NAME, lazyStart: true, lazyControllers: virtualControllers }
     await using cluster = await startCluster({ ...options, ...simulatedNodes(now) })
     await cluster.client.create(resources.configmaps, { metadata: { name: NAME, namespace: 'default' } })
     const range = await openRange(store, NAME, undefined)

@@ -31,7 +31,7 @@ export function createBearerTokens(
   return new BearerTokens({
     range,
     tokens,
-    dialler: egress.issuerDialler,
+    dialer: egress.issuerDialer,
     fixed: options.staticTokens,
     authentication: options.authentication,
     legacy: {

@@ -4,7 +4,7 @@ import { NodeTunnels } from '../../apiserver/connect/node-tunnels.ts'
 import { rangeObjects } from '../../apiserver/connect/objects.ts'
 import { objectOf } from '../../apiserver/contract.ts'
 import type { Dialer } from '../../apiserver/dial/contract.ts'
-import { createEgressPolicy, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import { createEgressPolicy, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import { endpointResolver } from '../../apiserver/dial/services.ts'
 import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
 import type { Range } from '../../store/contract.ts'
@@ -16,9 +16,9 @@ export interface Egress {
   readonly objects: ReturnType<typeof rangeObjects>
   readonly tunnels: NodeTunnels | undefined
   /** Dials webhooks, aggregated servers and kubelets. */
-  readonly dialler: Dialer
+  readonly dialer: Dialer
   /** Dials OIDC issuers. */
-  readonly issuerDialler: Dialer
+  readonly issuerDialer: Dialer
   readonly vacant: (address: string) => boolean | Promise<boolean>
 }
 
@@ -35,19 +35,19 @@ export function createEgress(options: ClusterOptions, range: Range): Egress {
       runtime.random,
       tunnels && ((namespace, endpoint) => tunnels.toEndpoint(namespace, endpoint)),
     )
-  const dials = (cluster: string, allowed: ReachOptions | undefined): Dialer =>
-    runtime.dials.dialler({
+  const dials = (cluster: string, allowed: EgressOptions | undefined): Dialer =>
+    runtime.dials.createDialer({
       cluster,
       services: options.services ?? ownServices(),
       vacant,
-      ...(allowed === undefined ? {} : { reach: createEgressPolicy(allowed) }),
+      ...(allowed === undefined ? {} : { policy: createEgressPolicy(allowed) }),
     })
   return {
     objects,
     tunnels,
-    dialler: dials(options.id, options.reach),
+    dialer: dials(options.id, options.egress),
     // Issuers come from the cluster's configuration, whose author is allowed to name external hosts.
-    issuerDialler: dials(`${options.id} issuers`, options.reach && { ...options.reach, outside: true }),
+    issuerDialer: dials(`${options.id} issuers`, options.egress && { ...options.egress, outside: true }),
     vacant,
   }
 }
@@ -55,13 +55,13 @@ export function createEgress(options: ClusterOptions, range: Range): Egress {
 /** Creates the handlers of `log`, `exec`, `attach`, `portforward` and `proxy`. */
 export function createPodConnectors(
   options: ClusterOptions,
-  { objects, dialler, tunnels }: Egress,
+  { objects, dialer, tunnels }: Egress,
   kubeletClient: ReturnType<typeof createClientCertificates>['kubelets'],
 ): ReturnType<typeof createConnectors> {
   const { runtime, mixed = false } = options
   return createConnectors({
     objects,
-    dialler,
+    dialer,
     kubeletClient,
     logs: mixed
       ? (pod, query, node, signal) =>

@@ -42,14 +42,14 @@ interface RegistryParts {
   readonly tokens: ServiceAccountTokens
   readonly bearers: BearerTokens
   readonly podPolicy: PodPolicy
-  readonly dialler: Dialer
+  readonly dialer: Dialer
   readonly metrics: ClusterMetrics
 }
 
 /** Creates the resource registry with its admission plugins, review endpoints and token issuer. */
 export function createRegistry(options: ClusterOptions, parts: RegistryParts): Registry {
   const { runtime, mixed = false } = options
-  const { range, serviceCidr, authorizer, tokens, bearers, podPolicy, dialler, metrics } = parts
+  const { range, serviceCidr, authorizer, tokens, bearers, podPolicy, dialer, metrics } = parts
   return createApi({
     range,
     authorizer,
@@ -57,7 +57,7 @@ export function createRegistry(options: ClusterOptions, parts: RegistryParts): R
       rules: authorizer,
       storageProtection: true,
       mixed,
-      dialler,
+      dialer,
       ...(podPolicy.ledger !== undefined && { podGuard: () => podPolicy.guard, ledger: podPolicy.ledger }),
     }),
     reviewers: createReviewers(authorizer, bearers, runtime),

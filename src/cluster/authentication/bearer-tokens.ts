@@ -22,7 +22,7 @@ import type { Range } from '../../store/contract.ts'
 export interface BearerOptions {
   readonly range: Range
   readonly tokens: ServiceAccountTokens
-  readonly dialler: Pick<Dialer, 'call'>
+  readonly dialer: Pick<Dialer, 'call'>
   readonly fixed: PlainTokenSource | undefined
   /** Records the use of legacy service account tokens, which are stored in Secrets. */
   readonly legacy: LegacyUse
@@ -61,14 +61,14 @@ export class BearerTokens implements TokenSource {
   }
 
   #buildUnion(): TokenSource {
-    const { range, tokens, dialler, fixed, clock } = this.#options
+    const { range, tokens, dialer, fixed, clock } = this.#options
     const now = () => clock.now()
     const own = tokens.audiences
     const authentication = this.#authentication
     const oidc =
       authentication === undefined || (authentication.config.jwt ?? []).length === 0
         ? []
-        : [forAudiences(idTokens({ authentication, dialler, now, steady: () => clock.steady() }), own)]
+        : [forAudiences(idTokens({ authentication, dialer, now, steady: () => clock.steady() }), own)]
     return tokenUnion([
       ...(fixed === undefined ? [] : [forAudiences(fixed, own)]),
       forAudiences(legacyTokens(range, tokens.keys, this.#options.legacy), own),

@@ -23,7 +23,7 @@ async function stored(lazyStart: boolean, endpoint: string, serviceIp: string): 
     lazyStart,
     advertiseAddress: endpoint,
     serviceIp,
-    sleepers: virtualControllers,
+    lazyControllers: virtualControllers,
     logs: { read: () => Promise.reject(new Error('no pods')) } as never,
     serviceHost: { ask: () => Promise.reject(new Error('no Services')) },
   })

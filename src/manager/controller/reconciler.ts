@@ -23,7 +23,7 @@ import { resolveSettings, validateSpec } from './steps/validate.ts'
 import { ClusterTracker } from './tracker.ts'
 
 export type ReconcilerOptions = Omit<ReconcileContext, 'tracker' | 'exposures' | 'customRules'> &
-  Pick<ExposureMonitorOptions, 'clock' | 'reach'>
+  Pick<ExposureMonitorOptions, 'clock' | 'egress'>
 
 /** `requeue-after-lease`: the VirtualCluster is not this manager's, and ownership may change once a Lease has expired. */
 export type ReconcileResult = 'done' | 'requeue-after-lease'

@@ -1,7 +1,7 @@
 /** The command line of a dedicated control plane. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SENSITIVE_RANGES, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import { SENSITIVE_RANGES, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { ControlPlaneSpec } from './engine.ts'
 
 /** The settings that all child processes share. */
@@ -17,7 +17,7 @@ export interface ChildSettings {
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
   /** Addresses that tenants' API servers may call. @default see PackedOptions */
-  readonly reach?: ReachOptions
+  readonly egress?: EgressOptions
 }
 
 /** Writes the configuration files of a control plane into `dir` and returns the arguments that name them. */
@@ -78,11 +78,11 @@ export function prepareArguments(
   if (reached !== undefined && reached !== 'here')
     args.push('--advertise-address', reached.host, '--advertise-port', String(reached.port))
   else if (settings.advertiseAddress !== undefined) args.push('--advertise-address', settings.advertiseAddress)
-  args.push(...buildEgressArguments(settings.reach ?? {}))
+  args.push(...buildEgressArguments(settings.egress ?? {}))
   return args
 }
 
-function buildEgressArguments({ allowed = [], denied = [], outside = true }: ReachOptions): string[] {
+function buildEgressArguments({ allowed = [], denied = [], outside = true }: EgressOptions): string[] {
   const more = denied.filter((range) => !SENSITIVE_RANGES.includes(range))
   return [
     ...(allowed.length === 0 ? [] : ['--allow-calls', allowed.join(',')]),

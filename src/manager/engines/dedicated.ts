@@ -25,11 +25,9 @@ import { measureWithBackup } from '../memory/restore.ts'
 import { ProcessPool, startProcess } from './processes.ts'
 import { RunningPlanes } from './running.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
-import type { Changes, ChildRequest, ManagerMessage, ManagerResponse } from './child-protocol.ts'
+import type { Changes, ManagerMessage } from './child-protocol.ts'
 import { ChildChannel } from './child-channel.ts'
 import { type ChildSettings, prepareArguments } from './child-arguments.ts'
-
-export type { Changes, ChildRequest, ManagerMessage, ManagerResponse } from './child-protocol.ts'
 
 export interface DedicatedOptions extends ChildSettings {
   readonly budget: MemoryBudget

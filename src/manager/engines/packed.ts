@@ -3,7 +3,7 @@
  * store.
  */
 import type { ServiceResolver } from '../../apiserver/dial/contract.ts'
-import type { ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import type { EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { ServiceHost } from '../../apiserver/registry/services/host.ts'
 import { join } from 'node:path'
 import { AuditLog } from '../../apiserver/audit/log.ts'
@@ -50,7 +50,7 @@ export interface PackedOptions {
    * allowed here.
    * @default this machine and cloud metadata services are denied
    */
-  readonly reach?: ReachOptions
+  readonly egress?: EgressOptions
   /** Whether an address in the host's network is unused. @default every address may be in use */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
   /** Called when the kubeconfig of a control plane has changed. */
@@ -175,7 +175,7 @@ export class PackedEngine implements Engine {
     return {
       serviceIp: spec.serviceIp,
       podGuard: createPodGuard(spec.pods),
-      sleepers: spec.mixed === true ? mixedControllers : virtualControllers,
+      lazyControllers: spec.mixed === true ? mixedControllers : virtualControllers,
       ...(vacant !== undefined && { vacant }),
       services: services(spec.stateId),
       serviceHost: serviceHost(spec.stateId),
@@ -215,7 +215,7 @@ export class PackedEngine implements Engine {
       ...(spec.authentication !== undefined && { authentication: spec.authentication }),
       ...(spec.audit !== undefined && { audit: { policy: spec.audit, output: this.#log(spec) } }),
       // Tenants must not reach everything that this process can reach.
-      reach: this.#options.reach ?? {},
+      egress: this.#options.egress ?? {},
       ...(isOnHost(spec) ? this.#buildHostOptions(spec) : buildOwnNodesOptions(runtime.now)),
       ...(spec.mixed === true && { mixed: true }),
       ...(spec.ownNodes !== undefined &&

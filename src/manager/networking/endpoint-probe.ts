@@ -21,7 +21,7 @@ export interface EndpointProbeOptions {
   /** PEM of the virtual cluster's CA. */
   readonly ca: string
   /** The author of a VirtualCluster chooses the host, so the probe obeys the same egress policy as webhook calls. */
-  readonly reach: EgressPolicy
+  readonly policy: EgressPolicy
   readonly lookup: Lookup
   readonly clock: Pick<Clock, 'after' | 'now'>
   /** Called after {@link EndpointProbe.result} has changed. */
@@ -69,11 +69,11 @@ export class EndpointProbe {
   }
 
   async #shakeHands(): Promise<void> {
-    const { host, port, ca, reach, lookup, clock } = this.#options
-    const addresses = isIP(host) === 0 ? await lookup(host, reach.asks) : [host]
+    const { host, port, ca, policy, lookup, clock } = this.#options
+    const addresses = isIP(host) === 0 ? await lookup(host, policy.allowsDns) : [host]
     const targets = addresses
-      .filter((address) => reach.way(address) !== 'no')
-      .map((address) => ({ address, home: reach.way(address) === 'home' }))
+      .filter((address) => policy.classify(address) !== 'no')
+      .map((address) => ({ address, localOnly: policy.classify(address) === 'local' }))
     if (targets.length === 0) throw egressDenied(host, port)
     const socket = await connectTls({
       targets,

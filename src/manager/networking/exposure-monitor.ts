@@ -1,7 +1,7 @@
 /** Runs the background checks of exposed virtual clusters, and derives the condition `Exposed` from their results. */
 import { isIP } from 'node:net'
 import { createLookup, type Lookup } from '../../apiserver/dial/lookup.ts'
-import { createEgressPolicy, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import { createEgressPolicy, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
@@ -17,8 +17,8 @@ export interface ExposureMonitorOptions {
   readonly clock: Clock
   /** Stops all checks. */
   readonly signal: AbortSignal
-  /** Addresses that probes may connect to. @default see ReachOptions */
-  readonly reach?: ReachOptions | undefined
+  /** Addresses that probes may connect to. @default see EgressOptions */
+  readonly egress?: EgressOptions | undefined
   /** @default the hosts file and the machine's DNS servers */
   readonly lookup?: Lookup
   requeue(object: VirtualCluster, delayMs: number): void
@@ -98,7 +98,7 @@ export class ExposureMonitor {
       ? new EndpointProbe({
           ...common,
           ca: parseKubeconfig(plane.kubeconfig).ca!,
-          reach: createEgressPolicy(this.#options.reach ?? {}),
+          policy: createEgressPolicy(this.#options.egress ?? {}),
           lookup,
           onFailure: (failure) => warn(failure.reason, describeFailure(object.spec, endpoint, failure)),
         })

@@ -114,7 +114,8 @@ export class EndpointAddressPolicy {
     // A gateway such as NAT64 translates some IPv6 addresses to the IPv4 address that they embed.
     const bytes = extractEmbeddedIPv4(parsed.bytes)
     const address = formatAddress(bytes)
-    if (defaultEgressPolicy.way(address) === 'no') return 'it is a loopback, link-local, multicast or metadata address'
+    if (defaultEgressPolicy.classify(address) === 'no')
+      return 'it is a loopback, link-local, multicast or metadata address'
     const machines = (this.#nodeAddresses ??= new NodeAddresses(this.#options.nodes.list()))
     if (machines.has(address)) return HOST_MACHINE_MESSAGE
     const there = pods.byIndex(BY_ADDRESS, address)

@@ -90,13 +90,13 @@ function inOrder<T extends { readonly path: string }>(asked: readonly T[]): read
 
 function sender(kubeconfig: string, dials: DialPools): { send: Send; close(): Promise<void> } {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
-  const dialler = dials.dialler({ cluster: 'story', services: { resolve: () => ({ host: '', port: 0 }) } })
+  const dialer = dials.createDialer({ cluster: 'story', services: { resolve: () => ({ host: '', port: 0 }) } })
   return {
-    close: () => dialler.close(),
+    close: () => dialer.close(),
     async send(line, body, headers) {
       const [method, path] = line.split(' ') as [string, string]
       const mark = path.indexOf('?')
-      const answer = await dialler.call({
+      const answer = await dialer.call({
         destination: { url: `${server}${mark < 0 ? path : path.slice(0, mark)}` },
         ...(mark < 0 ? {} : { query: path.slice(mark + 1) }),
         ...(ca === undefined ? {} : { caBundle: ca }),

@@ -12,7 +12,7 @@ import type { Hook } from './hook.ts'
 import { encodeAdmissionReview } from './review.ts'
 
 export interface WebhookCallerOptions {
-  readonly dialler: Dialer
+  readonly dialer: Dialer
   readonly uuid: () => string
 }
 
@@ -57,7 +57,7 @@ export class WebhookCaller {
     const { signal } = view.request.call
     let review: Record<string, unknown>
     try {
-      review = await postJson(this.#options.dialler, {
+      review = await postJson(this.#options.dialer, {
         destination: hook.destination,
         ...(hook.caBundle === undefined ? {} : { caBundle: hook.caBundle }),
         body: encodeAdmissionReview(expected.version, expected.uid, view, matched),

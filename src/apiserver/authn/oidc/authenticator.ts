@@ -14,7 +14,7 @@ import { audienceProblem, issuerOf, timeProblem } from './token-claims.ts'
 
 export interface IdTokenOptions {
   readonly authentication: CheckedAuthentication
-  readonly dialler: Pick<Dialer, 'call'>
+  readonly dialer: Pick<Dialer, 'call'>
   /** Milliseconds since the epoch. */
   now(): number
   /** Monotonic milliseconds. */
@@ -31,7 +31,7 @@ interface Issuer {
   readonly distributed: DistributedClaim | undefined
 }
 
-export function idTokens({ authentication, dialler, now, steady }: IdTokenOptions): PlainTokenSource {
+export function idTokens({ authentication, dialer, now, steady }: IdTokenOptions): PlainTokenSource {
   const issuers = new Map<string, Issuer>()
   for (const jwt of authentication.config.jwt ?? []) {
     const { url, discoveryURL = '', certificateAuthority = '' } = jwt.issuer
@@ -46,12 +46,12 @@ export function idTokens({ authentication, dialler, now, steady }: IdTokenOption
       claim,
       audiences,
       ...(certificateAuthority !== '' && { ca: certificateAuthority }),
-      dialler,
+      dialer,
       now,
       steady,
     }
     const distributed = claim === '' ? undefined : new DistributedClaim(options)
-    issuers.set(url, { jwt, keys: new IssuerKeys(place, dialler, steady), distributed })
+    issuers.set(url, { jwt, keys: new IssuerKeys(place, dialer, steady), distributed })
   }
   const good = new Map<string, { readonly user: UserInfo; readonly until: number; readonly ends: number }>()
 

@@ -8,7 +8,7 @@ function claim(answer: { status: number; body: string }, asked: unknown[] = []) 
   return new DistributedClaim({
     claim: 'groups',
     audiences: ['one'],
-    dialler: {
+    dialer: {
       call: (options) => {
         asked.push([options.destination, options.query, options.headers])
         return Promise.resolve({ status: answer.status, headers: {}, body: Buffer.from(answer.body) })

@@ -14,7 +14,7 @@ export interface DistributedOptions {
   readonly audiences: readonly string[]
   /** PEM. @default the system's CAs */
   readonly ca?: string
-  readonly dialler: Pick<Dialer, 'call'>
+  readonly dialer: Pick<Dialer, 'call'>
   /** Milliseconds since the epoch. */
   now(): number
   /** Monotonic milliseconds. */
@@ -104,9 +104,9 @@ export class DistributedClaim {
   }
 
   async #get(url: string, accessToken: string): Promise<string> {
-    const { dialler, ca } = this.#options
+    const { dialer, ca } = this.#options
     if (!URL.canParse(url)) throw new Error(`Get ${JSON.stringify(url)}: unsupported protocol scheme ""`)
-    const answer = await dialler.call({
+    const answer = await dialer.call({
       destination: { url },
       ...(ca !== undefined && { caBundle: ca }),
       method: 'GET',
@@ -121,10 +121,10 @@ export class DistributedClaim {
   }
 
   #keysOf(issuer: string): IssuerKeys {
-    const { dialler, ca, steady } = this.#options
+    const { dialer, ca, steady } = this.#options
     let keys = this.#issuers.get(issuer)
     this.#issuers.delete(issuer)
-    keys ??= new IssuerKeys({ issuer, ...(ca !== undefined && { ca }) }, dialler, steady)
+    keys ??= new IssuerKeys({ issuer, ...(ca !== undefined && { ca }) }, dialer, steady)
     if (this.#issuers.size >= MAX_ISSUERS) this.#issuers.delete(this.#issuers.keys().next().value!)
     this.#issuers.set(issuer, keys)
     return keys

@@ -18,16 +18,16 @@ const PAUSE = 10_000
 
 export class IssuerKeys {
   readonly #place: IssuerPlace
-  readonly #dialler: Pick<Dialer, 'call'>
+  readonly #dialer: Pick<Dialer, 'call'>
   readonly #steady: () => number
   #keys: readonly PublicKey[] | undefined
   #asked = -Infinity
   #asking: Promise<string | undefined> | undefined
   #problem: string | undefined
 
-  constructor(place: IssuerPlace, dialler: Pick<Dialer, 'call'>, steady: () => number) {
+  constructor(place: IssuerPlace, dialer: Pick<Dialer, 'call'>, steady: () => number) {
     this.#place = place
-    this.#dialler = dialler
+    this.#dialer = dialer
     this.#steady = steady
   }
 
@@ -67,7 +67,7 @@ export class IssuerKeys {
 
   async #get(url: string): Promise<string> {
     const { ca } = this.#place
-    const answer = await this.#dialler.call({
+    const answer = await this.#dialer.call({
       destination: { url },
       ...(ca !== undefined && { caBundle: ca }),
       method: 'GET',
