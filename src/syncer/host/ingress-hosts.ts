@@ -19,6 +19,7 @@ import {
   lookupKeys,
   overlaps,
   type HostPattern,
+  type Published,
 } from '../resources/publishing/host-names.ts'
 
 const BY_NAME = 'name'
@@ -52,7 +53,7 @@ const isHolder = (host: KubeObject): boolean =>
   identityOf(host) !== undefined && host.metadata.annotations?.[HOLDS_NAMES_ANNOTATION] !== undefined
 
 /** The class or Gateways at which an object is published. */
-const attachmentOf = ({ metadata, spec }: KubeObject): string =>
+const attachmentOf = ({ metadata, spec }: Published): string =>
   JSON.stringify([spec?.ingressClassName, metadata.annotations?.['kubernetes.io/ingress.class'], spec?.parentRefs])
 
 /** The names that a tenant's object was last granted. */

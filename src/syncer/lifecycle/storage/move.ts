@@ -6,10 +6,12 @@
  */
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../machinery/types/kinds.ts'
 import { errors, isReason } from '../../../machinery/status.ts'
 import type { Tenant } from '../../types.ts'
 import type { Host } from '../../host/host.ts'
 import { buildIdentityMetadata } from '../../identity.ts'
+import { getBoundVolumeName } from '../../resources/storage/objects.ts'
 import { createRetainedAnnotations, getVolumeName } from '../../resources/storage/host-storage.ts'
 
 const { persistentvolumeclaims, persistentvolumes } = resources
@@ -26,12 +28,12 @@ export async function moveVolume(
   claim: KubeObject,
   sources: readonly KubeObject[],
 ): Promise<KubeObject> {
-  const volume = await host.client.get(persistentvolumes, sources[0]!['spec'].volumeName as string)
+  const volume = await host.client.get<PersistentVolume>(persistentvolumes, getBoundVolumeName(sources[0]!)!)
   const hostNamespace = tenant.placement.namespace(claim.metadata.namespace!)
   const target =
     sources.find(({ metadata }) => metadata.namespace === hostNamespace) ??
     (await createTarget(host, tenant, claim, sources[0]!, volume))
-  const holder = volume['spec'].claimRef?.uid as string | undefined
+  const holder = volume.spec.claimRef?.uid
   if (holder !== target.metadata.uid) {
     if (!sources.some(({ metadata }) => metadata.uid === holder))
       throw errors.badRequest('the host administrator has bound the volume to another claim')
@@ -51,14 +53,14 @@ async function createTarget(
   tenant: Tenant,
   claim: KubeObject,
   source: KubeObject,
-  volume: KubeObject,
+  volume: PersistentVolume,
 ): Promise<KubeObject> {
   const { placement } = tenant
   const volumeName = getVolumeName('PersistentVolumeClaim', source)
   const namespace = placement.namespace(claim.metadata.namespace!)
   const name = placement.generatedName(claim.metadata.namespace!, volumeName)
   const { labels, annotations } = buildIdentityMetadata(claim, tenant)
-  const { accessModes, storageClassName, volumeMode, volumeAttributesClassName, capacity } = volume['spec']
+  const { accessModes, storageClassName, volumeMode, volumeAttributesClassName, capacity } = volume.spec
   const target: KubeObject = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -73,7 +75,7 @@ async function createTarget(
       storageClassName,
       volumeMode,
       ...(volumeAttributesClassName !== undefined && { volumeAttributesClassName }),
-      resources: { requests: { storage: capacity.storage } },
+      resources: { requests: { storage: capacity?.storage } },
       volumeName: volume.metadata.name,
     },
   }
@@ -81,9 +83,9 @@ async function createTarget(
     return await host.create(persistentvolumeclaims, target)
   } catch (error) {
     if (!isReason(error, 'AlreadyExists')) throw error
-    const existing = await host.client.get(persistentvolumeclaims, name, { namespace })
+    const existing = await host.client.get<PersistentVolumeClaim>(persistentvolumeclaims, name, { namespace })
     // A claim of an earlier move that is still being deleted would release the volume.
-    if (existing.metadata.deletionTimestamp !== undefined || existing['spec'].volumeName !== volume.metadata.name)
+    if (existing.metadata.deletionTimestamp !== undefined || existing.spec.volumeName !== volume.metadata.name)
       throw error
     return existing
   }

@@ -10,6 +10,7 @@
 import type { InformerEvent } from '../../../client/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod, Volume } from '../../../machinery/types/kinds.ts'
 import { isReason, StatusError } from '../../../machinery/status.ts'
 import type { EventReason } from '../../work/warning-events.ts'
 import type { Host } from '../../host/host.ts'
@@ -25,6 +26,12 @@ import {
   STORAGE_KINDS,
 } from '../../resources/storage/host-storage.ts'
 import { isBinding, isReservedFor, matchRetained, type Binding } from '../../resources/storage/matching.ts'
+import {
+  getBoundVolumeName,
+  getRequestedVolumeName,
+  type ClaimOrSnapshot,
+  type VolumeOrContent,
+} from '../../resources/storage/objects.ts'
 import { moveVolume } from './move.ts'
 import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
 import { deleteVolume, getVolumeResource, recordBinding, setPhase } from './volumes.ts'
@@ -77,7 +84,7 @@ export class Retention {
     if (current !== undefined && identityOf(current)!.uid !== object?.metadata.uid)
       return this.#release(session, kind, current).then(() => object && REPLACING, retryOnConflict)
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined
-    if (current !== undefined && (kind === 'VolumeSnapshot' || current['spec'].volumeName !== undefined))
+    if (current !== undefined && (kind === 'VolumeSnapshot' || getRequestedVolumeName(current) !== undefined))
       return undefined
     const match = matchRetained(kind, object, session)
     if (!isBinding(match)) return undefined
@@ -147,7 +154,7 @@ export class Retention {
       )
     await recordBinding(session, kind, target, owner)
     if (target !== volume) {
-      const patch = { type: 'merge', body: { status: volume['status'] } } as const
+      const patch = { type: 'merge', body: { status: volume.status } } as const
       await tenant.client.patch(getVolumeResource(kind), target.metadata.name!, patch, { subresource: 'status' })
     }
     const hostNamespace = tenant.placement.namespace(owner.metadata.namespace!)
@@ -199,11 +206,11 @@ export class Retention {
   /** Enqueues the pods, claims and snapshots that refer to a claim or snapshot and may be waiting for its host name. */
   #enqueueDependents(session: Session, namespace: string, name: string): void {
     const { queues } = this.#options
-    for (const { metadata, spec } of session.informers.Pod.list(namespace))
+    for (const { metadata, spec } of session.informers.Pod.list(namespace) as Pod[])
       if (mountsClaim(metadata.name!, spec.volumes ?? [], name))
         queues.addObject('down', session, 'Pod', namespace, metadata.name!)
     for (const kind of STORAGE_KINDS)
-      for (const { metadata, spec } of session.informers[kind].list())
+      for (const { metadata, spec } of session.informers[kind].list() as ClaimOrSnapshot[])
         if ((spec?.source?.persistentVolumeClaimName ?? (spec?.dataSourceRef ?? spec?.dataSource)?.name) === name)
           queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
   }
@@ -214,17 +221,17 @@ export class Retention {
     if (session.storage.listRetained(kind).length === 0) return
     for (const { metadata } of session.informers[kind].list()) {
       const current = host.find(kind, session.tenant, metadata.namespace!, metadata.name!)
-      if (current === undefined || (kind === 'PersistentVolumeClaim' && current['spec'].volumeName === undefined))
+      if (current === undefined || (kind === 'PersistentVolumeClaim' && getRequestedVolumeName(current) === undefined))
         queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
     }
   }
 }
 
-const mountsClaim = (podName: string, volumes: readonly KubeObject[], claimName: string): boolean =>
+const mountsClaim = (podName: string, volumes: readonly Volume[], claimName: string): boolean =>
   volumes.some((volume) =>
-    volume['ephemeral'] === undefined
-      ? volume['persistentVolumeClaim']?.claimName === claimName
-      : `${podName}-${volume['name']}` === claimName,
+    volume.ephemeral === undefined
+      ? volume.persistentVolumeClaim?.claimName === claimName
+      : `${podName}-${volume.name}` === claimName,
   )
 
 /** Whether the claim or snapshot that a volume or content refers to exists and is not bound to another one. */
@@ -232,15 +239,15 @@ function hasOwner(session: Session, volume: KubeObject): boolean {
   const { kind, namespace, name, uid } = ownerOf(volume)
   const owner = session.get(kind, namespace, name)
   if (owner === undefined || owner.metadata.uid !== uid) return false
-  const boundTo = owner['spec']?.volumeName ?? owner['status']?.boundVolumeSnapshotContentName
+  const boundTo = getBoundVolumeName(owner)
   return boundTo === undefined || boundTo === volume.metadata.name
 }
 
 /** Whether the data of a mirrored volume or content has to stay. As in Kubernetes, `Delete` applies only to a released one. */
-function isKept(session: Session, volume: KubeObject | undefined): boolean {
+function isKept(session: Session, volume: VolumeOrContent | undefined): boolean {
   if (volume === undefined || !isMirrored(volume)) return false
   if (hasOwner(session, volume)) return true
-  const { persistentVolumeReclaimPolicy, deletionPolicy } = volume['spec']
+  const { persistentVolumeReclaimPolicy, deletionPolicy } = volume.spec ?? {}
   const retains = (persistentVolumeReclaimPolicy ?? deletionPolicy) === 'Retain' || !ownerOf(volume).uid
   return retains && volume.metadata.deletionTimestamp === undefined
 }

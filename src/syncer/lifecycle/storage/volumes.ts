@@ -2,30 +2,32 @@
 import type { Resource } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PersistentVolumeStatus } from '../../../machinery/types/kinds.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Session } from '../../tenant/session.ts'
 import { volumeSnapshotContents } from '../../resources/storage/snapshot-api.ts'
 import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
+import type { VolumeOrContent } from '../../resources/storage/objects.ts'
 import type { StorageKind } from '../../types.ts'
 
 export const getVolumeResource = (kind: StorageKind): Resource =>
   kind === 'VolumeSnapshot' ? volumeSnapshotContents : resources.persistentvolumes
 
 /** Creates a mirrored volume or content, or updates its capacity and status. The tenant owns the policy. */
-export async function applyMirroredVolume(session: Session, view: KubeObject): Promise<void> {
+export async function applyMirroredVolume(session: Session, desired: VolumeOrContent): Promise<void> {
   const { client } = session.tenant
-  const name = view.metadata.name!
-  const resource = getVolumeResource(ownerOf(view).kind)
+  const name = desired.metadata.name!
+  const resource = getVolumeResource(ownerOf(desired).kind)
   const existing = session.volume(name)
-  const { capacity } = view['spec']
+  const capacity = desired.spec?.capacity
   try {
-    if (existing === undefined) await client.create(resource, view)
+    if (existing === undefined) await client.create(resource, desired)
     else if (capacity !== undefined)
       await client.patch(resource, name, {
         type: 'merge',
         body: { metadata: { uid: existing.metadata.uid }, spec: { capacity } },
       })
-    await client.patch(resource, name, { type: 'merge', body: { status: view['status'] } }, { subresource: 'status' })
+    await client.patch(resource, name, { type: 'merge', body: { status: desired.status } }, { subresource: 'status' })
   } catch (error) {
     // The cache was stale.
     if (!isReason(error, 'AlreadyExists')) throw error
@@ -39,11 +41,11 @@ export async function applyMirroredVolume(session: Session, view: KubeObject): P
  */
 export async function setPhase(
   session: Session,
-  volume: KubeObject,
-  phase: string,
+  volume: VolumeOrContent,
+  phase: NonNullable<PersistentVolumeStatus['phase']>,
   message?: string,
 ): Promise<KubeObject> {
-  if (ownerOf(volume).kind === 'VolumeSnapshot' || volume['status']?.phase === phase) return volume
+  if (ownerOf(volume).kind === 'VolumeSnapshot' || volume.status?.phase === phase) return volume
   const { name, uid, resourceVersion } = volume.metadata
   const body = { metadata: { uid, resourceVersion }, status: { phase, message: message ?? null } }
   return session.tenant.client.patch(

@@ -1,8 +1,15 @@
 /** The host names of Ingresses and routes, and when two of them compete for the same requests. */
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { KubeObject, ObjectMeta, StringMap } from '../../../machinery/object.ts'
 import type { IngressSpec } from '../../../machinery/types/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { DOMAIN } from '../../identity.ts'
+
+/** An Ingress or a route. A tenant can replace the CRD of a route, so its fields may have any type. */
+export interface Published {
+  readonly kind?: string
+  readonly metadata: ObjectMeta
+  readonly spec?: IngressSpec & { readonly hostnames?: unknown; readonly parentRefs?: unknown }
+}
 
 /** Stands for every host name that no other object has. */
 export const ANY_HOST = ''
@@ -30,12 +37,12 @@ const splitAliases = (value = ''): string[] => value.split(/[\s,]+/).filter((nam
 const isExact = (name: string): boolean => !name.startsWith('*')
 
 /** The host names that an Ingress or route serves. A route with a missing or empty list serves all names. */
-export function hostsOf({ kind, metadata, spec }: KubeObject): readonly string[] {
+export function hostsOf({ kind, metadata, spec }: Published): readonly string[] {
   if (kind !== 'Ingress') {
-    const listed: unknown = spec?.hostnames
+    const listed = spec?.hostnames
     return Array.isArray(listed) && listed.length > 0 ? [...new Set(listed.map(normalize))] : [ANY_HOST]
   }
-  const { defaultBackend, rules = [], tls = [] } = (spec ?? {}) as IngressSpec
+  const { defaultBackend, rules = [], tls = [] } = spec ?? {}
   const { annotations = {} } = metadata
   const own = rules.map(({ host = ANY_HOST }) => host)
   const redirected = /^(?:1|t|true)$/i.test(annotations[WWW_REDIRECT_KEY] ?? '') ? own.filter(isExact) : []
@@ -86,13 +93,13 @@ export function lookupKeys(name: string): readonly string[] {
 }
 
 /** The same Ingress or route with only the given host names; undefined: none is left. */
-function keepHosts(object: KubeObject, kept: ReadonlySet<string>): KubeObject | undefined {
+function keepHosts(object: Published, kept: ReadonlySet<string>): Published | undefined {
   const isKept = (name: unknown): boolean => normalize(name) !== ANY_HOST && kept.has(normalize(name))
   if (object.kind !== 'Ingress') {
     const hostnames = hostsOf(object).filter(isKept)
-    return hostnames.length === 0 ? undefined : { ...object, spec: { ...object['spec'], hostnames } }
+    return hostnames.length === 0 ? undefined : { ...object, spec: { ...object.spec, hostnames } }
   }
-  const { defaultBackend: _, tls, ...spec } = object['spec'] as IngressSpec
+  const { defaultBackend: _, tls, ...spec } = object.spec ?? {}
   const rules = (spec.rules ?? []).filter(({ host }) => isKept(host))
   if (rules.length === 0) return undefined
   const annotations: StringMap = { ...object.metadata.annotations }

@@ -62,7 +62,7 @@ function checkLoadBalancer(service: Service, view: TenantView, host: Service | u
   if (dropped.length > 0) return describeDroppedRestrictions(dropped, 'Service')
   const { loadBalancerIP = '' } = service.spec
   // A load balancer keeps its address when the host administrator narrows the ranges.
-  const isKept = host?.['spec'].type === 'LoadBalancer' && host.spec.loadBalancerIP === loadBalancerIP
+  const isKept = host?.spec.type === 'LoadBalancer' && host.spec.loadBalancerIP === loadBalancerIP
   const reason = loadBalancerIP === '' || isKept ? undefined : checkLoadBalancerIp(view, loadBalancerIP)
   return reason && `spec.loadBalancerIP ${reason}`
 }

@@ -2,17 +2,26 @@
 import { findVolume, findMismatch } from '../../../controllers/volumes/matching.ts'
 import type { Claim, Volume } from '../../../controllers/volumes/objects.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../machinery/types/kinds.ts'
 import type { TenantView, StorageKind } from '../../types.ts'
 import { identityOf } from '../../identity.ts'
 import { getVolumeName, isRetained } from './host-storage.ts'
 import { ownerOf } from './mirrored-volume.ts'
+import {
+  getBoundVolumeName,
+  getRequestedVolumeName,
+  getVolume,
+  type VolumeOrContent,
+  type VolumeSnapshot,
+  type VolumeSnapshotContent,
+} from './objects.ts'
 import { isMirrored } from '../classes.ts'
 
 export interface Binding {
   /** The mirrored volume or content whose host object stores the data. */
-  readonly volume: KubeObject
+  readonly volume: VolumeOrContent
   /** The object that records the binding: `volume`, or a content that the tenant created with the same handle. */
-  readonly target: KubeObject
+  readonly target: VolumeOrContent
 }
 
 /** `undefined`: the object asks for no retained data. `blocked` is a message for an event. */
@@ -22,12 +31,12 @@ export const isBinding = (match: Match): match is Binding => match !== undefined
 
 /** Matches a claim or snapshot that has no bound host object. */
 export const matchRetained = (kind: StorageKind, object: KubeObject, view: TenantView): Match =>
-  kind === 'VolumeSnapshot' ? matchContent(object, view) : matchVolume(object, view)
+  kind === 'VolumeSnapshot' ? matchContent(object, view) : matchVolume(object as PersistentVolumeClaim, view)
 
-function matchVolume(claim: KubeObject, view: TenantView): Match {
-  const name = claim['spec'].volumeName as string | undefined
+function matchVolume(claim: PersistentVolumeClaim, view: TenantView): Match {
+  const name = claim.spec.volumeName
   if (name === undefined) return matchAvailableVolume(claim, view)
-  const volume = view.volume(name)
+  const volume = getVolume(view, name)
   if (volume === undefined || !isMirrored(volume)) return undefined
   const block = (why: string): Match => ({ blocked: `spec.volumeName: the PersistentVolume ${name} ${why}` })
   const hosts = view.storage.listByVolume('PersistentVolumeClaim', name)
@@ -37,7 +46,7 @@ function matchVolume(claim: KubeObject, view: TenantView): Match {
   const ownerName = `${owner.namespace}/${owner.name}`
   if (owner.uid && view.claim(owner.namespace, owner.name)?.metadata.uid === owner.uid)
     return block(`is bound to the claim ${ownerName}: set its reclaim policy to Retain and delete that claim first`)
-  if (volume['spec'].claimRef !== undefined && !isReservedFor(volume, claim)) {
+  if (volume.spec.claimRef !== undefined && !isReservedFor(volume, claim)) {
     const patch = `kubectl patch pv ${name} -p '{"spec":{"claimRef":null}}'`
     return block(`still refers to the claim ${ownerName}: clear its spec.claimRef with ${patch}`)
   }
@@ -46,11 +55,11 @@ function matchVolume(claim: KubeObject, view: TenantView): Match {
 }
 
 /** A claim that names no volume gets the volume that is reserved for it, or the smallest available one that fits. */
-function matchAvailableVolume(claim: KubeObject, view: TenantView): Match {
-  const { dataSource, dataSourceRef } = claim['spec']
+function matchAvailableVolume(claim: PersistentVolumeClaim, view: TenantView): Match {
+  const { dataSource, dataSourceRef } = claim.spec
   const candidates: Volume[] = []
   for (const host of view.storage.listRetained('PersistentVolumeClaim')) {
-    const volume = view.volume(getVolumeName('PersistentVolumeClaim', host))
+    const volume = getVolume(view, getVolumeName('PersistentVolumeClaim', host))
     if (volume === undefined || !isMirrored(volume)) continue
     if ((dataSourceRef ?? dataSource) !== undefined && !isReservedFor(volume, claim)) continue
     // The phase follows spec.claimRef with a delay, and the claim must not get an empty volume in that time.
@@ -62,9 +71,12 @@ function matchAvailableVolume(claim: KubeObject, view: TenantView): Match {
 }
 
 /** A mirrored volume shows no attributes class; the host applies the class of the new claim after the binding. */
-const withAttributesOf = ({ spec }: KubeObject, volume: KubeObject): Volume => ({
+const withAttributesOf = ({ spec }: PersistentVolumeClaim, volume: PersistentVolume): Volume => ({
   ...volume,
-  spec: { ...volume['spec'], volumeAttributesClassName: spec.volumeAttributesClassName },
+  spec: {
+    ...volume.spec,
+    ...(spec.volumeAttributesClassName !== undefined && { volumeAttributesClassName: spec.volumeAttributesClassName }),
+  },
 })
 
 /** Whether the `claimRef` or `volumeSnapshotRef` of a volume or content names this object. */
@@ -74,15 +86,18 @@ export function isReservedFor(volume: KubeObject, { metadata }: KubeObject): boo
 }
 
 /** Returns the mirrored content that a content is, or that it names by `spec.source.snapshotHandle`. */
-export function resolveContent(content: KubeObject, view: Pick<TenantView, 'volume'>): KubeObject | undefined {
-  const mirrored = isMirrored(content) ? content : view.volume(content['spec']?.source?.snapshotHandle ?? '')
+export function resolveContent(
+  content: VolumeSnapshotContent,
+  view: Pick<TenantView, 'volume'>,
+): VolumeSnapshotContent | undefined {
+  const mirrored = isMirrored(content) ? content : view.volume(content.spec?.source?.snapshotHandle ?? '')
   return mirrored !== undefined && isMirrored(mirrored) && ownerOf(mirrored).kind === 'VolumeSnapshot'
     ? mirrored
     : undefined
 }
 
-function matchContent(snapshot: KubeObject, view: TenantView): Match {
-  const name = snapshot['spec']?.source?.volumeSnapshotContentName ?? snapshot['status']?.boundVolumeSnapshotContentName
+function matchContent(snapshot: VolumeSnapshot, view: TenantView): Match {
+  const name = getRequestedVolumeName(snapshot) ?? getBoundVolumeName(snapshot)
   const target = view.volume(name ?? '')
   const volume = target && resolveContent(target, view)
   if (target === undefined || volume === undefined) return undefined

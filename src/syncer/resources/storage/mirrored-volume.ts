@@ -5,8 +5,16 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseQuantity } from '../../../machinery/quantity.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../machinery/types/kinds.ts'
 import { annotations } from '../../identity.ts'
 import { getVolumeName } from './host-storage.ts'
+import type {
+  StorageClass,
+  VolumeOrContent,
+  VolumeSnapshot,
+  VolumeSnapshotClass,
+  VolumeSnapshotContent,
+} from './objects.ts'
 import { SNAPSHOT_API_GROUP } from './snapshot-api.ts'
 import { isMirrored } from '../classes.ts'
 
@@ -23,12 +31,12 @@ export const getDefaultVolumeName = ({ metadata }: KubeObject): string => `pvc-$
  * @param storageClass the class as the tenant sees it
  */
 export function buildMirroredVolume(
-  claim: KubeObject,
-  host: KubeObject,
-  storageClass: KubeObject | undefined,
-): KubeObject {
-  const { accessModes, capacity } = host['status']
-  const provisioner = String(storageClass?.['provisioner'] ?? '')
+  claim: PersistentVolumeClaim,
+  host: PersistentVolumeClaim,
+  storageClass: StorageClass | undefined,
+): PersistentVolume {
+  const { accessModes = [], capacity = {} } = host.status
+  const provisioner = storageClass?.provisioner ?? ''
   const name = getVolumeName('PersistentVolumeClaim', host)
   return {
     apiVersion: 'v1',
@@ -43,9 +51,9 @@ export function buildMirroredVolume(
     spec: {
       accessModes,
       capacity,
-      volumeMode: host['spec'].volumeMode ?? 'Filesystem',
-      storageClassName: host['spec'].storageClassName,
-      persistentVolumeReclaimPolicy: storageClass?.['reclaimPolicy'] ?? 'Delete',
+      volumeMode: host.spec.volumeMode ?? 'Filesystem',
+      ...(host.spec.storageClassName !== undefined && { storageClassName: host.spec.storageClassName }),
+      persistentVolumeReclaimPolicy: storageClass?.reclaimPolicy ?? 'Delete',
       claimRef: {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
@@ -71,29 +79,37 @@ export const contentName = ({ metadata }: KubeObject): string => `snapcontent-${
  * @param host the bound host snapshot
  * @param snapshotClass the class as the tenant sees it
  * @param claim the source claim, if it still exists
+ * @param deletionPolicy by default that of the class
  */
 export function buildMirroredContent(
-  snapshot: KubeObject,
-  host: KubeObject,
-  snapshotClass: KubeObject | undefined,
-  claim: KubeObject | undefined,
-): KubeObject {
-  const { readyToUse = false, restoreSize } = host['status'] as { readyToUse?: boolean; restoreSize?: string }
+  snapshot: VolumeSnapshot,
+  host: VolumeSnapshot,
+  snapshotClass: VolumeSnapshotClass | undefined,
+  claim: PersistentVolumeClaim | undefined,
+  deletionPolicy = snapshotClass?.deletionPolicy ?? 'Delete',
+): VolumeSnapshotContent {
+  const { readyToUse = false, restoreSize } = host.status ?? {}
   const name = getVolumeName('VolumeSnapshot', host)
-  const { uid, namespace, name: of } = snapshot.metadata
+  const { uid, namespace, name: snapshotName } = snapshot.metadata
   return {
     apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
     kind: 'VolumeSnapshotContent',
     metadata: { name, annotations: { [annotations.view]: 'host' } },
     spec: {
-      deletionPolicy: snapshotClass?.['deletionPolicy'] ?? 'Delete',
-      driver: snapshotClass?.['driver'] ?? PLACEHOLDER_DRIVER,
+      deletionPolicy,
+      driver: snapshotClass?.driver ?? PLACEHOLDER_DRIVER,
       source:
         claim === undefined
           ? { snapshotHandle: name }
-          : { volumeHandle: claim['spec'].volumeName ?? getDefaultVolumeName(claim) },
+          : { volumeHandle: claim.spec.volumeName ?? getDefaultVolumeName(claim) },
       ...(snapshotClass !== undefined && { volumeSnapshotClassName: snapshotClass.metadata.name! }),
-      volumeSnapshotRef: { apiVersion: `${SNAPSHOT_API_GROUP}/v1`, kind: 'VolumeSnapshot', namespace, name: of, uid },
+      volumeSnapshotRef: {
+        apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
+        kind: 'VolumeSnapshot',
+        namespace: namespace!,
+        name: snapshotName!,
+        uid: uid!,
+      },
     },
     status: {
       readyToUse,
@@ -106,21 +122,17 @@ export function buildMirroredContent(
 const bytesOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000_000n)
 
 /** Returns the claim or snapshot that a volume or content refers to. */
-export function ownerOf({ spec }: KubeObject) {
-  const { claimRef, volumeSnapshotRef } = (spec ?? {}) as Readonly<
-    Record<string, { [field: string]: string } | undefined>
-  >
+export function ownerOf({ spec }: VolumeOrContent) {
+  const { claimRef, volumeSnapshotRef } = spec ?? {}
   const { namespace = '', name = '', uid } = claimRef ?? volumeSnapshotRef ?? {}
   const kind = volumeSnapshotRef === undefined ? 'PersistentVolumeClaim' : 'VolumeSnapshot'
   return { kind, namespace, name, uid } as const
 }
 
 /** Whether a mirrored volume or content must be created or updated. One that the tenant created is never updated. */
-export function needsUpdate(existing: KubeObject | undefined, view: KubeObject): boolean {
+export function needsUpdate(existing: VolumeOrContent | undefined, desired: VolumeOrContent): boolean {
   if (existing === undefined) return true
   if (!isMirrored(existing)) return false
-  const same = Object.entries(view['status'] as object).every(([field, value]) =>
-    equalJson(existing['status']?.[field], value),
-  )
-  return !same || !equalJson(existing['spec'].capacity, view['spec'].capacity)
+  const status = { ...existing.status, ...desired.status }
+  return !equalJson(status, existing.status) || !equalJson(existing.spec?.capacity, desired.spec?.capacity)
 }

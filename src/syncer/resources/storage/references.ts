@@ -1,6 +1,8 @@
 /** Resolves references to claims and snapshots. Their usual host name may belong to retained data (host-storage.ts). */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/kinds.ts'
 import type { TenantView, StorageKind } from '../../types.ts'
+import { getRequestedVolumeName } from './objects.ts'
 
 /** Returns the host name of a claim or snapshot, or undefined if a reference has to wait for it. */
 export function resolveHostName(
@@ -24,10 +26,8 @@ export function resolveSourceName(
   name: string,
 ): string | undefined {
   if (!view.storage.has(kind, namespace, name)) {
-    const namedData: unknown =
-      kind === 'VolumeSnapshot'
-        ? view.snapshot(namespace, name)?.['spec']?.source?.volumeSnapshotContentName
-        : view.claim(namespace, name)?.['spec'].volumeName
+    const source = kind === 'VolumeSnapshot' ? view.snapshot(namespace, name) : view.claim(namespace, name)
+    const namedData = source && getRequestedVolumeName(source)
     if (namedData !== undefined || view.storage.listRetained(kind).length > 0) return undefined
   }
   return resolveHostName(view, kind, namespace, name)
@@ -40,22 +40,23 @@ export function resolveSourceName(
  * @param spec with the tenant's claim names
  */
 export function findAwaitedClaim(
-  spec: KubeObject['spec'],
+  spec: PodSpec,
   namespace: string,
   view: TenantView,
   host: KubeObject | undefined,
 ): { readonly absent: string | undefined } | undefined {
-  if (host?.['spec'].nodeName !== undefined) return undefined
+  const hostSpec = (host as Pod | undefined)?.spec
+  if (hostSpec?.nodeName !== undefined) return undefined
   for (const volume of spec.volumes ?? []) {
-    const claimName = volume.persistentVolumeClaim?.claimName as string | undefined
+    const claimName = volume.persistentVolumeClaim?.claimName
     if (claimName === undefined) continue
     const hostName = resolveHostName(view, 'PersistentVolumeClaim', namespace, claimName)
     if (hostName === undefined) {
       const exists = view.claim(namespace, claimName) !== undefined
       return { absent: exists ? undefined : `spec.volumes: persistentvolumeclaim "${claimName}" not found: create the claim` } // prettier-ignore
     }
-    const mounted = (host?.['spec'].volumes as KubeObject[] | undefined)?.find((one) => one['name'] === volume.name)
-    if ((mounted?.['persistentVolumeClaim']?.claimName ?? hostName) !== hostName) return { absent: undefined }
+    const mounted = hostSpec?.volumes?.find((one) => one.name === volume.name)
+    if ((mounted?.persistentVolumeClaim?.claimName ?? hostName) !== hostName) return { absent: undefined }
   }
   return undefined
 }

@@ -9,33 +9,35 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { getVolumeName } from './host-storage.ts'
 import { isBinding, matchRetained } from './matching.ts'
+import {
+  getClaim,
+  type SnapshotStatus,
+  type StorageClass,
+  type VolumeSnapshot,
+  type VolumeSnapshotClass,
+  type VolumeSnapshotContent,
+} from './objects.ts'
 import { resolveSourceName } from './references.ts'
 import { volumeSnapshots } from './snapshot-api.ts'
 import { buildMirroredContent, needsUpdate } from './mirrored-volume.ts'
 import { translateMessage } from '../../translate/event.ts'
 import { describeUnofferedClass } from '../classes.ts'
 
-interface Spec {
-  readonly source: { readonly persistentVolumeClaimName?: string; readonly volumeSnapshotContentName?: string }
-  readonly volumeSnapshotClassName?: string
-}
-
 const LOST_MESSAGE = 'this snapshot no longer exists on the host: delete it and take a new snapshot'
 const DEFAULT_CLASS_ANNOTATION = 'snapshot.storage.kubernetes.io/is-default-class'
 
-const specOf = (snapshot: KubeObject): Spec => snapshot['spec'] as Spec
-const isBound = (snapshot: KubeObject): boolean => snapshot['status']?.boundVolumeSnapshotContentName !== undefined
+const isBound = (snapshot: VolumeSnapshot): boolean => snapshot.status?.boundVolumeSnapshotContentName !== undefined
 
 export const snapshots: Descriptor = {
   kind: 'VolumeSnapshot',
   resource: volumeSnapshots,
 
-  toHost(snapshot, view, host): Translation {
+  toHost(snapshot: VolumeSnapshot, view, host?: VolumeSnapshot): Translation {
     const { placement } = view.tenant
     const namespace = snapshot.metadata.namespace!
-    const { source, volumeSnapshotClassName } = specOf(snapshot)
-    const { persistentVolumeClaimName: claim } = source
-    let className = host === undefined ? volumeSnapshotClassName : specOf(host).volumeSnapshotClassName
+    const { source, volumeSnapshotClassName } = snapshot.spec ?? {}
+    const { persistentVolumeClaimName: claim } = source ?? {}
+    let className = host === undefined ? volumeSnapshotClassName : host.spec?.volumeSnapshotClassName
     const hostClaim = claim && resolveSourceName(view, 'PersistentVolumeClaim', namespace, claim)
     if (host === undefined) {
       const match = matchRetained('VolumeSnapshot', snapshot, view)
@@ -67,7 +69,7 @@ export const snapshots: Descriptor = {
         },
         spec: {
           ...(className !== undefined && { volumeSnapshotClassName: className }),
-          source: host === undefined ? { persistentVolumeClaimName: hostClaim } : specOf(host).source,
+          source: host === undefined ? { persistentVolumeClaimName: hostClaim } : host.spec?.source,
         },
       },
     }
@@ -76,15 +78,15 @@ export const snapshots: Descriptor = {
   // The source and class are immutable.
   buildPatch: () => undefined,
 
-  toTenant(snapshot, host, view): TenantUpdate {
+  toTenant(snapshot: VolumeSnapshot, host: VolumeSnapshot, view): TenantUpdate {
     const out: { status?: object; patch?: object; volume?: KubeObject } = {}
-    const className = specOf(host).volumeSnapshotClassName
-    if (specOf(snapshot).volumeSnapshotClassName === undefined && className !== undefined)
+    const className = host.spec?.volumeSnapshotClassName
+    if (snapshot.spec?.volumeSnapshotClassName === undefined && className !== undefined)
       out.patch = { spec: { volumeSnapshotClassName: className } }
-    if (host['status'] === undefined) return out
-    const { readyToUse, restoreSize, creationTime, error } = host['status'] as KubeObject
-    const contentName = specOf(snapshot).source.volumeSnapshotContentName ?? getVolumeName('VolumeSnapshot', host)
-    const status = {
+    if (host.status === undefined) return out
+    const { readyToUse, restoreSize, creationTime, error } = host.status
+    const contentName = snapshot.spec?.source?.volumeSnapshotContentName ?? getVolumeName('VolumeSnapshot', host)
+    const status: SnapshotStatus = {
       ...(readyToUse !== undefined && { readyToUse }),
       ...(restoreSize !== undefined && { restoreSize }),
       ...(creationTime !== undefined && { creationTime }),
@@ -93,32 +95,34 @@ export const snapshots: Descriptor = {
       }),
       ...(isBound(host) && { boundVolumeSnapshotContentName: contentName }),
     }
-    if (!equalJson(status, snapshot['status'] ?? {})) out.status = status
+    if (!equalJson(status, snapshot.status ?? {})) out.status = status
     if (isBound(host)) {
-      const of = view.claim(snapshot.metadata.namespace!, specOf(snapshot).source.persistentVolumeClaimName ?? '')
-      const content = buildMirroredContent(snapshot, host, view.class('VolumeSnapshotClass', className ?? ''), of)
+      const claim = getClaim(view, snapshot.metadata.namespace!, snapshot.spec?.source?.persistentVolumeClaimName ?? '')
       // A content that the tenant created with this handle has the policy that the tenant wants.
-      content['spec'].deletionPolicy =
-        view.volume(contentName)?.['spec'].deletionPolicy ?? content['spec'].deletionPolicy
+      const bound: VolumeSnapshotContent | undefined = view.volume(contentName)
+      const snapshotClass = view.class('VolumeSnapshotClass', className ?? '')
+      const content = buildMirroredContent(snapshot, host, snapshotClass, claim, bound?.spec?.deletionPolicy)
       if (needsUpdate(view.volume(content.metadata.name!), content)) out.volume = content
     }
     return out
   },
 
-  buildLostStatus: (snapshot, view) =>
+  buildLostStatus: (snapshot: VolumeSnapshot, view) =>
     isBound(snapshot) &&
     !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) &&
-    snapshot['status'].error?.message !== LOST_MESSAGE
-      ? { ...snapshot['status'], readyToUse: false, error: { message: LOST_MESSAGE } }
+    snapshot.status?.error?.message !== LOST_MESSAGE
+      ? { ...snapshot.status, readyToUse: false, error: { message: LOST_MESSAGE } }
       : undefined,
 }
 
 /** Returns the default snapshot class for the claim's driver. Each driver has its own default. */
 function findDefaultClass(view: TenantView, namespace: string, claimName: string): string | undefined {
-  const storageClass = view.claim(namespace, claimName)?.['spec'].storageClassName ?? view.defaultClass('StorageClass')
-  const driver = view.class('StorageClass', storageClass ?? '')?.['provisioner']
+  const className = getClaim(view, namespace, claimName)?.spec.storageClassName ?? view.defaultClass('StorageClass')
+  const storageClass: StorageClass | undefined = view.class('StorageClass', className ?? '')
   return view.offered('VolumeSnapshotClass').find((name) => {
-    const known = view.class('VolumeSnapshotClass', name)
-    return known?.['driver'] === driver && known?.metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true'
+    const known: VolumeSnapshotClass | undefined = view.class('VolumeSnapshotClass', name)
+    return (
+      known?.driver === storageClass?.provisioner && known?.metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true'
+    )
   })
 }

@@ -4,34 +4,45 @@
  * host.
  */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  PersistentVolumeSpec,
+  PodSpec,
+} from '../../../machinery/types/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { POD_FIELDS } from '../pod/fields.ts'
 import { resolveContent } from './matching.ts'
+import { getBoundVolumeName, getClaim, getVolume } from './objects.ts'
 import { isMirrored } from '../classes.ts'
 
 type VolumePolicy = Pick<TenantView, 'rules' | 'isolation'>
 
 const BIND_COMPLETED_ANNOTATION = 'pv.kubernetes.io/bind-completed'
-const VOLUME_SOURCES = [...POD_FIELDS['Volume']!.offered!.split(' '), 'hostPath', 'flexVolume', 'local']
+const VOLUME_SOURCES = [
+  ...POD_FIELDS['Volume']!.offered!.split(' '),
+  'hostPath',
+  'flexVolume',
+  'local',
+] as (keyof PersistentVolumeSpec)[]
 /** Fields that an inline volume lacks, or that have another meaning in one. */
 const NON_INLINE_FIELDS = ['secretRef', 'secretNamespace', 'endpointsNamespace']
 
 /** Returns the tenant-created volume that a claim is bound to, if any. */
-export function findTenantVolume({ metadata, spec }: KubeObject, view: TenantView): KubeObject | undefined {
+export function findTenantVolume(claim: KubeObject, view: TenantView): PersistentVolume | undefined {
+  const { metadata } = claim
   if (metadata.annotations?.[BIND_COMPLETED_ANNOTATION] === undefined) return undefined
-  const volume = view.volume((spec as KubeObject['spec']).volumeName ?? '')
-  return volume !== undefined && !isMirrored(volume) && volume['spec'].claimRef?.uid === metadata.uid
-    ? volume
-    : undefined
+  const volume = getVolume(view, getBoundVolumeName(claim) ?? '')
+  return volume !== undefined && !isMirrored(volume) && volume.spec.claimRef?.uid === metadata.uid ? volume : undefined
 }
 
 /** Converts a PersistentVolume to an inline volume source, or returns why no pod may use it. */
 export function toInlineSource(
-  { metadata, spec }: KubeObject,
+  { metadata, spec }: PersistentVolume,
   { rules, isolation }: VolumePolicy,
 ): { readonly source: Record<string, object> } | { readonly refused: string } {
-  const { nodeAffinity, mountOptions, ...body } = spec as KubeObject['spec']
-  const kind = VOLUME_SOURCES.find((one) => body[one] !== undefined) ?? 'csi'
+  const { nodeAffinity, mountOptions } = spec
+  const kind = VOLUME_SOURCES.find((one) => spec[one] !== undefined) ?? 'csi'
   const offered =
     kind === 'hostPath' ? isolation.podSecurity === 'privileged' : kind !== 'csi' && rules.volumes.includes(kind)
   const of = `of the volume ${metadata.name!}`
@@ -39,11 +50,12 @@ export function toInlineSource(
     const all = rules.volumes.length === 0 ? 'no volume type is offered' : `offered: ${rules.volumes.join(', ')}`
     return { refused: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}` } // prettier-ignore
   }
-  const field = NON_INLINE_FIELDS.find((one) => body[kind][one] !== undefined)
+  const source = spec[kind] as object
+  const field = NON_INLINE_FIELDS.find((one) => Object.hasOwn(source, one))
   const left = field !== undefined ? `${kind}.${field}` : nodeAffinity !== undefined ? 'nodeAffinity' : mountOptions !== undefined ? 'mountOptions' : undefined // prettier-ignore
   if (left !== undefined)
     return { refused: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
-  return { source: { [kind]: body[kind] as object } }
+  return { source: { [kind]: source } }
 }
 
 /** Returns why a tenant-created volume or snapshot content is unusable, or undefined if it is usable. */
@@ -55,7 +67,7 @@ export function checkTenantVolume(
     return resolveContent(volume, policy) === undefined
       ? 'no snapshot can bind to this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or create a VolumeSnapshot of a claim'
       : undefined
-  const inline = toInlineSource(volume, policy)
+  const inline = toInlineSource(volume as PersistentVolume, policy)
   return 'refused' in inline ? `no pod can use this volume: ${inline.refused}` : undefined
 }
 
@@ -66,13 +78,13 @@ export function checkTenantVolume(
  * @param spec modified in place
  */
 export function inlineTenantVolumes(
-  spec: KubeObject['spec'],
+  spec: PodSpec,
   namespace: string,
   view: TenantView,
 ): { readonly refused: string } | { readonly absent: string } | undefined {
   for (const volume of spec.volumes ?? []) {
     const { claimName, readOnly } = volume.persistentVolumeClaim ?? {}
-    const claim = claimName === undefined ? undefined : view.claim(namespace, claimName as string)
+    const claim = claimName === undefined ? undefined : getClaim(view, namespace, claimName)
     if (claim === undefined) continue
     const own = findTenantVolume(claim, view)
     if (own === undefined) {
@@ -83,15 +95,15 @@ export function inlineTenantVolumes(
     if ('refused' in inline) return inline
     delete volume.persistentVolumeClaim
     for (const [kind, source] of Object.entries(inline.source))
-      volume[kind] = readOnly === true && kind !== 'hostPath' ? { ...source, readOnly } : source
+      Object.assign(volume, { [kind]: readOnly === true && kind !== 'hostPath' ? { ...source, readOnly } : source })
   }
   return undefined
 }
 
 /** Whether a claim can only bind to a tenant-created volume, provided that the rules allow such volumes. */
-function needsTenantVolume({ spec }: KubeObject, view: TenantView): boolean {
+function needsTenantVolume({ spec }: PersistentVolumeClaim, view: TenantView): boolean {
   if (view.rules.volumes.length === 0 && view.isolation.podSecurity !== 'privileged') return false
-  const { volumeName, storageClassName } = spec as KubeObject['spec']
+  const { volumeName, storageClassName } = spec
   if (volumeName !== undefined && view.volume(volumeName) === undefined) return false
   return view.classOf('StorageClass', storageClassName ?? view.defaultClass('StorageClass') ?? '') !== 'host'
 }
