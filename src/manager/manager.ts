@@ -3,14 +3,13 @@ import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
 import { every, type Clock } from '../client/clock.ts'
 import type { Client, Informer } from '../client/contract.ts'
 import { createEventRecorder } from '../client/events.ts'
-import type { FairQueue, Taken } from '../client/queue.ts'
+import type { FairQueue } from '../client/queue.ts'
 import { resources } from '../client/resources.ts'
 import { retryTransient } from '../client/retry.ts'
 import type { Log } from '../controllers/contract.ts'
-import { equalJson } from '../machinery/equality.ts'
 import type { Store } from '../store/contract.ts'
 import type { SyncerOptions } from '../syncer/syncer.ts'
-import { labels } from '../syncer/identity.ts'
+import type { Owner } from '../syncer/host/control-plane-services.ts'
 import { Syncer } from '../syncer/syncer.ts'
 import { removeExpiredAuditLogs } from './controller/audit-logs.ts'
 import { ClusterOwnership } from './leader-election/ownership.ts'
@@ -27,7 +26,9 @@ import type { MemoryBudget } from './memory/budget.ts'
 import { DnsServers } from './networking/dns-servers.ts'
 import { readHostDomains } from './networking/resolv-conf.ts'
 import { Reconciler } from './controller/reconciler.ts'
-import { keyOf, StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
+import { needsReconcile, ReconcileQueue, toOwner } from './controller/queue.ts'
+import { resumeDeletions, warnAboutOrphans } from './controller/startup.ts'
+import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
 import { LeaderElector } from './leader-election/elector.ts'
 import { Transfers } from './backup/transfers.ts'
@@ -35,7 +36,6 @@ import { StatusWriter } from './controller/status-writer.ts'
 import { updateUsageStatus, type ActiveCluster } from './controller/usage-status.ts'
 import { SyncLatencies } from './controller/sync-latency.ts'
 import {
-  CLUSTER_NAME_LABEL,
   LOST_STATE_ANNOTATION,
   MANAGER_ANNOTATION,
   STATE_ANNOTATION,
@@ -98,17 +98,12 @@ export interface ManagerOptions extends EscalationOptions {
   readonly onRemove?: SyncerOptions['onRemove']
 }
 
-interface Item {
-  readonly namespace: string
-  readonly name: string
-}
-
 export class Manager {
   readonly #options: ManagerOptions
   readonly #elector: LeaderElector
   /** Writes only while this process is the leader. */
   readonly #host: Client
-  readonly #queue: FairQueue<Item>
+  readonly #queue: ReconcileQueue
   #reconciler: Reconciler | undefined
   readonly #references: ConfigReferences
   readonly #services: ControlPlaneServices
@@ -118,15 +113,12 @@ export class Manager {
   readonly syncer: Syncer
   #informer: Informer<VirtualCluster> | undefined
   readonly #unsubscribe: (() => void)[] = []
-  #workers: Promise<void>[] = []
-  /** Deletions in progress. They wait for pods to terminate, so they run outside the workers. */
-  readonly #deletions = new Set<Promise<void>>()
   readonly #latencies = new SyncLatencies()
   readonly #stopping = new AbortController()
 
   constructor(options: ManagerOptions) {
     this.#options = options
-    this.#queue = options.newQueue()
+    this.#queue = new ReconcileQueue({ queue: options.newQueue(), log: options.log, signal: this.#stopping.signal })
     this.#elector = new LeaderElector({
       host: options.host,
       clock: options.clock,
@@ -224,12 +216,12 @@ export class Manager {
     })
     const reconciler = this.#createReconciler(states, ownership, statusWriter)
     this.#reconciler = reconciler
-    this.#finishDeletions(informer, states, reconciler)
-    this.#warnAboutOrphans(informer, states, onHost)
-    const enqueue = ({ namespace, name }: Item) => this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name }) // prettier-ignore
+    const startup = { virtualClusters: informer, states, log }
+    for (const deletion of resumeDeletions(startup, reconciler, this.#services, this.#stopping.signal))
+      this.#queue.trackDeletion(deletion)
+    warnAboutOrphans(startup, onHost)
     const changes = informer.onEvent((event) => {
       statusWriter.observe(event.object)
-      const { namespace, name } = event.object.metadata
       const own = {
         [STATE_ANNOTATION]: reconciler.tracker.getStateId(getUid(event.object)),
         [MANAGER_ANNOTATION]: this.#elector.namespace,
@@ -237,23 +229,24 @@ export class Manager {
         [TRANSFER_ANNOTATION]: undefined,
       }
       if (event.type === 'update' && !needsReconcile(event.old, event.object, own)) return
-      enqueue({ namespace: namespace!, name: name! })
+      this.enqueue(toOwner(event.object))
     })
     this.#unsubscribe.push(
       changes,
       this.#services.onChange((owner) => {
-        if (informer.get(owner.namespace, owner.name) !== undefined) enqueue(owner)
+        if (informer.get(owner.namespace, owner.name) !== undefined) this.enqueue(owner)
       }),
       watchKubeconfigs(this.#host, (owner, text) => {
         const object = informer.get(owner.namespace, owner.name)
-        if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) enqueue(owner)
+        if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) this.enqueue(owner)
       }),
     )
     this.#unsubscribe.push(
       every(this.#options.clock, AUDIT_CLEANUP_INTERVAL_MS, () => void this.#removeExpiredAuditLogs(informer)),
     )
     void this.#removeExpiredAuditLogs(informer)
-    for (let i = 0; i < (this.#options.workers ?? 64); i++) this.#workers.push(this.#work(reconciler))
+    const leaseDurationMs = this.#elector.leaseDurationMs
+    this.#queue.start(this.#options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
     this.#unsubscribe.push(this.#startUsageUpdates(informer, reconciler, statusWriter))
     this.#provider.start()
   }
@@ -329,8 +322,7 @@ export class Manager {
       syncer: this.syncer,
       now,
       signal: this.#stopping.signal,
-      requeue: ({ metadata: { namespace = '', name = '' } }, delayMs) =>
-        this.#queue.addAfter(`${namespace}/${name}`, 'virtualcluster', { namespace, name }, delayMs),
+      requeue: (object, delayMs) => this.#queue.addAfter(toOwner(object), delayMs),
       event: (object, type, reason, message) =>
         void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
     })
@@ -338,7 +330,7 @@ export class Manager {
 
   /** Resolves when a VirtualCluster's reconciliation is neither due nor in progress. Delayed retries do not count. */
   settled(namespace: string, name: string): Promise<void> {
-    return this.#queue.settled(`${namespace}/${name}`)
+    return this.#queue.settled({ namespace, name })
   }
 
   /** Stops the workers and the control planes. States and host objects are kept. */
@@ -350,7 +342,7 @@ export class Manager {
     this.#stopping.abort(new Error('the manager is stopping'))
     await this.#transfers.close()
     await this.#provider.stop()
-    await Promise.all([...this.#workers, ...this.#deletions])
+    await this.#queue.drained()
     await this.syncer.stop()
     await this.#dns.closeAll()
     await Promise.all(Object.values(this.#options.engines).map((engine) => engine.close()))
@@ -385,8 +377,8 @@ export class Manager {
   }
 
   /** Reconciles a virtual cluster again. */
-  enqueue({ namespace, name }: Item): void {
-    this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name })
+  enqueue(owner: Owner): void {
+    this.#queue.add(owner)
   }
 
   #findByStateId(state: StateId): VirtualCluster | undefined {
@@ -398,121 +390,11 @@ export class Manager {
     const object = this.#findByStateId(toStateId(state))
     if (object === undefined) return
     this.#reconciler!.tracker.detach(toStateId(state))
-    const { namespace, name } = object.metadata
-    this.#queue.addAfter(
-      `${namespace!}/${name!}`,
-      'virtualcluster',
-      { namespace: namespace!, name: name! },
-      RESTART_DELAY_MS,
-    )
+    this.#queue.addAfter(toOwner(object), RESTART_DELAY_MS)
   }
 
   #enqueueByUid(uid: ObjectUid): void {
     const object = this.#informer?.list().find((vc) => vc.metadata.uid === uid)
-    if (object === undefined) return
-    const { namespace, name } = object.metadata
-    this.#queue.add(`${namespace!}/${name!}`, 'virtualcluster', { namespace: namespace!, name: name! })
+    if (object !== undefined) this.enqueue(toOwner(object))
   }
-
-  /** Resumes interrupted deletions whose VirtualCluster no longer exists. */
-  #finishDeletions(informer: Informer<VirtualCluster>, states: StateRegistry, reconciler: Reconciler): void {
-    const { log } = this.#options
-    const waiting = new Set(
-      informer
-        .list()
-        .filter((vc) => vc.metadata.deletionTimestamp !== undefined)
-        .map(keyOf),
-    )
-    for (const tombstone of states.tombstones) {
-      if (waiting.has(tombstone.of)) continue
-      const { id, of } = tombstone
-      log.info(`resuming the deletion of virtual cluster ${of}`, { id })
-      const [namespace, name] = of.split('/') as [string, string]
-      const finish = async () => {
-        await reconciler.finishDeletion(tombstone)
-        // A new VirtualCluster with the same name reuses the Services.
-        if (informer.get(namespace, name) === undefined) await this.#services.remove({ namespace, name })
-      }
-      const step = finish().catch((error: unknown) => {
-        if (!this.#stopping.signal.aborted) log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) }) // prettier-ignore
-      })
-      this.#deletions.add(step)
-      void step.then(() => this.#deletions.delete(step))
-    }
-  }
-
-  /** Warns about host objects of unknown states. They may be another manager's, so they are never deleted. */
-  #warnAboutOrphans(
-    informer: Informer<VirtualCluster>,
-    states: StateRegistry,
-    onHost: ReadonlyMap<string, ReadonlySet<string>>,
-  ): void {
-    const known = new Set(informer.list().flatMap((vc) => [keyOf(vc), vc.metadata.uid!, vc.metadata.annotations?.[STATE_ANNOTATION]])) // prettier-ignore
-    for (const { id } of states.tombstones) known.add(id)
-    for (const [id, owners] of onHost) {
-      if (known.has(id) || [...owners].some((of) => known.has(of))) continue
-      this.#options.log.warn(
-        `the host has objects of a virtual cluster that does not exist: recreate the VirtualCluster to adopt them, or delete the objects with the label ${labels.cluster}=${id}`,
-        { virtualCluster: [...owners].join() },
-      )
-    }
-  }
-
-  async #work(reconciler: Reconciler): Promise<void> {
-    for (;;) {
-      const taken = await this.#queue.take()
-      if (taken === undefined) return
-      const object = this.#informer!.get(taken.item.namespace, taken.item.name)
-      const step = this.#process(reconciler, taken, object)
-      if (object !== undefined && object.metadata.deletionTimestamp === undefined) await step
-      else {
-        this.#deletions.add(step)
-        void step.then(() => this.#deletions.delete(step))
-      }
-    }
-  }
-
-  /** Never rejects. */
-  async #process(reconciler: Reconciler, taken: Taken<Item>, object: VirtualCluster | undefined): Promise<void> {
-    const { flow, key, item } = taken
-    try {
-      if (object === undefined) {
-        const gone = await reconciler.tracker.release(item.namespace, item.name)
-        if (gone !== undefined)
-          this.#options.log.warn(
-            `virtual cluster ${item.namespace}/${item.name} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,
-            { id: gone },
-          )
-      } else if ((await reconciler.reconcile(object)) === 'requeue-after-lease')
-        this.#queue.addAfter(flow, key, item, this.#elector.leaseDurationMs)
-      this.#queue.forget(flow, key)
-    } catch (error) {
-      if (this.#stopping.signal.aborted) return
-      this.#options.log.warn(`virtual cluster ${item.namespace}/${item.name} is not ready yet`, {
-        error: error instanceof Error ? error.message : String(error),
-      })
-      this.#queue.retry(flow, key, item)
-    } finally {
-      taken.done()
-    }
-  }
-}
-
-/**
- * Whether an update needs a reconciliation. This manager's own writes and the status updates of other managers do not.
- *
- * @param own the values that the annotations have when this manager wrote them
- */
-function needsReconcile(
-  old: VirtualCluster,
-  now: VirtualCluster,
-  own: Readonly<Record<string, string | undefined>>,
-): boolean {
-  const [before, after] = [old.metadata.annotations, now.metadata.annotations]
-  return (
-    !equalJson(old.spec, now.spec) ||
-    old.metadata.labels?.[CLUSTER_NAME_LABEL] !== now.metadata.labels?.[CLUSTER_NAME_LABEL] ||
-    old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp ||
-    Object.keys(own).some((key) => after?.[key] !== before?.[key] && after?.[key] !== own[key])
-  )
 }

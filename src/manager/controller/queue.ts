@@ -1,0 +1,131 @@
+/** The work queue of VirtualClusters, and the workers that pass them to the reconciler. */
+import type { Informer } from '../../client/contract.ts'
+import type { FairQueue, Taken } from '../../client/queue.ts'
+import type { Log } from '../../controllers/contract.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import { CLUSTER_NAME_LABEL, type VirtualCluster } from '../api/virtual-cluster.ts'
+import type { Reconciler } from './reconciler.ts'
+
+export interface ReconcileQueueOptions {
+  readonly queue: FairQueue<Owner>
+  readonly log: Log
+  /** Aborted when the manager stops. */
+  readonly signal: AbortSignal
+}
+
+export interface WorkerContext {
+  readonly reconciler: Reconciler
+  readonly virtualClusters: Informer<VirtualCluster>
+  readonly leaseDurationMs: number
+}
+
+/** Each VirtualCluster is a flow of the queue, with this one key. */
+const KEY = 'virtualcluster'
+const toFlow = ({ namespace, name }: Owner): string => `${namespace}/${name}`
+
+export const toOwner = ({ metadata }: VirtualCluster): Owner => ({
+  namespace: metadata.namespace!,
+  name: metadata.name!,
+})
+
+export class ReconcileQueue {
+  readonly #options: ReconcileQueueOptions
+  readonly #workers: Promise<void>[] = []
+  /** Deletions in progress. They wait for pods to terminate, so they run outside the workers. */
+  readonly #deletions = new Set<Promise<void>>()
+
+  constructor(options: ReconcileQueueOptions) {
+    this.#options = options
+  }
+
+  add({ namespace, name }: Owner): void {
+    this.#options.queue.add(toFlow({ namespace, name }), KEY, { namespace, name })
+  }
+
+  addAfter(owner: Owner, delayMs: number): void {
+    this.#options.queue.addAfter(toFlow(owner), KEY, owner, delayMs)
+  }
+
+  settled(owner: Owner): Promise<void> {
+    return this.#options.queue.settled(toFlow(owner))
+  }
+
+  start(workers: number, context: WorkerContext): void {
+    for (let i = 0; i < workers; i++) this.#workers.push(this.#work(context))
+  }
+
+  /** Makes {@link drained} wait for a deletion, which must not reject. */
+  trackDeletion(deletion: Promise<void>): void {
+    this.#deletions.add(deletion)
+    void deletion.then(() => this.#deletions.delete(deletion))
+  }
+
+  close(): void {
+    this.#options.queue.close()
+  }
+
+  /** Resolves after {@link close}, when the reconciliations and deletions in progress have finished. */
+  async drained(): Promise<void> {
+    await Promise.all([...this.#workers, ...this.#deletions])
+  }
+
+  async #work(context: WorkerContext): Promise<void> {
+    for (;;) {
+      const taken = await this.#options.queue.take()
+      if (taken === undefined) return
+      const object = context.virtualClusters.get(taken.item.namespace, taken.item.name)
+      const step = this.#process(context, taken, object)
+      if (object !== undefined && object.metadata.deletionTimestamp === undefined) await step
+      else this.trackDeletion(step)
+    }
+  }
+
+  /** Never rejects. */
+  async #process(
+    { reconciler, leaseDurationMs }: WorkerContext,
+    taken: Taken<Owner>,
+    object: VirtualCluster | undefined,
+  ): Promise<void> {
+    const { queue, log, signal } = this.#options
+    const { flow, key, item } = taken
+    try {
+      if (object === undefined) {
+        const gone = await reconciler.tracker.release(item.namespace, item.name)
+        if (gone !== undefined)
+          log.warn(
+            `virtual cluster ${flow} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,
+            { id: gone },
+          )
+      } else if ((await reconciler.reconcile(object)) === 'requeue-after-lease') this.addAfter(item, leaseDurationMs)
+      queue.forget(flow, key)
+    } catch (error) {
+      if (signal.aborted) return
+      log.warn(`virtual cluster ${flow} is not ready yet`, {
+        error: error instanceof Error ? error.message : String(error),
+      })
+      queue.retry(flow, key, item)
+    } finally {
+      taken.done()
+    }
+  }
+}
+
+/**
+ * Whether an update needs a reconciliation. This manager's own writes and the status updates of other managers do not.
+ *
+ * @param own the values that the annotations have when this manager wrote them
+ */
+export function needsReconcile(
+  old: VirtualCluster,
+  now: VirtualCluster,
+  own: Readonly<Record<string, string | undefined>>,
+): boolean {
+  const [before, after] = [old.metadata.annotations, now.metadata.annotations]
+  return (
+    !equalJson(old.spec, now.spec) ||
+    old.metadata.labels?.[CLUSTER_NAME_LABEL] !== now.metadata.labels?.[CLUSTER_NAME_LABEL] ||
+    old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp ||
+    Object.keys(own).some((key) => after?.[key] !== before?.[key] && after?.[key] !== own[key])
+  )
+}

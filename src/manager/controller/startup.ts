@@ -1,0 +1,63 @@
+/** Handles what earlier processes left behind, once at the start of a manager. */
+import type { Informer } from '../../client/contract.ts'
+import type { Log } from '../../controllers/contract.ts'
+import { labels } from '../../syncer/identity.ts'
+import { STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import type { ControlPlaneServices } from '../networking/host-services.ts'
+import { keyOf, type StateRegistry, type Tombstone } from '../state/registry.ts'
+import type { Reconciler } from './reconciler.ts'
+
+export interface StartupContext {
+  readonly virtualClusters: Informer<VirtualCluster>
+  readonly states: StateRegistry
+  readonly log: Log
+}
+
+/** Resumes interrupted deletions whose VirtualCluster no longer exists. The returned promises never reject. */
+export function resumeDeletions(
+  { virtualClusters, states, log }: StartupContext,
+  reconciler: Reconciler,
+  services: ControlPlaneServices,
+  stopping: AbortSignal,
+): Promise<void>[] {
+  const terminating = new Set(
+    virtualClusters
+      .list()
+      .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+      .map(keyOf),
+  )
+  const resume = async (tombstone: Tombstone): Promise<void> => {
+    const { id, of } = tombstone
+    log.info(`resuming the deletion of virtual cluster ${of}`, { id })
+    const [namespace, name] = of.split('/') as [string, string]
+    try {
+      await reconciler.finishDeletion(tombstone)
+      // A new VirtualCluster with the same name reuses the Services.
+      if (virtualClusters.get(namespace, name) === undefined) await services.remove({ namespace, name })
+    } catch (error) {
+      if (!stopping.aborted)
+        log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) })
+    }
+  }
+  return states.tombstones.filter(({ of }) => !terminating.has(of)).map(resume)
+}
+
+/** Warns about host objects of unknown states. They may be another manager's, so they are never deleted. */
+export function warnAboutOrphans(
+  { virtualClusters, states, log }: StartupContext,
+  onHost: ReadonlyMap<string, ReadonlySet<string>>,
+): void {
+  const known = new Set(
+    virtualClusters
+      .list()
+      .flatMap((object) => [keyOf(object), object.metadata.uid!, object.metadata.annotations?.[STATE_ANNOTATION]]),
+  )
+  for (const { id } of states.tombstones) known.add(id)
+  for (const [id, owners] of onHost) {
+    if (known.has(id) || [...owners].some((of) => known.has(of))) continue
+    log.warn(
+      `the host has objects of a virtual cluster that does not exist: recreate the VirtualCluster to adopt them, or delete the objects with the label ${labels.cluster}=${id}`,
+      { virtualCluster: [...owners].join() },
+    )
+  }
+}
