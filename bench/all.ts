@@ -63,7 +63,7 @@ for (const { title, command } of RUNS) {
       r.goal === undefined
         ? ''
         : `${r.goal.sign === '<=' ? '≤' : '≥'} ${r.goal.value} ${meetsGoal(r) ? '' : '**missed**'}`
-    text += `| ${r.name} | ${format(r.value)} ${r.unit} | ${goal} | ${r.beside ?? ''} |\n`
+    text += `| ${r.name} | ${format(r.value)} ${r.unit} | ${goal} | ${r.comparison ?? ''} |\n`
   }
   text += '\n'
 }

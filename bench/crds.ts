@@ -129,8 +129,8 @@ async function untilServed(session: Session, path: string): Promise<void> {
   }
 }
 
-async function measure(who: ServerKind): Promise<Figures> {
-  await using server = await startServer(who, flags)
+async function measure(serverKind: ServerKind): Promise<Figures> {
+  await using server = await startServer(serverKind, flags)
   const session = new Session(server.kubeconfig)
   await session.must('/apis')
   await pause(1000)
@@ -207,21 +207,21 @@ const LINES: readonly { of: keyof Figures; what: string; unit: string; most?: nu
 
 build()
 const results = new Map<ServerKind, Figures>()
-for (const who of values.only.split(',') as ServerKind[]) {
-  const figures = await measure(who)
-  results.set(who, figures)
-  process.stderr.write(`${who}: ${JSON.stringify(figures)}\n`)
+for (const serverKind of values.only.split(',') as ServerKind[]) {
+  const figures = await measure(serverKind)
+  results.set(serverKind, figures)
+  process.stderr.write(`${serverKind}: ${JSON.stringify(figures)}\n`)
 }
 const real = results.get('real')
-for (const [who, figures] of results) {
-  if (who === 'real') continue
+for (const [serverKind, figures] of results) {
+  if (serverKind === 'real') continue
   for (const { of, what, unit, most } of LINES) {
     report({
-      name: `${what} (${who})`,
+      name: `${what} (${serverKind})`,
       value: figures[of],
       unit,
       ...(most === undefined ? {} : { goal: { sign: '<=', value: most } }),
-      ...(real === undefined ? {} : { beside: `kube-apiserver ${real[of].toFixed(1)} ${unit}` }),
+      ...(real === undefined ? {} : { comparison: `kube-apiserver ${real[of].toFixed(1)} ${unit}` }),
     })
   }
 }

@@ -52,14 +52,14 @@ try {
     name: 'the same where no process waits: the first of a manager, or several at once',
     value: percentile(times.anew.slice(1), 0.5),
     unit: 'ms',
-    beside: `the very first, which compiles the program, ${times.anew[0]!.toFixed(0)} ms`,
+    comparison: `the very first, which compiles the program, ${times.anew[0]!.toFixed(0)} ms`,
   })
   report({
     name: 'resident memory of a dedicated process, idle',
     value: percentile(sizes.used, 0.5),
     unit: 'MiB',
     goal: { sign: '<=', value: 75 },
-    beside: `the one that waits ${percentile(sizes.spare, 0.5).toFixed(0)} MiB`,
+    comparison: `the one that waits ${percentile(sizes.spare, 0.5).toFixed(0)} MiB`,
   })
 } finally {
   await host[Symbol.asyncDispose]()

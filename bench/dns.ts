@@ -25,7 +25,7 @@ const AT_ONCE = 8
 const LOST = 200
 
 /** A and AAAA queries for each name, as resolvers send them. */
-const questions = Array.from({ length: 1000 }, (_, i) => names(i))
+const queries = Array.from({ length: 1000 }, (_, i) => names(i))
   .flat()
   .flatMap((name) => ['A', 'AAAA'].map((type) => buildQuery(name, type)))
 
@@ -44,25 +44,25 @@ function cpuOf(pid: number): number {
 
 /** Sends queries as fast as responses arrive. */
 async function load(port: number, pid: number): Promise<Load> {
-  let [answers, turn, isOver] = [0, 0, false]
+  let [answers, next, isOver] = [0, 0, false]
   const sockets = Array.from({ length: SOCKETS }, () => {
     const socket = createSocket('udp4')
     let heard = performance.now()
-    const ask = (): void => socket.send(questions[turn++ % questions.length]!)
-    const askAll = (): void => {
-      for (let i = 0; i < AT_ONCE; i++) ask()
+    const sendQuery = (): void => socket.send(queries[next++ % queries.length]!)
+    const sendAll = (): void => {
+      for (let i = 0; i < AT_ONCE; i++) sendQuery()
     }
     socket.on('message', () => {
       answers++
       heard = performance.now()
-      if (!isOver) ask()
+      if (!isOver) sendQuery()
     })
     // It listens a moment later.
     socket.on('error', () => undefined)
     const timer = setInterval(() => {
-      if (performance.now() - heard > LOST) askAll()
+      if (performance.now() - heard > LOST) sendAll()
     }, LOST)
-    socket.connect(port, '127.0.0.1', askAll)
+    socket.connect(port, '127.0.0.1', sendAll)
     return () => {
       clearInterval(timer)
       socket.close()
@@ -110,5 +110,5 @@ report({
   value: own.answers,
   unit: '/s',
   goal: { sign: '>=', value: 20_000 },
-  ...(other !== undefined && { beside: `CoreDNS ${format(other.answers)} /s, ${format(other.memory)} MiB` }),
+  ...(other !== undefined && { comparison: `CoreDNS ${format(other.answers)} /s, ${format(other.memory)} MiB` }),
 })

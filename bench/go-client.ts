@@ -29,8 +29,8 @@ interface Figures {
 const program = goProgram('load')
 if (program === undefined) throw new Error('it needs Go')
 
-async function measure(who: ServerKind): Promise<readonly Figures[]> {
-  await using server = await startServer(who)
+async function measure(serverKind: ServerKind): Promise<readonly Figures[]> {
+  await using server = await startServer(serverKind)
   const session = new Session(server.kubeconfig)
   await prepare(session, NAMESPACES)
   session.close()
@@ -39,7 +39,7 @@ async function measure(who: ServerKind): Promise<readonly Figures[]> {
     const file = join(dir, 'kubeconfig')
     writeFileSync(file, server.kubeconfig, { mode: 0o600 })
     const client = spawnSync(program!, ['-kubeconfig', file, '-pods', PODS, ...NAMESPACES], { encoding: 'utf8' })
-    if (client.status !== 0) throw new Error(`the client at ${who} failed: ${client.stderr}`)
+    if (client.status !== 0) throw new Error(`the client at ${serverKind} failed: ${client.stderr}`)
     const lines = client.stdout.trim().split('\n')
     return lines.map((line) => JSON.parse(line) as Figures)
   } finally {
@@ -60,7 +60,7 @@ const compare = (name: string, ours: number, theirs: number, unit: string, goal?
     value: unit === 'ms' ? theirs / ours : ours / theirs,
     unit: '× real',
     ...(goal !== undefined && { goal: { sign: '>=', value: goal } }),
-    beside: `${ours.toPrecision(4)} ${unit}, real ${theirs.toPrecision(4)} ${unit}`,
+    comparison: `${ours.toPrecision(4)} ${unit}, real ${theirs.toPrecision(4)} ${unit}`,
   })
 for (const [what, of] of [
   ['pod creates', 'creates'],

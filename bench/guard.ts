@@ -32,7 +32,7 @@ import { pause, readRss } from './report.ts'
 type Costs = Record<string, Record<string, number>>
 
 const MEASURE = join(import.meta.dirname, 'guard.json')
-const DEARER = 1.1
+const MAX_COST_RATIO = 1.1
 /** Absolute differences up to these values are noise, regardless of their relative size. */
 const NOISE: Readonly<Record<string, number>> = {
   writes: 0.05,
@@ -102,7 +102,7 @@ async function until<T extends KubeObject>(
 
 async function virtualClusters(host: HostCluster, costs: Costs): Promise<void> {
   const manager = await host.manager()
-  const made: VirtualCluster[] = []
+  const created: VirtualCluster[] = []
   costs['a virtual cluster'] = await each(50, async (prefix, count) => {
     for (let i = 0; i < count; i++)
       await host.client.create(resources.virtualclusters, { metadata: { name: `${prefix}-${i}`, ...at } })
@@ -111,10 +111,10 @@ async function virtualClusters(host: HostCluster, costs: Costs): Promise<void> {
     )
     // Each cluster reports that it is running.
     await until(host.client, resources.events, count, (event) => event['involvedObject'].name.startsWith(prefix))
-    made.push(...host.client.informer<VirtualCluster>(resources.virtualclusters).list())
+    created.push(...host.client.informer<VirtualCluster>(resources.virtualclusters).list())
   })
   costs['its first use'] = await each(50, async (prefix, count) => {
-    for (const { metadata } of made.filter((one) => one.metadata.name!.startsWith(prefix)).slice(0, count))
+    for (const { metadata } of created.filter((one) => one.metadata.name!.startsWith(prefix)).slice(0, count))
       await manager.controlPlane(metadata.uid!)!.admin.get(resources.namespaces, 'default')
   })
 }
@@ -190,23 +190,23 @@ async function requests({ kubeconfig }: TestCluster): Promise<void> {
 }
 
 /** Measures a quiet tenant's pod latency as the number of a greedy tenant's writes that happen in the meantime. */
-async function beside(
+async function measureAlongside(
   host: HostCluster,
-  make: (greedy: TestCluster) => Promise<void>,
+  create: (greedy: TestCluster) => Promise<void>,
 ): Promise<Record<string, number>> {
   await using quiet = await createVirtualCluster({ host, name: 'quiet' })
   await using greedy = await createVirtualCluster({ host, name: 'greedy' })
   const many = greedy.client.informer(resources.pods)
-  const made = (): number => many.list('default').length
+  const created = (): number => many.list('default').length
   const one = async (count: number): Promise<void> => {
     await quiet.client.create(resources.pods, pod(`few-${count}`), at)
     await until(quiet.client, resources.pods, count + 1, isRunning)
   }
   await one(0)
   const { writes } = written
-  const storm = make(greedy)
+  const storm = create(greedy)
   let count = 0
-  while (made() < STORM * 0.75) await one(++count)
+  while (created() < STORM * 0.75) await one(++count)
   const meanwhile = (written.writes - writes) / count
   await storm
   return { 'writes meanwhile': meanwhile }
@@ -220,8 +220,8 @@ async function onDisk(costs: Costs): Promise<void> {
   const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-guard-'))
   try {
     await using host = await createCluster({ store: 'sqlite', dataDir, nodes: 10 })
-    costs['a pod beside many'] = await beside(host, requests)
-    costs['beside a Deployment'] = await beside(host, ({ client }) => deploy(client, STORM))
+    costs['a pod beside many'] = await measureAlongside(host, requests)
+    costs['beside a Deployment'] = await measureAlongside(host, ({ client }) => deploy(client, STORM))
   } finally {
     rmSync(dataDir, { recursive: true, force: true })
   }
@@ -238,8 +238,8 @@ async function measure(): Promise<Costs> {
   return costs
 }
 
-function isDearer(how: string, value: number, before: number | undefined): boolean {
-  return before !== undefined && value > Math.max(before * DEARER, before + (NOISE[how] ?? 1024))
+function hasRegressed(how: string, value: number, before: number | undefined): boolean {
+  return before !== undefined && value > Math.max(before * MAX_COST_RATIO, before + (NOISE[how] ?? 1024))
 }
 
 const known = existsSync(MEASURE) ? (JSON.parse(readFileSync(MEASURE, 'utf8')) as Costs) : {}
@@ -247,7 +247,7 @@ const rows = (costs: Costs) =>
   Object.entries(costs).flatMap(([what, found]) =>
     Object.entries(found).map(([how, value]) => ({ what, how, value, before: known[what]?.[how] })),
   )
-const dearer = (costs: Costs) => rows(costs).filter(({ how, value, before }) => isDearer(how, value, before))
+const regressions = (costs: Costs) => rows(costs).filter(({ how, value, before }) => hasRegressed(how, value, before))
 
 const accepts = process.argv.includes('--accept')
 /** Takes the minimum of two runs, because random interference on a busy machine does not repeat. */
@@ -259,14 +259,14 @@ function least(one: Costs, other: Costs): Costs {
 }
 // The first run fills the caches that all clusters share.
 let costs = least(await measure(), await measure())
-for (let more = 0; more < 2 && !accepts && dearer(costs).length > 0; more++) costs = least(costs, await measure())
+for (let more = 0; more < 2 && !accepts && regressions(costs).length > 0; more++) costs = least(costs, await measure())
 for (const { what, how, value, before } of rows(costs)) {
-  const told = before === undefined ? '' : `  was ${before}${isDearer(how, value, before) ? '  DEARER' : ''}`
-  console.log(`${what.padEnd(24)} ${how.padEnd(16)} ${value.toFixed(1).padStart(10)}${told}`)
+  const change = before === undefined ? '' : `  was ${before}${hasRegressed(how, value, before) ? '  DEARER' : ''}`
+  console.log(`${what.padEnd(24)} ${how.padEnd(16)} ${value.toFixed(1).padStart(10)}${change}`)
 }
 if (accepts) writeFileSync(MEASURE, `${JSON.stringify(costs, undefined, 2)}\n`)
-else if (dearer(costs).length > 0) {
-  const names = dearer(costs).map(({ what, how }) => `${what} (${how})`)
+else if (regressions(costs).length > 0) {
+  const names = regressions(costs).map(({ what, how }) => `${what} (${how})`)
   console.error(`more than a tenth dearer than in bench/guard.json: ${names.join(', ')}`)
   console.error('if it is worth that, run it with --accept and give the reason in the commit')
   process.exitCode = 1

@@ -60,10 +60,10 @@ class Tenant implements Disposable {
     const stop = pods.onEvent(({ object }) => {
       if (object.metadata.name === name && isReady(object)) seen.resolve()
     })
-    const began = performance.now()
+    const startedAt = performance.now()
     await this.client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec }, at)
     await seen.promise
-    const took = performance.now() - began
+    const took = performance.now() - startedAt
     stop()
     return took
   }
@@ -77,8 +77,8 @@ class Tenant implements Disposable {
   /** Microseconds that a system call takes in a pod. */
   async call(name: string, bytes: number): Promise<number> {
     const script = `busybox time -p dd if=/dev/zero of=/dev/null bs=1 count=${bytes} 2>&1`
-    const said = await this.#kubectl.run(['exec', name, '--', 'sh', '-c', script], { timeout: 60_000 })
-    return (Number(/^real ([\d.]+)$/m.exec(said)![1]) * 1e6) / (2 * bytes)
+    const output = await this.#kubectl.run(['exec', name, '--', 'sh', '-c', script], { timeout: 60_000 })
+    return (Number(/^real ([\d.]+)$/m.exec(output)![1]) * 1e6) / (2 * bytes)
   }
 
   [Symbol.dispose](): void {
@@ -96,8 +96,8 @@ function isReady({ status }: KubeObject): boolean {
 
 /** Returns the working set per pod in MiB, as the kubelet reports it. */
 async function memory(host: Client, node: RealNode, tenant: string): Promise<number[]> {
-  const said = await host.raw('GET', `/api/v1/nodes/${node.name}/proxy/stats/summary`)
-  const { pods } = JSON.parse(said) as { pods: { podRef: { uid: string }; memory: { workingSetBytes: number } }[] }
+  const output = await host.raw('GET', `/api/v1/nodes/${node.name}/proxy/stats/summary`)
+  const { pods } = JSON.parse(output) as { pods: { podRef: { uid: string }; memory: { workingSetBytes: number } }[] }
   const { metadata } = await host.get(resources.virtualclusters, tenant, { namespace: 'tenantry' })
   const { items } = await host.list(resources.pods, { labelSelector: `tenantry.dev/cluster-uid=${metadata.uid}` })
   const uids = new Set(items.map((item) => item.metadata.uid))
@@ -108,7 +108,7 @@ async function memory(host: Client, node: RealNode, tenant: string): Promise<num
  * CPU milliseconds per synced pod, for each batch, with the `shared` profile and without isolation. Nodes are
  * simulated, because the cost of containers would hide the difference.
  */
-async function ways(): Promise<Record<'shared' | 'trusted', number[]>> {
+async function measureProfiles(): Promise<Record<'shared' | 'trusted', number[]>> {
   await using cluster = await createCluster({ nodes: 2 })
   await using shared = await createVirtualCluster({ host: cluster, name: 'shared', isolation: { profile: 'shared' } })
   await using trusted = await createVirtualCluster({ host: cluster, name: 'trusted', isolation: { profile: 'trusted' } }) // prettier-ignore
@@ -131,13 +131,13 @@ async function ways(): Promise<Record<'shared' | 'trusted', number[]>> {
 }
 
 if (findTool('runsc') === undefined) throw new Error('needs gVisor: install the package runsc')
-const { shared, trusted } = await ways()
+const { shared, trusted } = await measureProfiles()
 report({
   name: 'CPU time to sync a pod and its status: `shared` against no isolation',
   value: median(shared.map((each, batch) => each / trusted[batch]!)),
   unit: 'ratio',
   goal: { sign: '<=', value: 1.05 },
-  beside: `${median(shared).toFixed(2)} ms against ${median(trusted).toFixed(2)} ms`,
+  comparison: `${median(shared).toFixed(2)} ms against ${median(trusted).toFixed(2)} ms`,
 })
 
 await using node = await startNode()
@@ -172,7 +172,7 @@ for (const [profile, { runtime }] of profiles)
     name: `${profile} (${runtime}): pod created → Ready, p50`,
     value: median(starts.get(profile)!),
     unit: 'ms',
-    beside: `p90 ${percentile(starts.get(profile)!, 0.9).toFixed(0)} ms; straight on the host p50 ${median(starts.get('host')!).toFixed(0)} ms`,
+    comparison: `p90 ${percentile(starts.get(profile)!, 0.9).toFixed(0)} ms; straight on the host p50 ${median(starts.get('host')!).toFixed(0)} ms`,
   })
 for (const [profile] of profiles) for (let i = 0; i < KEPT; i++) await places.get(profile)!.start(`kept-${i}`)
 await pause(SETTLED)

@@ -27,7 +27,7 @@ const HOME = { namespace: 'default' }
 /** The manager's cumulative resource usage at a point in time. */
 interface Taken {
   /** Milliseconds of all threads. */
-  readonly processor: number
+  readonly cpu: number
   /** Resident MiB. */
   readonly memory: number
   /** KiB that it has read, from the host most of all. */
@@ -62,9 +62,9 @@ try {
   const rested = await taken()
   report({
     name: `a minute at rest with ${COUNT}: processor`,
-    value: (rested.processor - idle.processor) / (MINUTE / 100),
+    value: (rested.cpu - idle.cpu) / (MINUTE / 100),
     unit: '% core',
-    beside: `${rested.requests - idle.requests} requests to the host`,
+    comparison: `${rested.requests - idle.requests} requests to the host`,
   })
 
   const pods = host.informer(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
@@ -105,7 +105,7 @@ try {
     name: 'read a minute for each of them, at rest',
     value: (kept.read - joined.read) / NODES,
     unit: 'KiB',
-    beside: `all together ${((kept.processor - joined.processor) / (MINUTE / 100)).toFixed(2)} % of a core`,
+    comparison: `all together ${((kept.cpu - joined.cpu) / (MINUTE / 100)).toFixed(2)} % of a core`,
   })
   await end(more, 'SIGTERM')
 } finally {
@@ -122,9 +122,9 @@ function each(what: string, count: number, before: Taken, after: Taken, own: num
     name: `${name}: memory`,
     value: ((after.memory - before.memory) * 1024) / count,
     unit: 'KiB',
-    beside: `all together ${after.memory.toFixed(0)} MiB, at most ${most.toFixed(0)} MiB until then`,
+    comparison: `all together ${after.memory.toFixed(0)} MiB, at most ${most.toFixed(0)} MiB until then`,
   })
-  report({ name: `${name}: processor`, value: (after.processor - before.processor) / count, unit: 'ms' })
+  report({ name: `${name}: processor`, value: (after.cpu - before.cpu) / count, unit: 'ms' })
   report({ name: `${name}: requests to the host`, value: (after.requests - before.requests - own) / count, unit: '' })
   report({ name: `${name}: read`, value: (after.read - before.read) / count, unit: 'KiB' })
 }
@@ -153,5 +153,5 @@ async function taken(): Promise<Taken> {
   let requests = 0
   for (const [, labels, count] of metrics.matchAll(/^apiserver_request_total\{(.*)\} (\S+)$/gm))
     if (!labels!.includes('verb="WATCH"')) requests += Number(count)
-  return { processor: (Number(fields[11]) + Number(fields[12])) * 10, memory: readRss(pid), read, requests }
+  return { cpu: (Number(fields[11]) + Number(fields[12])) * 10, memory: readRss(pid), read, requests }
 }

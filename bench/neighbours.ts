@@ -40,7 +40,7 @@ class Program {
     return value as string
   }
 
-  async ask(text: string): Promise<string> {
+  async send(text: string): Promise<string> {
     this.process.stdin.write(`${text}\n`)
     return this.line()
   }
@@ -52,30 +52,30 @@ class Program {
   }
 }
 
-let toldOfLoad = ''
+let loadNote = ''
 const server = new Program('server.ts')
 const load = new Program('load.ts')
 const echo = new Program('echo.ts')
-const floor = await startBaseline(Number(await echo.line()))
+const baseline = await startBaseline(Number(await echo.line()))
 try {
   const { loaded, ...others } = JSON.parse(await server.line()) as Record<'loaded' | 'quiet' | 'apart', string>
   const [connection, apart] = [open(others.quiet, 'h2'), open(others.apart, 'h2')]
   const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'small' }, data: { a: 'b' } })
   const path = '/api/v1/namespaces/default/configmaps'
   for (const one of [connection, apart])
-    await one.ask({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body })
-  if ((await load.ask(JSON.stringify(loaded))) !== 'idle')
-    toldOfLoad = ', chrt did not work: the load keeps the processor from the server'
+    await one.send({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body })
+  if ((await load.send(JSON.stringify(loaded))) !== 'idle')
+    loadNote = ', chrt did not work: the load keeps the processor from the server'
   apart.close()
   for (const atOnce of AT_ONCE) {
     // A server ends a connection that has been idle for as long as one of these may take.
-    const anew = open(others.apart, 'h2')
-    await measure(connection, atOnce, anew)
-    anew.close()
+    const newConnection = open(others.apart, 'h2')
+    await measure(connection, atOnce, newConnection)
+    newConnection.close()
   }
   connection.close()
 } finally {
-  floor.close()
+  baseline.close()
   await echo.end()
   await load.end()
   await server.end()
@@ -83,33 +83,35 @@ try {
 
 async function measure(connection: Connection, atOnce: number, apart: Connection): Promise<void> {
   const busy = percentile(await gets(connection, atOnce, 2), 0.5)
-  const trips = atOnce === 1 ? { floor, alone: [] as number[], beside: [] as number[] } : undefined
-  const dedicated = { alone: [] as number[], beside: [] as number[] }
+  const trips = atOnce === 1 ? { baseline, alone: [] as number[], underLoad: [] as number[] } : undefined
+  const dedicated = { alone: [] as number[], underLoad: [] as number[] }
   const alone: number[] = []
-  const beside: number[] = []
+  const underLoad: number[] = []
   for (let round = 0; round < ROUNDS; round++) {
     const a = await gets(connection, atOnce, SECONDS)
-    trips?.alone.push(...(await trips.floor.trips(SECONDS / 2, busy)))
+    trips?.alone.push(...(await trips.baseline.trips(SECONDS / 2, busy)))
     if (trips !== undefined) dedicated.alone.push(...(await gets(apart, 1, SECONDS / 2)))
     load.process.stdin.write('start\n')
     await pause(500)
     const b = await gets(connection, atOnce, SECONDS)
-    trips?.beside.push(...(await trips.floor.trips(SECONDS / 2, busy)))
-    if (trips !== undefined) dedicated.beside.push(...(await gets(apart, 1, SECONDS / 2)))
-    const counts = await load.ask('stop')
+    trips?.underLoad.push(...(await trips.baseline.trips(SECONDS / 2, busy)))
+    if (trips !== undefined) dedicated.underLoad.push(...(await gets(apart, 1, SECONDS / 2)))
+    const counts = await load.send('stop')
     await pause(500)
     alone.push(...a)
-    beside.push(...b)
+    underLoad.push(...b)
     if (process.env['BENCH_JSON'] === '1') continue
-    process.stdout.write(`${atOnce} at once, round ${round}: alone ${line(a)}; beside ${line(b)}; load: ${counts}\n`)
+    process.stdout.write(
+      `${atOnce} at once, round ${round}: alone ${line(a)}; under load ${line(b)}; load: ${counts}\n`,
+    )
   }
-  const ratio = percentile(beside, 0.99) / percentile(alone, 0.99)
-  const all = `alone ${line(alone)}; beside ${line(beside)}`
+  const ratio = percentile(underLoad, 0.99) / percentile(alone, 0.99)
+  const all = `alone ${line(alone)}; under load ${line(underLoad)}`
   const name = `p99 of gets of one tenant, ${atOnce} at once, beside a loaded one, against alone`
   if (trips === undefined)
-    return report({ name, value: ratio, unit: 'ratio', goal: { sign: '<=', value: 3 }, beside: all })
+    return report({ name, value: ratio, unit: 'ratio', goal: { sign: '<=', value: 3 }, comparison: all })
   // The baseline: the same comparison when only the machine is shared.
-  const [a, b] = [trips.alone, trips.beside].map((times) => percentile(times, 0.99))
+  const [a, b] = [trips.alone, trips.underLoad].map((times) => percentile(times, 0.99))
   // That it is less is chance: a load makes no machine faster.
   const shared = Math.max(1, b! / a!)
   report({
@@ -117,13 +119,13 @@ async function measure(connection: Connection, atOnce: number, apart: Connection
     value: ratio / shared,
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
-    beside: `${all}, ratio ${ratio.toFixed(1)}; the machine: p99 ${a!.toFixed(2)}, beside ${b!.toFixed(2)} ms, ratio ${shared.toFixed(1)}${toldOfLoad}`,
+    comparison: `${all}, ratio ${ratio.toFixed(1)}; the machine: p99 ${a!.toFixed(2)}, beside ${b!.toFixed(2)} ms, ratio ${shared.toFixed(1)}${loadNote}`,
   })
   report({
     name: 'the same of a tenant with a process of its own',
-    value: percentile(dedicated.beside, 0.99) / percentile(dedicated.alone, 0.99) / shared,
+    value: percentile(dedicated.underLoad, 0.99) / percentile(dedicated.alone, 0.99) / shared,
     unit: 'ratio',
-    beside: `alone ${line(dedicated.alone)}; beside ${line(dedicated.beside)}`,
+    comparison: `alone ${line(dedicated.alone)}; under load ${line(dedicated.underLoad)}`,
   })
 }
 
@@ -134,7 +136,7 @@ async function gets(connection: Connection, atOnce: number, seconds: number): Pr
     Array.from({ length: atOnce }, async () => {
       while (performance.now() < end) {
         const started = performance.now()
-        const { status } = await connection.ask({ method: 'GET', path: PATH })
+        const { status } = await connection.send({ method: 'GET', path: PATH })
         if (status !== 200) throw new Error(`get answered ${status}`)
         times.push(performance.now() - started)
       }

@@ -24,7 +24,7 @@ const SANDBOXES = Number(process.argv[2] ?? 30)
 const SERVICES = 100
 const ENDPOINTS = 100
 const CHANGES = 20
-const LED = { 'tenantry.dev/services': 'node' }
+const NODE_AGENT_LABELS = { 'tenantry.dev/services': 'node' }
 
 const started: (() => void)[] = []
 const run = (program: string, args: readonly string[]) => {
@@ -52,9 +52,9 @@ async function oneSandbox(): Promise<void> {
   const place = new NetworkNamespace(`/proc/${await sandbox()}/ns/net`, 'pod')
   const times: number[] = []
   for (let i = 0; i < CHANGES; i++) {
-    const began = performance.now()
+    const startedAt = performance.now()
     await place.apply(rules)
-    times.push(performance.now() - began)
+    times.push(performance.now() - startedAt)
   }
   place.close()
   report({
@@ -62,12 +62,12 @@ async function oneSandbox(): Promise<void> {
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 50 },
-    beside: `slowest ${percentile(times, 1).toFixed(0)} ms`,
+    comparison: `slowest ${percentile(times, 1).toFixed(0)} ms`,
   })
 }
 
 const podOf = (name: string): KubeObject => ({
-  metadata: { name, labels: LED, annotations: { 'tenantry.dev/cluster': CLUSTER } },
+  metadata: { name, labels: NODE_AGENT_LABELS, annotations: { 'tenantry.dev/cluster': CLUSTER } },
   spec: { nodeName: 'node', automountServiceAccountToken: false, containers: [{ name: 'main', image: 'none' }] },
 })
 
@@ -77,7 +77,7 @@ async function wholeNode(dir: string): Promise<void> {
   await host.client.create(resources.namespaces, { metadata: { name: 'host' } })
   const marked = (object: KubeObject): KubeObject => ({
     ...object,
-    metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...LED } },
+    metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...NODE_AGENT_LABELS } },
   })
   for (let i = 0; i < SERVICES; i++) {
     const service = marked(buildHostService(`s${i}`, [`10.96.1.${i + 1}`]))
@@ -110,18 +110,18 @@ async function wholeNode(dir: string): Promise<void> {
   for (let i = 0; i < CHANGES; i++) {
     await pause(100)
     ;[heard, all] = [0, Promise.withResolvers<void>()]
-    const began = Date.now()
+    const startedAt = Date.now()
     const body = { endpoints: endpoints(i, ENDPOINTS - 1) }
     await host.client.patch(resources.endpointslices, `s${i}`, { type: 'merge', body }, where)
     await all.promise
-    times.push(last - began)
+    times.push(last - startedAt)
   }
   report({
     name: `a change in force in all ${SANDBOXES} sandboxes of a node`,
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 200 },
-    beside: `slowest ${percentile(times, 1).toFixed(0)} ms`,
+    comparison: `slowest ${percentile(times, 1).toFixed(0)} ms`,
   })
   report({
     name: `resident memory with ${SERVICES * ENDPOINTS} endpoints of one tenant`,

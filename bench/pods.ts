@@ -54,13 +54,13 @@ async function steady(): Promise<void> {
   const through = await atRate(places, 500, 50)
   for (const place of places) await place.clear()
   await dispose(all)
-  const beside = `tenant mean ${mean(through).toFixed(1)} p99 ${percentile(through, 0.99).toFixed(1)} ms, host mean ${mean(alone).toFixed(1)} p99 ${percentile(alone, 0.99).toFixed(1)} ms`
+  const comparison = `tenant mean ${mean(through).toFixed(1)} p99 ${percentile(through, 0.99).toFixed(1)} ms, host mean ${mean(alone).toFixed(1)} p99 ${percentile(alone, 0.99).toFixed(1)} ms`
   report({
     name: 'steady 50 pods/s over 10 tenants: added create → Running, mean',
     value: mean(through) - mean(alone),
     unit: 'ms',
     goal: { sign: '<=', value: 5 },
-    beside,
+    comparison,
   })
   report({
     name: 'steady 50 pods/s over 10 tenants: added create → Running, p99',
@@ -98,24 +98,24 @@ async function burst(count: number, over: number): Promise<void> {
   for (const place of places) await place.clear()
   await dispose(all)
   const name = `burst of ${count} pods in ${over} ${over === 1 ? 'tenant' : 'tenants'}`
-  report({ name: `${name}: pods/s`, value: through.rate, unit: '/s', beside: `host ${alone.rate.toFixed(0)}/s` })
+  report({ name: `${name}: pods/s`, value: through.rate, unit: '/s', comparison: `host ${alone.rate.toFixed(0)}/s` })
   report({
     name: `${name}: create → Running p50`,
     value: through.p50,
     unit: 'ms',
-    beside: `host ${alone.p50.toFixed(0)} ms`,
+    comparison: `host ${alone.p50.toFixed(0)} ms`,
   })
   report({
     name: `${name}: create → Running p99`,
     value: through.p99,
     unit: 'ms',
-    beside: `host ${alone.p99.toFixed(0)} ms`,
+    comparison: `host ${alone.p99.toFixed(0)} ms`,
   })
   report({
     name: `${name}: processor time a pod`,
     value: through.cpu,
     unit: 'ms',
-    beside: `host ${alone.cpu.toFixed(2)} ms`,
+    comparison: `host ${alone.cpu.toFixed(2)} ms`,
   })
   report({
     name: `${name}: processor time a pod, ours alone`,
@@ -135,7 +135,7 @@ function storm({ kubeconfig }: TestVirtualCluster): Promise<unknown> {
 }
 
 /** Nine tenants create ten pods in sequence: before, during and after a tenth tenant's burst of 2,000. */
-async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promise<unknown>): Promise<void> {
+async function greedy(does: string, create: (tenant: TestVirtualCluster) => Promise<unknown>): Promise<void> {
   const all = await tenants(10, 'greedy')
   const modest = all.slice(1)
   const measure = async (round: string): Promise<number[]> => {
@@ -159,9 +159,9 @@ async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promis
   const hog = greedy.client.informer(resources.pods, { namespace: 'default' })
   const running = (): number => hog.list('default').filter((p) => p['status']?.phase === 'Running').length
   const started = performance.now()
-  const created = make(greedy)
+  const created = create(greedy)
   while (hog.list('default').length < 20) await pause(5)
-  const beside = await measure('beside')
+  const comparison = await measure('beside')
   const meanwhile = hog.list('default').length
   await created
   while (running() < 2000) await pause(50)
@@ -171,22 +171,22 @@ async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promis
   const alone = [...before, ...(await measure('after'))]
   report({
     name: `nine tenants beside one that ${does}: create → Running, mean against alone`,
-    value: mean(beside) / mean(alone),
+    value: mean(comparison) / mean(alone),
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
-    beside: `${mean(beside).toFixed(1)} ms, alone ${mean(alone).toFixed(1)} ms`,
+    comparison: `${mean(comparison).toFixed(1)} ms, alone ${mean(alone).toFixed(1)} ms`,
   })
   report({
     name: `nine tenants beside one that ${does}: create → Running, max`,
-    value: Math.max(...beside),
+    value: Math.max(...comparison),
     unit: 'ms',
-    beside: `alone ${Math.max(...alone).toFixed(1)} ms`,
+    comparison: `alone ${Math.max(...alone).toFixed(1)} ms`,
   })
   report({
     name: 'the greedy tenant: pods/s from first create to last Running',
     value: 2000 / seconds,
     unit: '/s',
-    beside: `it had made ${meanwhile} pods when the nine were done`,
+    comparison: `it had made ${meanwhile} pods when the nine were done`,
   })
   await dispose(all)
 }

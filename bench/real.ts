@@ -53,7 +53,7 @@ try {
   const most = Math.max(...bursts.map(([, over = 1]) => over))
   const tenants = await Promise.all(Array.from({ length: most }, (_, i) => tenant(`t-${i}`)))
   await one(tenants[0]!, 'one pod, idle system, the first ones of a young manager')
-  const copies = await carried()
+  const copies = await syncedTarget()
   for (const [count = 0, over = 1] of bursts) await burst(count, tenants.slice(0, over), copies)
   await one(tenants[0]!, 'one pod, idle system')
   await Promise.all(tenants.map((client) => client.close()))
@@ -68,8 +68,8 @@ function apart(): void {
   const count = availableParallelism()
   if (count < 2) return
   const half = Math.floor(count / 2)
-  const put = (pid: number, processors: string): void => {
-    execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', processors, String(pid)], { stdio: 'ignore' })
+  const put = (pid: number, cpus: string): void => {
+    execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', cpus, String(pid)], { stdio: 'ignore' })
   }
   for (const pid of Object.values(plane.pids)) put(pid, `0-${half - 1}`)
   for (const pid of [process.pid, nodes.pid!, manager.pid!]) put(pid, `${half}-${count - 1}`)
@@ -109,7 +109,7 @@ async function tenant(name: string): Promise<Client> {
 }
 
 /** Pods as the host gets them, with a label by which the manager does not know them. The one that they are like stays. */
-async function carried(): Promise<PodTargetOptions> {
+async function syncedTarget(): Promise<PodTargetOptions> {
   const client = await tenant('model')
   const place = new PodTarget(client)
   await place.create('model')
@@ -140,23 +140,23 @@ async function one(through: Client, name: string): Promise<void> {
     value: percentile(virtual, 0.5) - percentile(straight, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 5 },
-    beside: `tenant mean ${mean(virtual).toFixed(1)} ms, host mean ${mean(straight).toFixed(1)} ms`,
+    comparison: `tenant mean ${mean(virtual).toFixed(1)} ms, host mean ${mean(straight).toFixed(1)} ms`,
   })
 }
 
 async function burst(count: number, clients: readonly Client[], copies: PodTargetOptions): Promise<void> {
-  const straight = await made(count, [host])
-  const floor = count > FLOORED ? undefined : await made(count, [host], copies)
-  const before = processorTime(manager.pid!)
-  const through = await made(count, clients)
-  const ours = processorTime(manager.pid!) - before
+  const straight = await measurePods(count, [host])
+  const baseline = count > FLOORED ? undefined : await measurePods(count, [host], copies)
+  const before = cpuTime(manager.pid!)
+  const through = await measurePods(count, clients)
+  const ours = cpuTime(manager.pid!) - before
   const name = `burst of ${count} pods in ${clients.length} ${clients.length === 1 ? 'tenant' : 'tenants'}, real control plane`
   report({
     name: `${name}: pods/s against those made straight on it`,
     value: through.rate / straight.rate,
     unit: 'ratio',
     goal: { sign: '>=', value: 0.95 },
-    beside: `${through.rate.toFixed(0)} /s, straight ${straight.rate.toFixed(0)} /s with our simulated nodes`,
+    comparison: `${through.rate.toFixed(0)} /s, straight ${straight.rate.toFixed(0)} /s with our simulated nodes`,
   })
   report({
     name: `${name}: begin → Running p99, added`,
@@ -169,19 +169,19 @@ async function burst(count: number, clients: readonly Client[], copies: PodTarge
     value: ours / count,
     unit: 'ms',
     goal: { sign: '<=', value: 1 },
-    beside: `of the control plane ${through.plane.toFixed(1)} ms, for a straight one ${straight.plane.toFixed(1)} ms`,
+    comparison: `of the control plane ${through.plane.toFixed(1)} ms, for a straight one ${straight.plane.toFixed(1)} ms`,
   })
-  if (floor === undefined) return
-  const added = (floor.p99 - straight.p99) / 1000
+  if (baseline === undefined) return
+  const added = (baseline.p99 - straight.p99) / 1000
   report({
     name: `${name}: pods/s against its floor`,
-    value: through.rate / floor.rate,
+    value: through.rate / baseline.rate,
     unit: 'ratio',
-    beside: `the floor: ${(floor.rate / straight.rate).toFixed(2)} of straight pods/s, p99 + ${added.toFixed(1)} s, ${floor.plane.toFixed(1)} ms of the control plane`,
+    comparison: `the floor: ${(baseline.rate / straight.rate).toFixed(2)} of straight pods/s, p99 + ${added.toFixed(1)} s, ${baseline.plane.toFixed(1)} ms of the control plane`,
   })
 }
 
-interface Made {
+interface Measurement {
   /** Pods a second. */
   readonly rate: number
   /** Milliseconds. */
@@ -191,18 +191,18 @@ interface Made {
 }
 
 /** All pods count as requested at the start, so slow admission adds to their latency. */
-async function made(count: number, clients: readonly Client[], how?: PodTargetOptions): Promise<Made> {
+async function measurePods(count: number, clients: readonly Client[], how?: PodTargetOptions): Promise<Measurement> {
   await settled()
   const places = clients.map((client) => new PodTarget(client, how))
   const before = planeTime()
-  const began = performance.now()
+  const startedAt = performance.now()
   let next = 0
   const work = async (): Promise<void> => {
-    for (let i = next++; i < count; i = next++) await places[i % places.length]!.create(`b-${i}`, began)
+    for (let i = next++; i < count; i = next++) await places[i % places.length]!.create(`b-${i}`, startedAt)
   }
   await Promise.all(Array.from({ length: AT_ONCE }, work))
   await Promise.all(places.map((place) => place.seen(Math.floor(count / places.length))))
-  const seconds = (performance.now() - began) / 1000
+  const seconds = (performance.now() - startedAt) / 1000
   const used = planeTime() - before
   const latencies = places.flatMap((place) => place.latencies)
   await Promise.all(places.map((place) => place.clear()))
@@ -210,11 +210,11 @@ async function made(count: number, clients: readonly Client[], how?: PodTargetOp
 }
 
 function planeTime(): number {
-  return Object.values(plane.pids).reduce((sum, pid) => sum + processorTime(pid), 0)
+  return Object.values(plane.pids).reduce((sum, pid) => sum + cpuTime(pid), 0)
 }
 
 /** Milliseconds of all threads. */
-function processorTime(of: number): number {
+function cpuTime(of: number): number {
   const [, rest = ''] = readFileSync(`/proc/${of}/stat`, 'utf8').split(') ')
   const fields = rest.split(' ')
   return (Number(fields[11]) + Number(fields[12])) * 10

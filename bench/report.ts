@@ -8,7 +8,7 @@ export interface Result {
   /** The target value: at most (`<=`) or at least (`>=`). */
   readonly goal?: { readonly sign: '<=' | '>='; readonly value: number }
   /** The reference value, measured in the same run. */
-  readonly beside?: string
+  readonly comparison?: string
 }
 
 /** Prints a result for people; with BENCH_JSON set, for `all.ts`. */
@@ -17,10 +17,10 @@ export function report(result: Result): void {
     process.stdout.write(`${JSON.stringify(result)}\n`)
     return
   }
-  const { name, value, unit, goal, beside } = result
+  const { name, value, unit, goal, comparison } = result
   const verdict = goal === undefined ? '' : `  goal ${goal.sign} ${goal.value} ${meetsGoal(result) ? 'met' : 'MISSED'}`
   process.stdout.write(
-    `${name.padEnd(72)} ${format(value).padStart(10)} ${unit.padEnd(9)}${verdict}${beside === undefined ? '' : `  (${beside})`}\n`,
+    `${name.padEnd(72)} ${format(value).padStart(10)} ${unit.padEnd(9)}${verdict}${comparison === undefined ? '' : `  (${comparison})`}\n`,
   )
 }
 

@@ -42,19 +42,19 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
     for (const which of ['the first', 'at rest']) {
       await pause(5000)
       const cpu = process.cpuUsage()
-      const began = performance.now()
+      const startedAt = performance.now()
       await manager.syncer.scan()
       report({
         name: `full scan of ${TENANTS * PODS} pods in ${TENANTS} tenants, ${which}: processor time`,
         value: cpuSince(cpu),
         unit: 'ms',
         ...(which === 'at rest' && { goal: { sign: '<=', value: 200 } as const }),
-        beside: `${(performance.now() - began).toFixed(0)} ms until it ends`,
+        comparison: `${(performance.now() - startedAt).toFixed(0)} ms until it ends`,
       })
     }
   }
   const cpu = process.cpuUsage()
-  const began = performance.now()
+  const restartedAt = performance.now()
   await using host = await start()
   await host.manager()
   const secret = await host.client.get(resources.secrets, 't-0-kubeconfig', at)
@@ -66,10 +66,10 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
   await place.seen(1)
   report({
     name: `restart with ${TENANTS} tenants and ${TENANTS * PODS} pods → a new pod runs`,
-    value: (performance.now() - began) / 1000,
+    value: (performance.now() - restartedAt) / 1000,
     unit: 's',
     goal: { sign: '<=', value: 3 },
-    beside: `${cpuSince(cpu).toFixed(0)} ms of processor time`,
+    comparison: `${cpuSince(cpu).toFixed(0)} ms of processor time`,
   })
   await client.close()
 }
@@ -103,14 +103,14 @@ async function idle(start: () => Promise<HostCluster>): Promise<void> {
     })
   }
   const cpu = process.cpuUsage()
-  const began = performance.now()
+  const startedAt = performance.now()
   await using host = await start()
   await serving(host)
   report({
     name: `restart of the manager → all ${IDLE} answer`,
-    value: (performance.now() - began) / 1000,
+    value: (performance.now() - startedAt) / 1000,
     unit: 's',
     goal: { sign: '<=', value: 10 },
-    beside: `${cpuSince(cpu).toFixed(0)} ms of processor time`,
+    comparison: `${cpuSince(cpu).toFixed(0)} ms of processor time`,
   })
 }

@@ -20,7 +20,7 @@ const { values } = parseArgs({
   },
 })
 const flags = values.prof === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${values.prof}`]
-const who = values.only.split(',') as ServerKind[]
+const serverKinds = values.only.split(',') as ServerKind[]
 
 interface Measured extends Figures {
   readonly ready: number
@@ -53,11 +53,11 @@ async function course(name: ServerKind): Promise<Measured> {
 
 build()
 // The compile cache is filled by the first start of an installation.
-for (const name of who) if (name !== 'real') await (await startServer(name))[Symbol.asyncDispose]()
+for (const name of serverKinds) if (name !== 'real') await (await startServer(name))[Symbol.asyncDispose]()
 
 const all = new Map<ServerKind, Measured[]>()
 for (let round = 0; round < Number(values.rounds); round++) {
-  for (const name of who) {
+  for (const name of serverKinds) {
     const measured = await course(name)
     all.set(name, [...(all.get(name) ?? []), measured])
     process.stderr.write(`${name}: ${JSON.stringify(measured)}\n`)
@@ -91,14 +91,20 @@ const LINES: readonly Line[] = [
 
 const average = (name: ServerKind, of: Exclude<keyof Measured, 'cost'>): number =>
   mean(all.get(name)!.map((m) => m[of]))
-for (const name of who.filter((n) => n !== 'real')) {
+for (const name of serverKinds.filter((n) => n !== 'real')) {
   for (const { what, unit, of, goal } of LINES) {
     const own = average(name, of)
-    const real = who.includes('real') ? average('real', of) : Number.NaN
-    const beside = `${own.toPrecision(4)} ${unit}, real ${real.toPrecision(4)} ${unit}`
-    report({ name: `${what}, ${name}`, value: own / real, unit: '× real', goal, beside })
+    const real = serverKinds.includes('real') ? average('real', of) : Number.NaN
+    const comparison = `${own.toPrecision(4)} ${unit}, real ${real.toPrecision(4)} ${unit}`
+    report({ name: `${what}, ${name}`, value: own / real, unit: '× real', goal, comparison })
   }
   const idle = average(name, 'idle')
-  const beside = who.includes('real') ? `real ${average('real', 'idle').toPrecision(3)} %` : ''
-  report({ name: `processor at rest, ${name}`, value: idle, unit: '% core', goal: { sign: '<=', value: 0.1 }, beside })
+  const beside = serverKinds.includes('real') ? `real ${average('real', 'idle').toPrecision(3)} %` : ''
+  report({
+    name: `processor at rest, ${name}`,
+    value: idle,
+    unit: '% core',
+    goal: { sign: '<=', value: 0.1 },
+    comparison: beside,
+  })
 }

@@ -29,12 +29,12 @@ function quantile(times: readonly number[], q: number): string {
   return `${sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))]!.toFixed(2)} ms`
 }
 
-function measure(name: string, repeats: number, run: (turn: number) => void): void {
+function measure(name: string, repeats: number, run: (round: number) => void): void {
   const times: number[] = []
-  for (let turn = 0; turn < repeats; turn++) {
-    const began = performance.now()
-    run(turn)
-    times.push(performance.now() - began)
+  for (let round = 0; round < repeats; round++) {
+    const startedAt = performance.now()
+    run(round)
+    times.push(performance.now() - startedAt)
   }
   console.log(`${name.padEnd(66)} p50 ${quantile(times, 0.5).padStart(9)}  p99 ${quantile(times, 0.99).padStart(9)}`)
 }
@@ -51,7 +51,7 @@ const byNumber =
 const byKey = 'CREATE TABLE entries (range INT, key BLOB, value BLOB, PRIMARY KEY (range, key)) WITHOUT ROWID'
 const upsert =
   'INSERT INTO entries (range, key, value) VALUES (?, ?, ?) ON CONFLICT (range, key) DO UPDATE SET value = excluded.value'
-const keyOf = (turn: number, tenant: number) => Buffer.from(`core/pods/default/pod-${(turn * 7919 + tenant) % 300}`)
+const keyOf = (round: number, tenant: number) => Buffer.from(`core/pods/default/pod-${(round * 7919 + tenant) % 300}`)
 
 function layouts(): void {
   console.log(`\n${TENANTS} tenants write one value of ${SIZE} bytes each, all synced before they are acknowledged:`)
@@ -61,8 +61,8 @@ function layouts(): void {
     const db = database(join(directory, 'files', `${i}.db`), byNumber)
     return { db, put: db.prepare(upsert) }
   })
-  measure('100 files, committed one after the other', 30, (turn) => {
-    for (const [tenant, { put }] of files.entries()) put.run(0, keyOf(turn, tenant), value(turn * TENANTS + tenant))
+  measure('100 files, committed one after the other', 30, (round) => {
+    for (const [tenant, { put }] of files.entries()) put.run(0, keyOf(round, tenant), value(round * TENANTS + tenant))
   })
   for (const { db } of files) db.close()
 
@@ -72,10 +72,10 @@ function layouts(): void {
   ] as const) {
     const db = database(join(directory, `${table.length}.db`), table)
     const put = db.prepare(upsert)
-    measure(name, 200, (turn) => {
+    measure(name, 200, (round) => {
       db.exec('BEGIN IMMEDIATE')
       for (let tenant = 0; tenant < TENANTS; tenant++)
-        put.run(tenant, keyOf(turn, tenant), value(turn * TENANTS + tenant))
+        put.run(tenant, keyOf(round, tenant), value(round * TENANTS + tenant))
       db.exec('COMMIT')
     })
     db.close()
@@ -98,12 +98,12 @@ function messages(): void {
   const sides = (name: string, send: () => void, receive: () => void) => {
     const sent: number[] = []
     const received: number[] = []
-    for (let turn = 0; turn < 100; turn++) {
-      const began = performance.now()
+    for (let round = 0; round < 100; round++) {
+      const startedAt = performance.now()
       send()
       const between = performance.now()
       receive()
-      sent.push(between - began)
+      sent.push(between - startedAt)
       received.push(performance.now() - between)
     }
     console.log(
@@ -167,8 +167,8 @@ function messages(): void {
 async function load(name: string, ranges: readonly Range[], writers: number, seconds: number): Promise<void> {
   const delay = monitorEventLoopDelay({ resolution: 1 })
   const times: number[] = []
-  const began = performance.now()
-  const until = began + seconds * 1000
+  const startedAt = performance.now()
+  const until = startedAt + seconds * 1000
   const write = async (writer: number) => {
     for (let i = 0; performance.now() < until; i++) {
       const range = ranges[(writer + i * 7) % ranges.length]!
@@ -186,7 +186,7 @@ async function load(name: string, ranges: readonly Range[], writers: number, sec
   delay.enable()
   await Promise.all(Array.from({ length: writers }, (_, writer) => write(writer)))
   delay.disable()
-  const rate = Math.round((times.length * 1000) / (performance.now() - began))
+  const rate = Math.round((times.length * 1000) / (performance.now() - startedAt))
   console.log(
     `${name.padEnd(40)} ${String(rate).padStart(7)} puts/s  ack p50 ${quantile(times, 0.5)}  p99 ${quantile(times, 0.99)}` +
       `  event loop p99 ${(delay.percentile(99) / 1e6).toFixed(1)} ms max ${(delay.max / 1e6).toFixed(1)} ms`,
@@ -233,12 +233,12 @@ async function sizes(): Promise<void> {
   console.log('\nRanges:')
   const file = join(directory, 'sizes', 'store.db')
   let store = await sqliteStore({ file })
-  let began = performance.now()
+  let startedAt = performance.now()
   const ranges = await many(store, 1000)
-  console.log(`1,000 ranges made at once in ${(performance.now() - began).toFixed(0)} ms`)
-  began = performance.now()
+  console.log(`1,000 ranges made at once in ${(performance.now() - startedAt).toFixed(0)} ms`)
+  startedAt = performance.now()
   await store.open('single')
-  console.log(`one range made in ${(performance.now() - began).toFixed(1)} ms`)
+  console.log(`one range made in ${(performance.now() - startedAt).toFixed(1)} ms`)
   const puts = (range: Range, count: number) =>
     Promise.all(
       Array.from({ length: count }, (_, i) =>
@@ -250,24 +250,24 @@ async function sizes(): Promise<void> {
   await store.close()
 
   store = await sqliteStore({ file })
-  began = performance.now()
+  startedAt = performance.now()
   await many(store, 1000)
-  console.log(`1,000 ranges of 30 keys opened in ${(performance.now() - began).toFixed(0)} ms`)
+  console.log(`1,000 ranges of 30 keys opened in ${(performance.now() - startedAt).toFixed(0)} ms`)
   const delay = monitorEventLoopDelay({ resolution: 1 })
   delay.enable()
-  began = performance.now()
+  startedAt = performance.now()
   const big = await store.open('big')
   delay.disable()
   console.log(
-    `one range of ${big.count('')} keys opened in ${(performance.now() - began).toFixed(0)} ms, event loop max ${(delay.max / 1e6).toFixed(1)} ms`,
+    `one range of ${big.count('')} keys opened in ${(performance.now() - startedAt).toFixed(0)} ms, event loop max ${(delay.max / 1e6).toFixed(1)} ms`,
   )
-  began = performance.now()
+  startedAt = performance.now()
   let pages = 0
   for (let start: string | undefined = ''; start !== undefined; pages++) {
     const { entries, remaining } = big.list('core/secrets/', { limit: 500, start })
     start = remaining > 0 ? `${entries.at(-1)!.key}\0` : undefined
   }
-  console.log(`listed in ${pages} pages in ${(performance.now() - began).toFixed(0)} ms`)
+  console.log(`listed in ${pages} pages in ${(performance.now() - startedAt).toFixed(0)} ms`)
   await store.close()
 }
 

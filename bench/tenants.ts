@@ -41,7 +41,7 @@ try {
 async function one(): Promise<void> {
   const times: number[] = []
   const floors: number[] = []
-  const ask = async (kubeconfig: string, since: number, into: number[]): Promise<void> => {
+  const timeGet = async (kubeconfig: string, since: number, into: number[]): Promise<void> => {
     const client = new HttpsClient(parseKubeconfig(kubeconfig))
     await client.get(resources.namespaces, 'default')
     into.push(performance.now() - since)
@@ -50,15 +50,15 @@ async function one(): Promise<void> {
   for (let i = 0; i < 200; i++) {
     const started = performance.now()
     await using tenant = await createVirtualCluster({ host, name: `one-${i}` })
-    await ask(tenant.kubeconfig, started, times)
-    await ask(tenant.kubeconfig, performance.now(), floors)
+    await timeGet(tenant.kubeconfig, started, times)
+    await timeGet(tenant.kubeconfig, performance.now(), floors)
   }
   report({
     name: 'virtual cluster created → first get answered, packed, p50 of 200',
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 10 },
-    beside: `the floor, a new client's get from one that is there: ${percentile(floors, 0.5).toFixed(1)} ms; the first one ${times[0]!.toFixed(0)} ms`,
+    comparison: `the floor, a new client's get from one that is there: ${percentile(floors, 0.5).toFixed(1)} ms; the first one ${times[0]!.toFixed(0)} ms`,
   })
   report({
     name: 'virtual cluster created → first get answered, packed, slowest',
@@ -100,7 +100,7 @@ async function many(before: number): Promise<void> {
       value: now / before,
       unit: 'ratio',
       goal: { sign: '<=', value: most },
-      beside: `${now.toFixed(1)} MiB, ${before.toFixed(1)} MiB before`,
+      comparison: `${now.toFixed(1)} MiB, ${before.toFixed(1)} MiB before`,
     })
   // Bounded caches fill up first: buffers for large commits, ids of deleted states, and recorded events.
   growth(
@@ -215,6 +215,6 @@ async function idle(): Promise<void> {
     value,
     unit: '% core',
     goal: { sign: '<=', value: 0.05 },
-    beside: `the floor, host and manager without any: ${(await share()).toFixed(3)} %`,
+    comparison: `the floor, host and manager without any: ${(await share()).toFixed(3)} %`,
   })
 }

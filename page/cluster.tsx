@@ -75,12 +75,12 @@ const by = order()
 
 const amount = (what: 'cpu' | 'memory', which: 'used' | 'requested'): Column<PodRow> => {
   const of = (pod: PodRow) => pod[which]?.[what]
-  const tell = what === 'cpu' ? cores : bytes
+  const format = what === 'cpu' ? cores : bytes
   return {
     name: `${what === 'cpu' ? 'CPU' : 'Memory'} ${which}`,
     number: true,
     by: (pod) => of(pod) ?? -1,
-    cell: (pod) => (of(pod) === undefined ? <span class="quiet">–</span> : tell(of(pod)!)),
+    cell: (pod) => (of(pod) === undefined ? <span class="quiet">–</span> : format(of(pod)!)),
   }
 }
 

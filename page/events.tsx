@@ -3,8 +3,8 @@ import { events } from './state.ts'
 
 /** Lists Warning events. `of` restricts them to one virtual cluster. */
 export function Events({ of }: { of?: string }) {
-  const shown = events.value.filter((event) => of === undefined || event.cluster === of).slice(0, 50)
-  if (shown.length === 0) return null
+  const visible = events.value.filter((event) => of === undefined || event.cluster === of).slice(0, 50)
+  if (visible.length === 0) return null
   return (
     <section class="card">
       <div class="title">
@@ -13,7 +13,7 @@ export function Events({ of }: { of?: string }) {
       </div>
       <table class="stacks">
         <tbody>
-          {shown.map((event) => (
+          {visible.map((event) => (
             <tr key={`${event.time} ${event.about} ${event.reason} ${event.message}`}>
               <td>
                 {event.about}

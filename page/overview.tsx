@@ -165,7 +165,7 @@ const amounts = (which: 'used' | 'requested'): readonly Column<ClusterRow>[] => 
   ]
 }
 const measured = [...first, ...amounts('used'), ...last]
-const asked = [...first, ...amounts('requested'), ...last]
+const requestedColumns = [...first, ...amounts('requested'), ...last]
 
 const idOf = ({ namespace, name }: ClusterRow): string => `${namespace}/${name}`
 
@@ -193,7 +193,7 @@ function Clusters() {
         <p class="quiet empty">Nothing found.</p>
       ) : (
         <Table
-          columns={host.value?.metrics === true ? measured : asked}
+          columns={host.value?.metrics === true ? measured : requestedColumns}
           rows={found}
           order={by}
           keyOf={idOf}

@@ -27,8 +27,8 @@ const Reading = () => (
 const LINK_LABELS = { connecting: 'reading the host', live: 'live', lost: 'connection lost, retrying' }
 
 function Header() {
-  const { label, nodes = 0, nodesReady = 0, away = false } = host.value ?? {}
-  const old = away && link.value === 'live'
+  const { label, nodes = 0, nodesReady = 0, unavailable = false } = host.value ?? {}
+  const old = unavailable && link.value === 'live'
   return (
     <header>
       <a class="brand" href="#">

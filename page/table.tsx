@@ -32,7 +32,7 @@ export function Table<Row>(props: {
   onChoose?(row: Row): void
 }) {
   const { columns, rows, keyOf, onChoose } = props
-  const shown = sortRows(rows, columns, props.order.value).slice(0, MAX_ROWS)
+  const visible = sortRows(rows, columns, props.order.value).slice(0, MAX_ROWS)
   const choose = (row: Row) => () => {
     // Selecting text to copy it must not navigate away.
     if (getSelection()?.isCollapsed !== false) onChoose?.(row)
@@ -48,7 +48,7 @@ export function Table<Row>(props: {
           </tr>
         </thead>
         <tbody>
-          {shown.map((row) => (
+          {visible.map((row) => (
             <tr key={keyOf(row)} {...(onChoose !== undefined && { class: 'goes', onClick: choose(row) })}>
               {columns.map(({ name, number, plain, cell }) => (
                 <td
@@ -98,8 +98,8 @@ function sortRows<Row>(rows: readonly Row[], columns: readonly Column<Row>[], or
   const column = columns.find(({ name }) => name === order?.column)
   const { by } = column ?? {}
   if (by === undefined) return rows
-  const way = isDescending(column!) === order!.turned ? 1 : -1
-  return rows.toSorted((a, b) => way * compare(by(a), by(b)))
+  const direction = isDescending(column!) === order!.turned ? 1 : -1
+  return rows.toSorted((a, b) => direction * compare(by(a), by(b)))
 }
 
 const isDescending = <Row,>({ descending: falls, number = false }: Column<Row>): boolean => falls ?? number

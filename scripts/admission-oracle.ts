@@ -18,10 +18,10 @@ await using plane = await startControlPlane({
   controllers: false,
   apiserver: ['--enable-admission-plugins=NodeRestriction'],
 })
-using ask = createRawSender(plane.kubeconfig)
+using send = createRawSender(plane.kubeconfig)
 const all = scenarios()
-const answers = await runScenarios(ask, all)
+const results = await runScenarios(send, all)
 const file = join(import.meta.dirname, '../test/server/admission/answers.json')
-writeFileSync(file, JSON.stringify(answers))
+writeFileSync(file, JSON.stringify(results))
 execFileSync(join(import.meta.dirname, '../node_modules/.bin/oxfmt'), [file])
-console.log(`${all.length} scenarios, ${Object.values(answers).flat().length} answers`)
+console.log(`${all.length} scenarios, ${Object.values(results).flat().length} answers`)

@@ -1,12 +1,12 @@
 /** Records kube-apiserver's responses in test/server/apply/answers.json. Run scripts/kubernetes.ts first. */
 import { writeFileSync } from 'node:fs'
-import { answersFile, runStory } from '../test/server/apply/story.ts'
+import { resultsFile, runStory } from '../test/server/apply/story.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { Kubectl } from '../test/support/kubectl.ts'
 import { findKubectl, kubernetesDir } from '../test/support/kubernetes.ts'
 
 await using plane = await startControlPlane({ programs: kubernetesDir(), controllers: false })
 using kubectl = new Kubectl(findKubectl()!, plane.kubeconfig)
-const answers = await runStory(kubectl)
-writeFileSync(answersFile, `${JSON.stringify(answers, null, 2)}\n`)
-console.log(`${answers.length} answers`)
+const results = await runStory(kubectl)
+writeFileSync(resultsFile, `${JSON.stringify(results, null, 2)}\n`)
+console.log(`${results.length} answers`)

@@ -30,8 +30,8 @@ try {
   const input = `{"fixtures":${fixtures},"cases":${JSON.stringify(cases)}}`
   const run = spawnSync(binary, { input, encoding: 'utf8', maxBuffer: 1 << 28 })
   if (run.status !== 0) throw new Error(run.stderr)
-  const answers = JSON.parse(run.stdout) as object[]
-  const lines = cases.map((one, i) => JSON.stringify({ ...one, ...answers[i] }))
+  const results = JSON.parse(run.stdout) as object[]
+  const lines = cases.map((one, i) => JSON.stringify({ ...one, ...results[i] }))
   writeFileSync(join(data, 'answers.jsonl'), `${lines.join('\n')}\n`)
   console.log(`${lines.length} expressions`)
 } finally {

@@ -53,7 +53,7 @@ const { values, positionals: words } = parseArgs({
 type Start = (dir: string, nodes: number) => Promise<{ kubeconfig: string; machine?: Launcher } & AsyncDisposable>
 
 const HEADING = 'tests that pass and must not stop to.'
-const say = (text: string) => process.stdout.write(`${text}\n`)
+const print = (text: string) => process.stdout.write(`${text}\n`)
 const startTrusted: Start = (dir) => startVirtual(dir, ['--set', 'isolation.profile=trusted'])
 const nodes = Number(values.webhooks ? '2' : values.nodes)
 /** Where the tests run, the lists of all and of those that are known to pass, and how the server starts. */
@@ -73,13 +73,13 @@ process.exitCode = await main()
 async function main(): Promise<number> {
   const missing = missingPrograms()
   if (missing.length > 0) {
-    say(`conformance: ${missing.join(', ')} not built: run "node bin/run.js scripts/kubernetes.ts" (needs Go)`)
+    print(`conformance: ${missing.join(', ')} not built: run "node bin/run.js scripts/kubernetes.ts" (needs Go)`)
     return 1
   }
   const procs = Number(values.procs)
   const minutes = Number(values.minutes)
   if (!(procs >= 1) || !(minutes >= 1)) {
-    say('conformance: --procs and --minutes want numbers from 1')
+    print('conformance: --procs and --minutes want numbers from 1')
     return 2
   }
   const slow = new Set(values.slow || words.length > 0 ? [] : readList(lists.slow))
@@ -89,18 +89,18 @@ async function main(): Promise<number> {
     .filter((name) => !slow.has(name) && (words.length === 0 || words.some((word) => name.includes(word))))
   const names = values.sample === undefined ? selected : sampleOf(selected, Number(values.sample))
   if (names.length === 0) {
-    say(`conformance: no test of ${from.join(', ')} is selected`)
+    print(`conformance: no test of ${from.join(', ')} is selected`)
     return 2
   }
 
   const known = new Set(readList(place.green))
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-conformance-'))
-  say(`conformance: ${names.length} tests against ${values.server}, ${procs} processes; report and log in ${dir}`)
+  print(`conformance: ${names.length} tests against ${values.server}, ${procs} processes; report and log in ${dir}`)
   const started = performance.now()
   const results = await run(names, join(dir, 'first'), procs, minutes)
   let { broken, missing: absent, newlyGreen, red } = judge(results, names, known)
   if (broken.length > 0) {
-    say(`conformance: ${broken.length} known green failed, once more:`)
+    print(`conformance: ${broken.length} known green failed, once more:`)
     for (const result of broken) show(result)
     const again = broken.map(({ name }) => name)
     const second = judge(await run(again, join(dir, 'second'), procs, minutes), again, known)
@@ -110,14 +110,14 @@ async function main(): Promise<number> {
 
   const seconds = (performance.now() - started) / 1000
   const passed = results.filter((result) => result.passed).length
-  say(`conformance: ${passed} of ${names.length} passed at once, ${seconds.toFixed(0)} s`)
-  if (red.length > 0) say(`\n${red.length} fail, as before:`)
+  print(`conformance: ${passed} of ${names.length} passed at once, ${seconds.toFixed(0)} s`)
+  if (red.length > 0) print(`\n${red.length} fail, as before:`)
   for (const result of red) show(result)
-  if (newlyGreen.length > 0) say(`\n${newlyGreen.length} newly green:\n${newlyGreen.toSorted().join('\n')}`)
+  if (newlyGreen.length > 0) print(`\n${newlyGreen.length} newly green:\n${newlyGreen.toSorted().join('\n')}`)
   if (values.add && newlyGreen.length > 0)
     writeFileSync(place.green, formatList([...readList(place.green), ...newlyGreen], HEADING))
-  if (absent.length > 0) say(`\n${absent.length} did not run:\n${absent.join('\n')}`)
-  if (broken.length > 0) say(`\n${broken.length} KNOWN GREEN FAILED TWICE:`)
+  if (absent.length > 0) print(`\n${absent.length} did not run:\n${absent.join('\n')}`)
+  if (broken.length > 0) print(`\n${broken.length} KNOWN GREEN FAILED TWICE:`)
   for (const result of broken) show(result)
   return broken.length > 0 || absent.length > 0 ? 1 : 0
 }
@@ -131,5 +131,5 @@ async function run(names: readonly string[], dir: string, procs: number, minutes
 
 function show({ name, seconds, failure }: Result): void {
   const text = failure.length > 1500 ? `${failure.slice(0, 1500)} …` : failure
-  say(`- ${name} (${seconds.toFixed(1)} s)\n    ${text.replaceAll('\n', '\n    ')}`)
+  print(`- ${name} (${seconds.toFixed(1)} s)\n    ${text.replaceAll('\n', '\n    ')}`)
 }

@@ -25,7 +25,7 @@ await using plane = await startControlPlane({ programs: kubernetesDir(), control
 const file = (name: string) => readFileSync(join(plane.dir, name))
 const tls = { ca: file('ca.crt'), cert: file('admin.crt'), key: file('admin.key') }
 
-async function ask(
+async function send(
   method: string,
   path: string,
   body?: unknown,
@@ -35,13 +35,13 @@ async function ask(
   const sent = request(
     `${plane.url}${path}`,
     { method, ...tls, headers: { 'content-type': 'application/json', ...headers } },
-    (answer) => {
+    (response) => {
       const pieces: Buffer[] = []
-      answer.on('data', (piece: Buffer) => pieces.push(piece))
-      answer.on('end', () => {
+      response.on('data', (piece: Buffer) => pieces.push(piece))
+      response.on('end', () => {
         const text = Buffer.concat(pieces).toString('utf8')
-        const warnings = ([] as string[]).concat(answer.headers['warning'] ?? [])
-        resolve({ code: answer.statusCode ?? 0, warnings, answer: text.startsWith('{') ? JSON.parse(text) : text })
+        const warnings = ([] as string[]).concat(response.headers['warning'] ?? [])
+        resolve({ code: response.statusCode ?? 0, warnings, answer: text.startsWith('{') ? JSON.parse(text) : text })
       })
     },
   )
@@ -53,56 +53,58 @@ async function ask(
 /** Informers of the server hear of a change soon. */
 async function settled(definition: string, path: string): Promise<void> {
   const established = async (): Promise<boolean> => {
-    const { answer } = (await ask('GET', definition)) as {
+    const { answer: response } = (await send('GET', definition)) as {
       answer: { status?: { conditions?: { type: string; status: string }[] } }
     }
-    return answer.status?.conditions?.some((c) => c.type === 'Established' && c.status === 'True') ?? false
+    return response.status?.conditions?.some((c) => c.type === 'Established' && c.status === 'True') ?? false
   }
   for (let i = 0; i < 200 && !(await established()); i++) await sleep(50)
-  for (let i = 0; i < 200 && (await ask('GET', path)).code === 404; i++) await sleep(50)
+  for (let i = 0; i < 200 && (await send('GET', path)).code === 404; i++) await sleep(50)
   await sleep(2500)
 }
 
 async function gone(path: string): Promise<void> {
-  await ask('DELETE', path)
-  for (let i = 0; i < 200 && (await ask('GET', path)).code !== 404; i++) await sleep(50)
+  await send('DELETE', path)
+  for (let i = 0; i < 200 && (await send('GET', path)).code !== 404; i++) await sleep(50)
 }
 
 const definitions: Recorded[] = []
 for (const { name, path, body } of definitionRequests()) {
-  const { code, warnings, answer } = await ask('POST', path, body)
+  const { code, warnings, answer: response } = await send('POST', path, body)
   const at = `${DEFINITIONS}/${body.metadata.name}`
-  let settled = answer
+  let settled = response
   if (code === 201) {
     await sleep(1500)
-    settled = (await ask('GET', at)).answer
+    settled = (await send('GET', at)).answer
     await gone(at)
   }
   definitions.push({ name, code, warnings, answer: stable(settled) })
 }
 
-await ask('POST', DEFINITIONS, definition())
-for (let i = 0; i < 200 && (await ask('GET', '/apis/example.com/v1/widgets')).code !== 200; i++) await sleep(50)
+await send('POST', DEFINITIONS, definition())
+for (let i = 0; i < 200 && (await send('GET', '/apis/example.com/v1/widgets')).code !== 200; i++) await sleep(50)
 const objects: Recorded[] = []
 for (const { name, path, body } of objectRequests()) {
-  const { code, warnings, answer } = await ask('POST', path, body)
-  objects.push({ name, code, warnings, answer: stable(answer) })
+  const { code, warnings, answer: response } = await send('POST', path, body)
+  objects.push({ name, code, warnings, answer: stable(response) })
 }
-const told = scenarios()
+const allScenarios = scenarios()
 const outcomes: Outcome[][] = []
 let next = 0
 await Promise.all(
   Array.from({ length: 8 }, async () => {
-    while (next < told.length) {
+    while (next < allScenarios.length) {
       const i = next++
-      outcomes[i] = await runScenario({ ask, settled }, told[i]!, i)
+      outcomes[i] = await runScenario({ ask: send, settled }, allScenarios[i]!, i)
     }
   }),
 )
-const recorded = told.map(({ name }, i) => ({ name, outcomes: outcomes[i] }))
+const recorded = allScenarios.map(({ name }, i) => ({ name, outcomes: outcomes[i] }))
 const folder = join(import.meta.dirname, '..', 'src', 'apiserver', 'crd', 'testdata')
 writeFileSync(join(folder, 'scenario-answers.json'), `${JSON.stringify(recorded, null, 1)}\n`)
 const out = join(import.meta.dirname, '..', 'src', 'apiserver', 'crd', 'testdata', 'answers.json')
 writeFileSync(out, `${JSON.stringify({ definitions, objects }, null, 1)}\n`)
 const steps = outcomes.reduce((sum, list) => sum + list.length, 0)
-console.log(`${definitions.length} definitions, ${objects.length} objects, ${steps} steps of ${told.length} scenarios`)
+console.log(
+  `${definitions.length} definitions, ${objects.length} objects, ${steps} steps of ${allScenarios.length} scenarios`,
+)

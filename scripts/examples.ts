@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { buildSync } from 'esbuild'
 
-interface Way {
+interface Mode {
   /** The major version. */
   readonly node: number
   readonly manager: 'npm' | 'yarn' | 'pnpm'
@@ -23,7 +23,7 @@ interface Way {
 const [packed, ...some] = process.argv.slice(2)
 if (packed === undefined) throw new Error('usage: node scripts/examples.ts PACKAGE.tgz [NAME …]')
 const root = join(import.meta.dirname, '..')
-const ALL: Readonly<Record<string, Way>> = {
+const ALL: Readonly<Record<string, Mode>> = {
   'node-test': { node: 22, manager: 'npm', from: `git+file://${root}` },
   jest: { node: 24, manager: 'yarn' },
   vitest: { node: 26, manager: 'pnpm' },

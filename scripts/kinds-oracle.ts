@@ -59,11 +59,11 @@ function merge(target: unknown, patch: unknown): unknown {
 }
 
 /** Leaves out what differs from run to run. */
-function stable(answer: Value): Value {
-  const metadata = answer['metadata']
-  if (!isValue(metadata)) return answer
+function stable(response: Value): Value {
+  const metadata = response['metadata']
+  if (!isValue(metadata)) return response
   const { managedFields: _fields, creationTimestamp: _time, uid: _uid, resourceVersion: _version, ...kept } = metadata
-  return { ...answer, metadata: kept }
+  return { ...response, metadata: kept }
 }
 
 class ControlPlane {
@@ -195,7 +195,7 @@ class ControlPlane {
   }
 }
 
-async function answer(plane: ControlPlane, file: CaseFile, c: Case): Promise<Value> {
+async function result(plane: ControlPlane, file: CaseFile, c: Case): Promise<Value> {
   const query = '?dryRun=All&fieldValidation=Ignore'
   if (c.old === undefined) {
     const object = merge(file.base, c.patch ?? {})
@@ -251,7 +251,7 @@ try {
     const out: Value[] = []
     for (const c of file.cases) {
       try {
-        out.push(await answer(plane, file, c))
+        out.push(await result(plane, file, c))
       } catch (error) {
         console.error(`${name}: ${String(error)}`)
         process.exitCode = 1

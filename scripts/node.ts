@@ -31,14 +31,14 @@ const words = process.argv.slice(2)
 const name = words[0] === '--name' ? words.splice(0, 2)[1]! : 'default'
 const dir = join(cacheDir(), 'nodes', name)
 const kubeconfig = join(dir, 'kubeconfig')
-const say = (text: string) => process.stdout.write(`${text}\n`)
+const print = (text: string) => process.stdout.write(`${text}\n`)
 const commands: Record<string, (args: string[]) => number | Promise<number>> = { up, run, load, status, down, hold }
 process.exitCode = await main()
 
 async function main(): Promise<number> {
   const [command = '', ...args] = words
   if (Object.hasOwn(commands, command)) return commands[command]!(args)
-  say('usage: node scripts/node.ts [--name NAME] up | run PROGRAM [ARG …] | load FILE.tar … | status | down')
+  print('usage: node scripts/node.ts [--name NAME] up | run PROGRAM [ARG …] | load FILE.tar … | status | down')
   return 2
 }
 
@@ -56,7 +56,7 @@ async function up(): Promise<number> {
   if (current() !== undefined) return status()
   const reason = findMissingRequirement()
   if (reason !== undefined) {
-    say(`node: ${reason}`)
+    print(`node: ${reason}`)
     return 1
   }
   mkdirSync(dir, { recursive: true })
@@ -71,7 +71,7 @@ async function up(): Promise<number> {
     holder.once('exit', () => resolve(false))
   })
   if (!ready) {
-    say(readFileSync(join(dir, 'log'), 'utf8'))
+    print(readFileSync(join(dir, 'log'), 'utf8'))
     return 1
   }
   holder.disconnect()
@@ -81,7 +81,7 @@ async function up(): Promise<number> {
 
 /** The background process, which runs the node until it is stopped. */
 async function hold(): Promise<number> {
-  const told = new Promise((resolve) => {
+  const signalled = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, resolve)
   })
   await using node = await startNode()
@@ -89,7 +89,7 @@ async function hold(): Promise<number> {
   writeFileSync(kubeconfig, node.kubeconfig, { mode: 0o600 })
   writeFileSync(join(dir, 'state.json'), JSON.stringify(state))
   process.send!('ready')
-  await told
+  await signalled
   rmSync(dir, { recursive: true, force: true })
   return 0
 }
@@ -97,11 +97,11 @@ async function hold(): Promise<number> {
 function status(): number {
   const state = current()
   if (state === undefined) {
-    say(`node: ${name} is not running`)
+    print(`node: ${name} is not running`)
     return 1
   }
-  say(`export KUBECONFIG=${kubeconfig}     # kubectl is in ${state.env['PATH']!.split(':')[0]}`)
-  say(`logs: ${state.logs}/*.log; pods and Services are reached from the node only: node scripts/node.ts run curl …`)
+  print(`export KUBECONFIG=${kubeconfig}     # kubectl is in ${state.env['PATH']!.split(':')[0]}`)
+  print(`logs: ${state.logs}/*.log; pods and Services are reached from the node only: node scripts/node.ts run curl …`)
   return 0
 }
 

@@ -31,14 +31,14 @@ function fetchVersion(version: string): boolean {
   if (spawnSync('micromamba', ['--version']).status !== 0) return lacks('no micromamba on PATH')
   process.stderr.write(`older-kubernetes: fetching ${version} …\n`)
   const root = mkdtempSync(join(tmpdir(), 'tenantry-kubernetes-'))
-  const made = join(root, 'made')
+  const buildDir = join(root, 'made')
   try {
-    const args = ['create', '--yes', '--quiet', '--root-prefix', join(root, 'root'), '--prefix', made, '--no-deps']
+    const args = ['create', '--yes', '--quiet', '--root-prefix', join(root, 'root'), '--prefix', buildDir, '--no-deps']
     const what = ['--channel', 'conda-forge', `kubernetes-server=${version.slice(1)}`]
     if (spawnSync('micromamba', [...args, ...what], { stdio: ['ignore', 2, 2] }).status !== 0) return false
     const partial = join(dirname(target), `.${version}.${process.pid}`)
     mkdirSync(partial, { recursive: true })
-    for (const name of PROGRAMS) copyFileSync(join(made, 'bin', name), join(partial, name))
+    for (const name of PROGRAMS) copyFileSync(join(buildDir, 'bin', name), join(partial, name))
     copyFileSync(etcd, join(partial, 'etcd'))
     rmSync(target, { recursive: true, force: true })
     renameSync(partial, target)

@@ -25,11 +25,11 @@ try {
   }
   for (const file of files) {
     const cases = JSON.parse(readFileSync(join(root, file), 'utf8')) as Case[]
-    const questions = cases.map((one) => ({ ...one, answer: undefined }))
-    const run = spawnSync(binary, { input: JSON.stringify(questions), encoding: 'utf8', maxBuffer: 1 << 28 })
+    const requests = cases.map((one) => ({ ...one, answer: undefined }))
+    const run = spawnSync(binary, { input: JSON.stringify(requests), encoding: 'utf8', maxBuffer: 1 << 28 })
     if (run.status !== 0) throw new Error(`${file}: ${run.stderr}`)
-    const answers = JSON.parse(run.stdout) as unknown[]
-    const filled = questions.map((question, i) => ({ ...question, answer: answers[i] }))
+    const results = JSON.parse(run.stdout) as unknown[]
+    const filled = requests.map((request, i) => ({ ...request, answer: results[i] }))
     writeFileSync(join(root, file), `[\n${filled.map((one) => `  ${JSON.stringify(one)}`).join(',\n')}\n]\n`)
     console.log(`${file}: ${filled.length}`)
   }

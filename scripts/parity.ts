@@ -28,8 +28,8 @@
  * names or is a dry run.
  */
 import { parseArgs } from 'node:util'
-import { Answers } from '../test/parity/answers.ts'
-import { hash, type Answer, type Case, type Fixture } from '../test/parity/case.ts'
+import { ResponseCache } from '../test/parity/answers.ts'
+import { hash, type CaseResponse, type Case, type Fixture } from '../test/parity/case.ts'
 import { compare } from '../test/parity/compare.ts'
 import { plan } from '../test/parity/generate/cases.ts'
 import { Harmless } from '../test/parity/harmless.ts'
@@ -59,7 +59,7 @@ const { values } = parseArgs({
 /** Time for the real server's own background writes after a request. */
 const SETTLE_MILLISECONDS = 1500
 
-const say = (text: string) => process.stdout.write(`${text}\n`)
+const print = (text: string) => process.stdout.write(`${text}\n`)
 process.exitCode = await main()
 
 async function main(): Promise<number> {
@@ -67,81 +67,86 @@ async function main(): Promise<number> {
   const known = readOpen()
   const cases = sampled(all.cases.filter((c) => wanted(c) && (!values.open || known(c))))
   if (cases.length === 0) {
-    say('parity: no case is selected')
+    print('parity: no case is selected')
     return 2
   }
   const needed = new Set(['ground', ...cases.flatMap((c) => c.fixture ?? [])])
   const fixtures = all.fixtures.filter((f) => needed.has(f.name))
-  const answers = new Answers(all.fixtures)
-  if (values.cached) answers.read()
+  const responses = new ResponseCache(all.fixtures)
+  if (values.cached) responses.read()
   const stories = fixtures.map((f): Case => ({ id: `fixture ${f.name}`, kind: f.name, steps: f.steps }))
-  const missing = [...stories, ...cases].filter((c) => answers.get(c) === undefined)
-  const began = performance.now()
+  const missing = [...stories, ...cases].filter((c) => responses.get(c) === undefined)
+  const startedAt = performance.now()
   await using embedded = await startEmbedded()
   if (missing.length > 0) {
     await using real = await startReal(kubernetesDir())
     const started = performance.now()
-    await ask(real, fixtures, stories, missing, (asked, given) => answers.set(asked, given))
-    say(`parity: the real server answered ${missing.length} cases in ${seconds(started)} s`)
-    answers.write()
+    await runCases(real, fixtures, stories, missing, (testCase, given) => responses.set(testCase, given))
+    print(`parity: the real server answered ${missing.length} cases in ${seconds(started)} s`)
+    responses.write()
   }
   const started = performance.now()
-  const ours = new Map<string, Answer[]>()
-  await ask(embedded, fixtures, stories, [...stories, ...cases], (asked, given) => ours.set(asked.id, given))
-  say(`parity: the embedded server answered ${cases.length} cases in ${seconds(started)} s`)
+  const ours = new Map<string, CaseResponse[]>()
+  await runCases(embedded, fixtures, stories, [...stories, ...cases], (testCase, given) => ours.set(testCase.id, given))
+  print(`parity: the embedded server answered ${cases.length} cases in ${seconds(started)} s`)
 
   const harmless = Harmless.read()
-  const results = [...stories, ...cases].map((asked) =>
-    judge(asked, answers.get(asked)!, ours.get(asked.id)!, harmless),
+  const results = [...stories, ...cases].map((testCase) =>
+    judge(testCase, responses.get(testCase)!, ours.get(testCase.id)!, harmless),
   )
-  const shown = results.filter((r) => cases.includes(r.asked) || r.differences.length > 0)
-  say(summary(shown, values['by-group'] ? groupOf : undefined))
-  if (values.show) say(details(shown, Number(values.most)))
+  const visible = results.filter((r) => cases.includes(r.testCase) || r.differences.length > 0)
+  print(summary(visible, values['by-group'] ? groupOf : undefined))
+  if (values.show) print(details(visible, Number(values.most)))
   if (values.raw) {
-    for (const { asked, differences } of shown) {
+    for (const { testCase, differences } of visible) {
       if (differences.length === 0) continue
-      say(JSON.stringify({ ...asked, real: answers.get(asked), ours: ours.get(asked.id) }, null, 1))
+      print(JSON.stringify({ ...testCase, real: responses.get(testCase), ours: ours.get(testCase.id) }, null, 1))
     }
   }
-  const open = shown.filter((r) => r.differences.length > 0)
+  const open = visible.filter((r) => r.differences.length > 0)
   const unused = cases.length === all.cases.length ? harmless.unused() : []
-  for (const entry of unused) say(`parity: harmless.yaml: nothing differs so any more: ${JSON.stringify(entry)}`)
-  say(`parity: ${shown.length} cases, ${open.length} differ, ${seconds(began)} s`)
-  if (values['write-open']) writeOpen(open.map((r) => r.asked))
+  for (const entry of unused) print(`parity: harmless.yaml: nothing differs so any more: ${JSON.stringify(entry)}`)
+  print(`parity: ${visible.length} cases, ${open.length} differ, ${seconds(startedAt)} s`)
+  if (values['write-open']) writeOpen(open.map((r) => r.testCase))
   if (!values.gate) return open.length > 0 || unused.length > 0 ? 1 : 0
-  const fresh = open.filter((r) => !known(r.asked))
-  if (fresh.length > 0) say(`parity: these did not differ before:\n${details(fresh, Number(values.most))}`)
+  const fresh = open.filter((r) => !known(r.testCase))
+  if (fresh.length > 0) print(`parity: these did not differ before:\n${details(fresh, Number(values.most))}`)
   return fresh.length > 0 ? 1 : 0
 }
 
 /** Fixtures first, one after the other; then the cases, several at a time. */
-async function ask(
+async function runCases(
   server: Server,
   fixtures: readonly Fixture[],
   stories: readonly Case[],
   cases: readonly Case[],
-  take: (asked: Case, given: Answer[]) => void,
+  take: (testCase: Case, given: CaseResponse[]) => void,
 ): Promise<void> {
   for (const [i, fixture] of fixtures.entries()) take(stories[i]!, await server.prepare(fixture))
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MILLISECONDS))
   const queue = cases.filter((c) => !stories.includes(c)).values()
   const worker = async () => {
-    for (const asked of queue) take(asked, await server.run(asked.steps, asked.fixture))
+    for (const testCase of queue) take(testCase, await server.run(testCase.steps, testCase.fixture))
   }
   await Promise.all(Array.from({ length: CONCURRENCY }, worker))
 }
 
-function judge(asked: Case, real: readonly Answer[], ours: readonly Answer[], harmless: Harmless): Result {
+function judge(
+  testCase: Case,
+  real: readonly CaseResponse[],
+  ours: readonly CaseResponse[],
+  harmless: Harmless,
+): Result {
   let excused = 0
-  for (const [step, answer] of real.entries()) {
-    const found = compare(answer, ours[step]!)
-    const differences = found.filter((d) => !harmless.has(asked.kind, asked.id, d))
+  for (const [step, response] of real.entries()) {
+    const found = compare(response, ours[step]!)
+    const differences = found.filter((d) => !harmless.has(testCase.kind, testCase.id, d))
     excused += found.length - differences.length
     const open = values.class.length === 0 ? differences : differences.filter((d) => values.class.includes(d.class))
-    if (open.length > 0) return { asked, step, differences: open, harmless: excused }
+    if (open.length > 0) return { testCase, step, differences: open, harmless: excused }
     if (differences.length > 0) break
   }
-  return { asked, step: 0, differences: [], harmless: excused }
+  return { testCase, step: 0, differences: [], harmless: excused }
 }
 
 function wanted({ id, kind }: Case): boolean {

@@ -7,7 +7,7 @@ import { answersFile, runStory } from '../test/server/webhooks/story.ts'
 
 await using plane = await startControlPlane({ programs: kubernetesDir(), controllers: false })
 await using hooks = await startWebhooks()
-const answers = await runStory({ kubeconfig: plane.kubeconfig, hooks, settle: 400 })
+const results = await runStory({ kubeconfig: plane.kubeconfig, hooks, settle: 400 })
 // One a line, for diffs that can be read.
-writeFileSync(answersFile, `[\n${answers.map((answer) => JSON.stringify(answer)).join(',\n')}\n]\n`)
-console.log(`${answers.length} answers`)
+writeFileSync(answersFile, `[\n${results.map((response) => JSON.stringify(response)).join(',\n')}\n]\n`)
+console.log(`${results.length} answers`)

@@ -31,11 +31,11 @@ export async function fill(client: Client): Promise<void> {
 }
 
 /** Returns the names that a resolver with search domains queries: a Service, its endpoints and an external name. */
-export function names(turn: number): readonly string[] {
+export function names(round: number): readonly string[] {
   const domain = 'default.svc.cluster.local'
   return [
-    `web${turn % SERVICES}.${domain}`,
-    `db${turn % HEADLESS}.${domain}`,
-    `api${turn % SERVICES}.example.com.${domain}`,
+    `web${round % SERVICES}.${domain}`,
+    `db${round % HEADLESS}.${domain}`,
+    `api${round % SERVICES}.example.com.${domain}`,
   ]
 }

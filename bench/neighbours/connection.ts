@@ -17,7 +17,7 @@ export interface BenchResponse {
 }
 
 export interface Connection {
-  ask(asked: BenchRequest): Promise<BenchResponse>
+  send(request: BenchRequest): Promise<BenchResponse>
   close(): void
 }
 
@@ -33,7 +33,7 @@ function overHttp2(server: string, tls: Tls): Connection {
   const session = connect(server, { ...tls, settings: { initialWindowSize: 4 * 1024 * 1024 } })
   session.on('connect', () => session.setLocalWindowSize(16 * 1024 * 1024))
   return {
-    ask: ({ method, path, headers, body }) =>
+    send: ({ method, path, headers, body }) =>
       new Promise((resolve, reject) => {
         const stream = session.request(
           { ':method': method, ':path': path, ...headers },
@@ -54,15 +54,15 @@ function overHttp2(server: string, tls: Tls): Connection {
 function overHttp1(server: string, tls: Tls): Connection {
   const agent = new Agent({ ...tls, keepAlive: true, maxSockets: 1, ALPNProtocols: ['http/1.1'] })
   return {
-    ask: ({ method, path, headers, body }) =>
+    send: ({ method, path, headers, body }) =>
       new Promise((resolve, reject) => {
         const sent = request(new URL(path, server), { agent, method, ...(headers !== undefined && { headers }) })
         sent.on('error', reject)
-        sent.on('response', (answer) => {
+        sent.on('response', (response) => {
           let bytes = 0
-          answer.on('data', (piece: Buffer) => (bytes += piece.length))
-          answer.on('end', () => resolve({ status: answer.statusCode!, bytes }))
-          answer.on('error', reject)
+          response.on('data', (piece: Buffer) => (bytes += piece.length))
+          response.on('end', () => resolve({ status: response.statusCode!, bytes }))
+          response.on('error', reject)
         })
         sent.end(body)
       }),

@@ -25,7 +25,7 @@ const counts = new Map<string, number>()
 let bytes = 0
 
 await fill()
-process.stdout.write(`${giveWay()}\n`)
+process.stdout.write(`${lowerPriority()}\n`)
 let running: Promise<unknown> | undefined
 let stopped = true
 for await (const line of { [Symbol.asyncIterator]: () => lines }) {
@@ -47,7 +47,7 @@ for (const connection of connections) connection.close()
  * In production, clients run on other machines and take no CPU from the server. A process that is merely niced keeps
  * the CPU for the rest of its time slice, several milliseconds, when the server wakes.
  */
-function giveWay(): 'idle' | 'nice' {
+function lowerPriority(): 'idle' | 'nice' {
   const { status } = spawnSync('chrt', ['--all-tasks', '--idle', '--pid', '0', String(process.pid)])
   if (status === 0) return 'idle'
   setPriority(19)
@@ -61,7 +61,7 @@ async function fill(): Promise<void> {
       while (next < OBJECTS) {
         const name = `large-${next++}`
         const body = configMap(name, 'x'.repeat(3800))
-        const { status } = await connection.ask({ method: 'POST', path: BASE, headers: JSON_BODY, body })
+        const { status } = await connection.send({ method: 'POST', path: BASE, headers: JSON_BODY, body })
         if (status !== 201 && status !== 409) throw new Error(`cannot fill: ${status}`)
       }
     }),
@@ -81,9 +81,9 @@ async function work(i: number): Promise<void> {
     return Math.floor((state / 2 ** 32) * below)
   }
   for (let n = 0; !stopped; n++) {
-    const [name, asked] = choose(random(100), random(OBJECTS), `own-${i}-${n % 4}`)
+    const [name, request] = choose(random(100), random(OBJECTS), `own-${i}-${n % 4}`)
     if (ONLY !== undefined && ONLY !== name) continue
-    const { status, bytes: size } = await connections[i]!.ask(asked)
+    const { status, bytes: size } = await connections[i]!.send(request)
     counts.set(status === 429 ? '429' : name, (counts.get(status === 429 ? '429' : name) ?? 0) + 1)
     bytes += size
   }

@@ -20,9 +20,9 @@ function placeOf(pid: string): Sandbox {
     id: place.id,
     close: () => place.close(),
     async apply(rules, before) {
-      const began = performance.now()
+      const startedAt = performance.now()
       await place.apply(rules, before)
-      process.stdout.write(`${pid} ${Date.now()} ${performance.now() - began}\n`)
+      process.stdout.write(`${pid} ${Date.now()} ${performance.now() - startedAt}\n`)
     },
   }
 }

@@ -27,8 +27,8 @@ export function build(): void {
 }
 
 /** `flags`: more arguments for the embedded server's Node. */
-export function startServer(who: ServerKind, flags: readonly string[] = []): Promise<Server> {
-  return who === 'real' ? startReal() : startEmbedded(who, flags)
+export function startServer(serverKind: ServerKind, flags: readonly string[] = []): Promise<Server> {
+  return serverKind === 'real' ? startReal() : startEmbedded(serverKind, flags)
 }
 
 async function startReal(): Promise<Server> {

@@ -42,9 +42,9 @@ const dispatcher = new Agent({
 const differences: string[] = []
 
 async function get(path: string, accept = 'application/json'): Promise<unknown> {
-  const answer = await fetch(server + path, { dispatcher, headers: { accept } })
-  if (!answer.ok) throw new Error(`${path}: ${answer.status}`)
-  return answer.json()
+  const response = await fetch(server + path, { dispatcher, headers: { accept } })
+  if (!response.ok) throw new Error(`${path}: ${response.status}`)
+  return response.json()
 }
 
 function compare(where: string, ours: unknown, theirs: unknown): void {

@@ -14,15 +14,15 @@ export function resolveLibraries(programs: readonly Uint8Array[], files: readonl
     if (entry === undefined) throw new Error(`no package has ${wanted}`)
     if (found.has(entry)) return
     found.add(entry)
-    if (entry.target === undefined) return look(entry.content!)
+    if (entry.target === undefined) return scan(entry.content!)
     const target = posix.resolve('/', posix.dirname(entry.path), entry.target).slice(1)
     add(byPath.get(target), target)
   }
-  const look = (file: Uint8Array): void => {
+  const scan = (file: Uint8Array): void => {
     const { interpreter, libraries } = readElf(Buffer.from(file.buffer, file.byteOffset, file.byteLength))
     if (interpreter !== undefined) add(byPath.get(interpreter.slice(1)), interpreter)
     for (const name of libraries) add(byName.get(name), name)
   }
-  programs.forEach(look)
+  programs.forEach(scan)
   return [...found]
 }

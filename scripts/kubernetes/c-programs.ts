@@ -49,11 +49,11 @@ export function buildShell(out: string): boolean {
     const source = join(dir, 'source')
     mkdirSync(source)
     if (archive === undefined || !run('tar', ['-xf', archive, '-C', source, '--strip-components=1'], dir)) return false
-    const made =
+    const built =
       run('make', ['-s', 'allnoconfig', `KCONFIG_ALLCONFIG=${file('config', SHELL)}`], source) &&
       run('make', ['-s', '-j2', 'busybox'], source)
-    if (made) copyFileSync(join(source, 'busybox'), out)
-    return made
+    if (built) copyFileSync(join(source, 'busybox'), out)
+    return built
   } finally {
     rmSync(dir, { recursive: true, force: true })
   }

@@ -118,7 +118,7 @@ ${table(['Reason', 'Meaning'], Object.entries(SYNCER_EVENT_REASONS))}
 An object with one of these fields is rejected or stays off the host. The profile \`trusted\` allows the pod fields that give
 access to the node.
 
-${table(['Kind', 'Field', 'Reason'], refused())}`
+${table(['Kind', 'Field', 'Reason'], rejectedRows())}`
 }
 
 function buildOptionsPage(): string {
@@ -131,10 +131,10 @@ ${table(['Option', 'Default', 'Meaning'], rows)}`
 }
 
 function buildPermissionsPage(): string {
-  const list = (rights: readonly Permission[]): string =>
+  const list = (permissions: readonly Permission[]): string =>
     table(
       ['API group', 'Resources', 'Verbs', 'Purpose'],
-      rights.map(({ group, resources, names, verbs, purpose: why, only }) => [
+      permissions.map(({ group, resources, names, verbs, purpose: why, only }) => [
         group === '' ? 'core' : group,
         resources.join(', ') + (names === undefined ? '' : ` (only ${names.map(code).join(', ')})`),
         verbs.join(', '),
@@ -183,8 +183,9 @@ ${metrics(await ofClusters())}`
 
 /** Without those of its VirtualCluster. */
 function controlPlaneFields(): string[][] {
-  const [{ spec: made }] = controlPlaneCrds as readonly [KubeObject]
-  const { spec } = (made.versions as { schema: { openAPIV3Schema: Schema } }[])[0]!.schema.openAPIV3Schema.properties!
+  const [{ spec: crdSpec }] = controlPlaneCrds as readonly [KubeObject]
+  const { spec } = (crdSpec.versions as { schema: { openAPIV3Schema: Schema } }[])[0]!.schema.openAPIV3Schema
+    .properties!
   return fields('spec', spec!)
     .filter(([name]) => !name!.startsWith('`spec.virtualCluster.'))
     .map(([name, values, , meaning]) => [name!, values!, meaning!])
@@ -242,7 +243,7 @@ const KINDS: Readonly<Record<string, Fields>> = {
   ResourceClaim: RESOURCE_CLAIM_FIELDS,
 }
 
-function refused(): string[][] {
+function rejectedRows(): string[][] {
   return Object.entries(KINDS).flatMap(([kind, types]) =>
     Object.entries(types).flatMap(([type, columns]) =>
       Object.entries(columns.refused ?? {}).map(([field, why]) => [kind, code(`${type}.${field}`), why]),

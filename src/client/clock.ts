@@ -22,11 +22,11 @@ export const systemClock: Clock = {
 /** Calls `run` every `interval` milliseconds, until the returned function is called. */
 export function every(clock: Pick<Clock, 'after'>, interval: number, run: () => void): () => void {
   let cancel: () => void
-  const turn = (): void => {
-    cancel = clock.after(interval, turn)
+  const tick = (): void => {
+    cancel = clock.after(interval, tick)
     run()
   }
-  cancel = clock.after(interval, turn)
+  cancel = clock.after(interval, tick)
   return () => cancel()
 }
 

@@ -87,8 +87,8 @@ test('the event recorder counts repeats in one Event', async () => {
 
 test('the event recorder writes events in batches, each once', async () => {
   const { recorder, created } = setup()
-  const answers: (() => void)[] = []
-  const client = { create: () => new Promise<void>((resolve) => answers.push(resolve)) }
+  const resolvers: (() => void)[] = []
+  const client = { create: () => new Promise<void>((resolve) => resolvers.push(resolve)) }
   const slow = createEventRecorder(client as unknown as Pick<Client, 'create' | 'patch'>, { component: 'test' })
   for (let i = 0; i < 100; i++) {
     slow.record(object(`p${i}`), hello)
@@ -99,10 +99,10 @@ test('the event recorder writes events in batches, each once', async () => {
     created.map((event) => event['involvedObject'].name),
     Array.from({ length: 100 }, (_, i) => `p${i}`),
   )
-  assert.ok(answers.length > 1 && answers.length < 100, `${answers.length} at once`)
+  assert.ok(resolvers.length > 1 && resolvers.length < 100, `${resolvers.length} at once`)
   for (let done = 0; done < 100; done++) {
-    while (answers.length === 0) await new Promise(setImmediate)
-    answers.shift()!()
+    while (resolvers.length === 0) await new Promise(setImmediate)
+    resolvers.shift()!()
   }
   await slow.flush()
 })

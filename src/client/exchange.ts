@@ -51,7 +51,7 @@ export function decodeBody(bytes: Buffer): string {
 }
 
 class Collector implements Dispatcher.DispatchHandler {
-  readonly #resolve: (answer: BufferedResponse) => void
+  readonly #resolve: (response: BufferedResponse) => void
   readonly #reject: (reason: unknown) => void
   readonly #signal: AbortSignal | undefined
   readonly #abort: (() => void) | undefined
@@ -63,7 +63,7 @@ class Collector implements Dispatcher.DispatchHandler {
   readonly #chunks: Buffer[] = []
 
   constructor(
-    resolve: (answer: BufferedResponse) => void,
+    resolve: (response: BufferedResponse) => void,
     reject: (reason: unknown) => void,
     signal: AbortSignal | undefined,
     guard: Guard | undefined,

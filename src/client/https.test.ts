@@ -18,7 +18,7 @@ import { resources } from './resources.ts'
 
 type Handler = (request: IncomingMessage, response: ServerResponse, body: string) => void
 
-interface Asked {
+interface RecordedRequest {
   readonly method: string
   readonly url: string
   readonly body: string
@@ -31,14 +31,14 @@ const json = (response: ServerResponse, value: unknown, code = 200, headers: Rec
 
 /** Starts a server on the given port or a free one, and returns a client for it. */
 async function serve(t: TestContext, handler: Handler, options: HttpsClientOptions = {}, at = 0) {
-  const asked: Asked[] = []
+  const requests: RecordedRequest[] = []
   const server = createPlain((request, response) => {
     const chunks: Buffer[] = []
     request.on('data', (chunk: Buffer) => chunks.push(chunk))
     request.on('end', () => {
       const body = Buffer.concat(chunks).toString()
       const { method = '', url = '' } = request
-      asked.push({ method, url, body, type: request.headers['content-type'] })
+      requests.push({ method, url, body, type: request.headers['content-type'] })
       handler(request, response, body)
     })
   })
@@ -50,7 +50,7 @@ async function serve(t: TestContext, handler: Handler, options: HttpsClientOptio
     server.closeAllConnections()
     server.close()
   })
-  return { client, asked, server, port }
+  return { client, asked: requests, server, port }
 }
 
 const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'ns' } }
@@ -72,7 +72,7 @@ test('HttpsClient sends impersonation headers', async (t) => {
 })
 
 test('HttpsClient maps each method to its API request', async (t) => {
-  const { client, asked } = await serve(t, (request, response) => {
+  const { client, asked: requests } = await serve(t, (request, response) => {
     assert.equal(request.headers.authorization, 'Bearer secret')
     if (request.method === 'DELETE') json(response, { kind: 'Status', apiVersion: 'v1', status: 'Success' })
     else
@@ -101,7 +101,7 @@ test('HttpsClient maps each method to its API request', async (t) => {
   assert.deepEqual(list.items, [])
   const options = (fields: object) => JSON.stringify({ kind: 'DeleteOptions', apiVersion: 'v1', ...fields })
   assert.deepEqual(
-    asked.map(({ method, url, body, type }) => [method, url, body, type ?? ''].join(' ').trim()),
+    requests.map(({ method, url, body, type }) => [method, url, body, type ?? ''].join(' ').trim()),
     [
       'GET /base/api/v1/namespaces/ns/configmaps/a',
       'GET /base/api/v1/namespaces/a/status',
@@ -118,19 +118,19 @@ test('HttpsClient maps each method to its API request', async (t) => {
 })
 
 test('HttpsClient escapes names in the path', async (t) => {
-  const { client, asked } = await serve(t, (_, response) => json(response, object))
+  const { client, asked: requests } = await serve(t, (_, response) => json(response, object))
   await client.get(resources.configmaps, 'a/../b?c', { namespace: 'x%2f' })
-  assert.equal(asked[0]!.url, '/base/api/v1/namespaces/x%252f/configmaps/a%2F..%2Fb%3Fc')
+  assert.equal(requests[0]!.url, '/base/api/v1/namespaces/x%252f/configmaps/a%2F..%2Fb%3Fc')
   for (const name of ['', '.', '..']) await assert.rejects(async () => client.get(resources.nodes, name), TypeError)
 })
 
 test('HttpsClient preserves integers beyond 2^53', async (t) => {
-  const { client, asked } = await serve(t, (_, response) => {
+  const { client, asked: requests } = await serve(t, (_, response) => {
     response.writeHead(200).end('{"metadata":{"name":"a"},"spec":{"n":9007199254740993}}')
   })
   const read = await client.get(resources.nodes, 'a')
   await client.update(resources.nodes, read)
-  assert.match(asked[1]!.body, /"n":9007199254740993/)
+  assert.match(requests[1]!.body, /"n":9007199254740993/)
 })
 
 test('HttpsClient throws StatusError for API errors', async (t) => {
@@ -156,16 +156,16 @@ test('HttpsClient throws StatusError for API errors', async (t) => {
 })
 
 test('HttpsClient detects a server that is not a Kubernetes API', async (t) => {
-  const answers = ['<html><body>Please log in</body></html>', '{"message":"hello"}', '[]', 'null', '"text"', '']
-  const { client } = await serve(t, (_, response) => response.end(answers.shift()))
-  const says = [/"<html><body>Please log in/, /hello/, /"\[\]"/, /"null"/, /text/, /it returned nothing$/]
-  for (const message of says)
+  const responses = ['<html><body>Please log in</body></html>', '{"message":"hello"}', '[]', 'null', '"text"', '']
+  const { client } = await serve(t, (_, response) => response.end(responses.shift()))
+  const patterns = [/"<html><body>Please log in/, /hello/, /"\[\]"/, /"null"/, /text/, /it returned nothing$/]
+  for (const message of patterns)
     await assert.rejects(client.list(resources.nodes), { name: 'NotKubernetesError', message })
 })
 
 test('HttpsClient retries after Retry-After, up to a limit', async (t) => {
   const left = new Map<string, number>()
-  const { client, asked } = await serve(t, (request, response) => {
+  const { client, asked: requests } = await serve(t, (request, response) => {
     const key = request.method!
     const n = left.get(key) ?? 0
     left.set(key, n - 1)
@@ -175,12 +175,12 @@ test('HttpsClient retries after Retry-After, up to a limit', async (t) => {
   })
   const count = async (method: string, failures: number, run: () => Promise<unknown>) => {
     left.set(method, failures)
-    asked.length = 0
+    requests.length = 0
     const ok = await run().then(
       () => true,
       () => false,
     )
-    return [ok, asked.length]
+    return [ok, requests.length]
   }
   assert.deepEqual(await count('GET', 2, () => client.get(resources.nodes, 'a')), [true, 3])
   assert.deepEqual(await count('GET', 9, () => client.get(resources.nodes, 'a')), [false, 4])
@@ -213,7 +213,7 @@ const event = (type: string, name: string, resourceVersion: string, annotations?
   `${JSON.stringify({ type, object: { ...object, metadata: { name, namespace: 'ns', uid: name, resourceVersion, annotations } } })}\n`
 
 test('a watch streams events, ends with its signal, and reports a broken connection', async (t) => {
-  const { client, asked } = await serve(t, (request, response) => {
+  const { client, asked: requests } = await serve(t, (request, response) => {
     response.writeHead(200)
     response.write(event('ADDED', 'a', '1'))
     response.write(event('MODIFIED', 'a', '2').slice(0, 20))
@@ -228,7 +228,7 @@ test('a watch streams events, ends with its signal, and reports a broken connect
     types.push(one.type)
   assert.deepEqual(types, ['ADDED', 'MODIFIED'])
   assert.equal(
-    asked[0]!.url,
+    requests[0]!.url,
     '/base/api/v1/configmaps?watch=true&timeoutSeconds=5&sendInitialEvents=true&resourceVersionMatch=NotOlderThan',
   )
   const stop = new AbortController()
@@ -316,9 +316,9 @@ test('multiplexed watches share a connection and end independently', async (t) =
   const ca = createCa({ commonName: 'ca', now })
   const { certificate: cert, key } = issueCertificate(ca, { commonName: 's', usage: 'server', ips: ['127.0.0.1'], now })
   let connections = 0
-  const answers: Http2ServerResponse[] = []
+  const responses: Http2ServerResponse[] = []
   const server = createSecureServer({ cert, key, settings: { maxConcurrentStreams: 8 } }, (_, response) => {
-    answers.push(response)
+    responses.push(response)
     response.write(`${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'first' } } })}\n`)
   })
   server.on('secureConnection', () => connections++)
@@ -333,8 +333,8 @@ test('multiplexed watches share a connection and end independently', async (t) =
   // No watch waits for another to end.
   assert.equal((await watch().next()).value?.object.metadata.name, 'first')
   assert.equal(connections, 2)
-  answers[0]!.end()
-  answers[1]!.write(`${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'second' } } })}\n`)
+  responses[0]!.end()
+  responses[1]!.write(`${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'second' } } })}\n`)
   assert.equal((await watches[0]!.next()).done, true)
   assert.equal((await watches[1]!.next()).value?.object.metadata.name, 'second')
 })
@@ -350,13 +350,13 @@ test('a closed HttpsClient rejects requests', async (t) => {
 })
 
 test('HttpsClient neither waits for a long Retry-After nor retries early', async (t) => {
-  const { client, asked } = await serve(t, (_, response) => json(response, {}, 429, { 'retry-after': '11' }))
+  const { client, asked: requests } = await serve(t, (_, response) => json(response, {}, 429, { 'retry-after': '11' }))
   await assert.rejects(client.get(resources.nodes, 'a'), (error) => {
     assert.ok(error instanceof StatusError)
     assert.equal(error.status.details?.retryAfterSeconds, 11)
     return true
   })
-  assert.equal(asked.length, 1)
+  assert.equal(requests.length, 1)
 })
 
 test('HttpsClient retries idempotent requests after a broken connection', async (t) => {
@@ -365,7 +365,7 @@ test('HttpsClient retries idempotent requests after a broken connection', async 
   const done = new Set<string>()
   const paused: number[] = []
   const sleep = async (milliseconds: number) => void paused.push(milliseconds)
-  const { client, asked } = await serve(
+  const { client, asked: requests } = await serve(
     t,
     (request, response) => {
       const lost = left-- > 0
@@ -400,11 +400,11 @@ test('HttpsClient retries idempotent requests after a broken connection', async 
         [4, false],
       ] as const) {
         done.clear()
-        asked.length = 0
+        requests.length = 0
         left = times
         const ok = await call().then(() => true, () => false) // prettier-ignore
         const expected = once.includes(name) ? 1 : Math.min(times + 1, 4)
-        assert.deepEqual([ok, asked.length], [good, expected], `${name}, ${lose}, ${times} times`)
+        assert.deepEqual([ok, requests.length], [good, expected], `${name}, ${lose}, ${times} times`)
         left = 0
       }
     }
@@ -429,14 +429,14 @@ test('HttpsClient retries any request that a load balancer closed before it was 
     ips: ['127.0.0.1'],
     now,
   })
-  let asked = 0
+  let requests = 0
   const server = createServer({ cert, key }, (_, response) => {
-    asked++
+    requests++
     json(response, object)
   })
-  let nobody = 3
+  let unusedId = 3
   const balancer = createBalancer((socket) => {
-    if (nobody-- > 0) socket.resetAndDestroy()
+    if (unusedId-- > 0) socket.resetAndDestroy()
     else server.emit('connection', socket)
   })
   await new Promise<void>((done) => balancer.listen(0, '127.0.0.1', done))
@@ -450,16 +450,16 @@ test('HttpsClient retries any request that a load balancer closed before it was 
     balancer.close()
   })
   await client.create(resources.nodes, { metadata: { name: 'a' } })
-  assert.equal(asked, 1)
+  assert.equal(requests, 1)
 })
 
 test('HttpsClient accepts a date in Retry-After', async (t) => {
   const now = Date.parse('Tue, 01 Dec 2026 10:00:00 GMT')
   const paused: number[] = []
-  const { client, asked } = await serve(
+  const { client, asked: requests } = await serve(
     t,
     (_, response) => {
-      if (asked.length > 1) json(response, object)
+      if (requests.length > 1) json(response, object)
       else json(response, {}, 429, { 'retry-after': 'Tue, 01 Dec 2026 10:00:07 GMT' })
     },
     { clock: { now: () => now, steady: () => now }, sleep: async (milliseconds) => void paused.push(milliseconds) },
@@ -486,7 +486,7 @@ test('an unshared informer and its watch stop with their signal', async (t) => {
 
 test('a request can be aborted while it waits for a connection or a retry', async (t) => {
   const enough = new AbortController()
-  const { client, asked } = await serve(
+  const { client, asked: requests } = await serve(
     t,
     (request, response) => {
       if (!request.url!.endsWith('busy')) return
@@ -497,11 +497,11 @@ test('a request can be aborted while it waits for a connection or a retry', asyn
   )
   await assert.rejects(client.get(resources.nodes, 'busy', { signal: enough.signal }), { message: 'enough' })
   const hanging = assert.rejects(client.get(resources.nodes, 'hangs'))
-  await eventually('it hangs', () => asked.length === 2)
+  await eventually('it hangs', () => requests.length === 2)
   const waits = client.get(resources.nodes, 'waits', { signal: AbortSignal.timeout(50) })
   await assert.rejects(waits, { name: 'TimeoutError' })
   assert.deepEqual(
-    asked.map(({ url }) => url.slice(url.lastIndexOf('/'))),
+    requests.map(({ url }) => url.slice(url.lastIndexOf('/'))),
     ['/busy', '/hangs'],
   )
   await client.close()
@@ -511,15 +511,15 @@ test('a request can be aborted while it waits for a connection or a retry', asyn
 test('delete returns the object only if it still exists', async (t) => {
   let metadata: object = {}
   const { client } = await serve(t, (_, response) => json(response, { ...object, metadata }))
-  const answered = async (value: object) => {
+  const respondWith = async (value: object) => {
     metadata = value
     return (await client.delete(resources.pods, 'a', { namespace: 'ns' })) !== undefined
   }
   const deletionTimestamp = '2026-01-01T00:00:00Z'
-  assert.equal(await answered({}), false)
-  assert.equal(await answered({ deletionTimestamp, deletionGracePeriodSeconds: 0 }), false)
-  assert.equal(await answered({ deletionTimestamp, deletionGracePeriodSeconds: 30 }), true)
-  assert.equal(await answered({ deletionTimestamp, deletionGracePeriodSeconds: 0, finalizers: ['a/b'] }), true)
+  assert.equal(await respondWith({}), false)
+  assert.equal(await respondWith({ deletionTimestamp, deletionGracePeriodSeconds: 0 }), false)
+  assert.equal(await respondWith({ deletionTimestamp, deletionGracePeriodSeconds: 30 }), true)
+  assert.equal(await respondWith({ deletionTimestamp, deletionGracePeriodSeconds: 0, finalizers: ['a/b'] }), true)
   // A namespace has its finalizers in its spec, and no grace period.
-  assert.equal(await answered({ deletionTimestamp }), true)
+  assert.equal(await respondWith({ deletionTimestamp }), true)
 })

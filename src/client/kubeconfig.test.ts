@@ -61,14 +61,14 @@ test('parseKubeconfig reads contexts with inline data and files', async () => {
 
 test('parseKubeconfig names the cause of an invalid kubeconfig', async () => {
   const path = file('two', two)
-  const refused = (context: string, why: RegExp) =>
+  const assertRejected = (context: string, why: RegExp) =>
     assert.rejects(
       loadKubeconfig({ path, context }),
       (error) => error instanceof KubeconfigError && why.test(error.message),
     )
-  await refused('cloud', /the exec plugin of user "cloud": apiVersion "x" is not one of/)
-  await refused('nowhere', /cluster "gone" does not exist/)
-  await refused('none', /context "none" does not exist/)
+  await assertRejected('cloud', /the exec plugin of user "cloud": apiVersion "x" is not one of/)
+  await assertRejected('nowhere', /cluster "gone" does not exist/)
+  await assertRejected('none', /context "none" does not exist/)
   assert.throws(() => parseKubeconfig('a: [b'), /is not valid YAML/)
   const broken = two.replace('certificate-authority: ca.pem', 'certificate-authority-data: "%%%"')
   assert.throws(() => parseKubeconfig(broken), /certificate-authority-data is not valid base64: illegal base64 data/)
@@ -86,13 +86,13 @@ users: [{name: u, user: ${user}}]
 contexts: [{name: x, context: {cluster: c, user: u}}]
 current-context: x
 `
-  const refused = (why: RegExp, ...args: Parameters<typeof text>) =>
+  const assertRejected = (why: RegExp, ...args: Parameters<typeof text>) =>
     assert.throws(() => parseKubeconfig(text(...args)), why)
-  refused(/user "u" uses impersonation/, '{token: t, as: root}')
-  refused(/user "u" uses an auth-provider/, '{auth-provider: {name: gcp}}')
-  refused(/user "u" uses a proxy/, '{token: t}', ', proxy-url: "http://p"')
-  refused(/the exec plugin of user "u" has no command/, '{exec: {apiVersion: client.authentication.k8s.io/v1}}')
-  refused(
+  assertRejected(/user "u" uses impersonation/, '{token: t, as: root}')
+  assertRejected(/user "u" uses an auth-provider/, '{auth-provider: {name: gcp}}')
+  assertRejected(/user "u" uses a proxy/, '{token: t}', ', proxy-url: "http://p"')
+  assertRejected(/the exec plugin of user "u" has no command/, '{exec: {apiVersion: client.authentication.k8s.io/v1}}')
+  assertRejected(
     /the exec plugin of user "u": interactiveMode must be/,
     '{exec: {apiVersion: client.authentication.k8s.io/v1, command: a}}',
   )

@@ -142,8 +142,8 @@ function defined<K extends string>(fields: Readonly<Record<K, string | undefined
 }
 
 /** Rejects settings that, if ignored, would change the user's identity or the route to the server. */
-function rejectUnsupported(user: Record<string, unknown>, cluster: Record<string, unknown>, who: string): void {
-  const of = (what: string) => new KubeconfigError(`${who} ${what}, which is not supported`)
+function rejectUnsupported(user: Record<string, unknown>, cluster: Record<string, unknown>, userName: string): void {
+  const of = (what: string) => new KubeconfigError(`${userName} ${what}, which is not supported`)
   if ((user['auth-provider'] ?? null) !== null) throw of('uses an auth-provider')
   if (['as', 'as-uid', 'as-groups', 'as-user-extra'].some((field) => (user[field] ?? null) !== null))
     throw of('uses impersonation (as)')

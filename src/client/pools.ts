@@ -66,9 +66,9 @@ export class Pools {
   async stream(request: Dispatcher.RequestOptions): Promise<Dispatcher.ResponseData> {
     // The pool opens a connection per request until it knows that the server supports HTTP/2.
     if (this.#first !== undefined) await this.#first
-    const answer = this.#streams.request(request)
-    if (this.#multiplex) this.#first ??= Promise.allSettled([answer]).then(() => undefined)
-    return answer
+    const response = this.#streams.request(request)
+    if (this.#multiplex) this.#first ??= Promise.allSettled([response]).then(() => undefined)
+    return response
   }
 
   /** Closes the pools after the requests in flight have finished. */

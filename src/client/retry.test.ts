@@ -49,9 +49,9 @@ test('updateWithRetry writes nothing if there is no change', async () => {
 
 test('retryTransient retries while a gateway reports the server as unavailable', async () => {
   const waits: number[] = []
-  const answers = [502, 504, 503, 429]
+  const statusCodes = [502, 504, 503, 429]
   const step = async () => {
-    const code = answers.shift()
+    const code = statusCodes.shift()
     if (code !== undefined) throw toStatusError(code, '<html>Bad Gateway</html>', undefined)
     return 'done'
   }

@@ -199,7 +199,7 @@ export class WireClient implements Client {
 
   async delete(resource: Resource, name: string, query: DeleteQuery = {}): Promise<KubeObject | undefined> {
     const path = resourcePath(resource, query.namespace, name, query.subresource)
-    const answer = await this.#json<KubeObject>({
+    const response = await this.#json<KubeObject>({
       method: 'DELETE',
       path,
       body: deleteOptions(query),
@@ -208,7 +208,7 @@ export class WireClient implements Client {
       signal: query.signal,
       guard: query.guard,
     })
-    return stillExists(answer) ? answer : undefined
+    return stillExists(response) ? response : undefined
   }
 
   async deleteCollection(

@@ -161,7 +161,7 @@ const COMMON: readonly Entry[] = [
   [({ ca }) => rootCaController({ ca }), KINDS.trust],
   [({ ca, accountToken: sign }) => sign && accountSecrets({ ca, sign }), KINDS.secrets],
   [() => bootstrapTokenCleaner, KINDS.secrets],
-  [({ bootstrapSigner: isAsked }) => (isAsked === true ? bootstrapSigner : undefined), KINDS.signed],
+  [({ bootstrapSigner: isRequested }) => (isRequested === true ? bootstrapSigner : undefined), KINDS.signed],
   [() => legacyTokenCleaner(), KINDS.secrets],
   ...SERVER,
   [() => clusterRoleAggregationController, KINDS.roles],
@@ -240,7 +240,7 @@ const VIRTUAL: readonly Entry[] = [
   [() => lateClusterRoleAggregation, KINDS.roles],
   [() => taintEvictionController, KINDS.pods],
   [() => ownVolumeBinder, KINDS.volumes],
-  [() => scheduler({ besideHost: true }), KINDS.nodes, [`"${OWN_RESOURCES}"`]],
+  [() => scheduler({ sharesHostNodes: true }), KINDS.nodes, [`"${OWN_RESOURCES}"`]],
 ]
 
 const asleep = ([of, kinds, words]: Entry): LazyController<ControllerFacts> =>
@@ -256,7 +256,7 @@ const JOINS = [`"${NODES_LABEL}"`]
 /** The controllers of a virtual cluster with mixed nodes. The node controllers start with its first own node. */
 export const mixedControllers = [
   ...VIRTUAL.slice(0, -1),
-  [() => scheduler({ besideHost: true, mixed: true }), KINDS.nodes, [...JOINS, `"${OWN_RESOURCES}"`]] as const,
+  [() => scheduler({ sharesHostNodes: true, mixed: true }), KINDS.nodes, [...JOINS, `"${OWN_RESOURCES}"`]] as const,
   [() => podGarbageCollector({ only: runsOnOwnNodes }), KINDS.nodes, JOINS] as const,
   [() => nodeTaintController, KINDS.nodes, JOINS] as const,
   [() => podCidrAllocator, KINDS.nodes, JOINS] as const,

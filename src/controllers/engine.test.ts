@@ -33,7 +33,7 @@ function controller(reconcile: (key: string) => Promise<void>): {
   }
 }
 
-const turns = async (count = 20): Promise<void> => {
+const waitTicks = async (count = 20): Promise<void> => {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve))
 }
 
@@ -42,13 +42,13 @@ test('keys of all clusters are worked on, one at a time per key, in turn between
   const engine = new ControllerEngine({ log, concurrency: 1 })
   const seen: string[] = []
   const [one, two] = ['one', 'two'].map((id) => {
-    const made = controller(async (key) => void seen.push(`${id}:${key}`))
-    engine.add({ id, client }, [made.factory])
-    return made.context()
+    const instance = controller(async (key) => void seen.push(`${id}:${key}`))
+    engine.add({ id, client }, [instance.factory])
+    return instance.context()
   })
   for (const key of ['a', 'b', 'a']) one!.enqueue(key)
   two!.enqueue('a')
-  await turns()
+  await waitTicks()
   // The second `a` came while the first was being worked on.
   assert.deepEqual(seen, ['one:a', 'two:a', 'one:b', 'one:a'])
   assert.throws(() => engine.add({ id: 'one', client }, []), /are already running/)
@@ -72,25 +72,25 @@ test('a failure is retried and logged once per key and minute, and a conflict is
   const metrics = { worked: (_: string, __: string, ___: number, ____: number, one: boolean) => void failed.push(one) }
   const engine = new ControllerEngine({ log, clock, metrics })
   let tries = 0
-  const made = controller(async (key) => {
+  const instance = controller(async (key) => {
     tries++
     if (key === 'conflict') throw errors.conflict({ group: '', resource: 'pods' }, 'x')
     if (tries < 4) throw errors.internal('broken')
   })
-  engine.add({ id: 'c', client }, [made.factory])
-  made.context().enqueue('k')
-  await turns()
+  engine.add({ id: 'c', client }, [instance.factory])
+  instance.context().enqueue('k')
+  await waitTicks()
   for (const wait of [5, 10, 20]) {
     time += wait
     for (const timer of timers.splice(0)) timer.run()
-    await turns()
+    await waitTicks()
   }
   assert.equal(tries, 4)
   assert.deepEqual(failed, [true, true, true, false])
   assert.deepEqual(lines, ['warn reconcile failed k Internal error occurred: broken'])
   assert.equal(timers.length, 0)
-  made.context().enqueue('conflict')
-  await turns()
+  instance.context().enqueue('conflict')
+  await waitTicks()
   assert.match(lines.at(-1)!, /^debug reconcile will be retried conflict/)
   await engine.close()
 })
@@ -100,20 +100,20 @@ test('a stopped cluster is left alone, and can be added again', async () => {
   const engine = new ControllerEngine({ log })
   const seen: string[] = []
   const gate = Promise.withResolvers<void>()
-  const made = controller(async (key) => {
+  const instance = controller(async (key) => {
     seen.push(key)
     await gate.promise
     throw new Error('the client was closed')
   })
-  const running = engine.add({ id: 'c', client }, [made.factory])
-  const old = made.context()
+  const running = engine.add({ id: 'c', client }, [instance.factory])
+  const old = instance.context()
   old.enqueue('under-way')
-  await turns()
+  await waitTicks()
   running.stop()
   assert.equal(old.signal.aborted, true)
   old.enqueue('late')
   gate.resolve()
-  await turns()
+  await waitTicks()
   assert.deepEqual(seen, ['under-way'])
   assert.deepEqual(lines, [])
   assert.equal(engine.backlog(), 0)
@@ -124,22 +124,22 @@ test('a stopped cluster is left alone, and can be added again', async () => {
 test('keys that wait for nothing leave the event loop to others in between', async () => {
   const { log } = recording()
   const engine = new ControllerEngine({ log })
-  let inTurn = 0
+  let inTick = 0
   let most = 0
   let left = 200
   const done = Promise.withResolvers<void>()
-  const made = controller(async () => {
-    most = Math.max(most, ++inTurn)
+  const instance = controller(async () => {
+    most = Math.max(most, ++inTick)
     for (const end = performance.now() + 1; performance.now() < end;);
     if (--left === 0) done.resolve()
   })
-  engine.add({ id: 'one', client }, [made.factory])
-  for (let i = 0; i < left; i++) made.context().enqueue(`key-${i}`)
-  const look = (): void => {
-    inTurn = 0
-    if (left > 0) setImmediate(look)
+  engine.add({ id: 'one', client }, [instance.factory])
+  for (let i = 0; i < left; i++) instance.context().enqueue(`key-${i}`)
+  const sample = (): void => {
+    inTick = 0
+    if (left > 0) setImmediate(sample)
   }
-  setImmediate(look)
+  setImmediate(sample)
   await done.promise
   assert.ok(most <= 12, `${most} keys of a millisecond in one turn`)
   await engine.close()

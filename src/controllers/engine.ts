@@ -58,9 +58,9 @@ interface Item {
 const REMEMBERED_FAILURES = 10_000
 
 /** Milliseconds per event-loop tick in which keys are started, because many reconciles complete synchronously. */
-const TURN = 4
+const TIME_SLICE_MS = 4
 /** The same budget for keys of objects that existed before startup. */
-const OLD_TURN = 1
+const OLD_KEY_BUDGET_MS = 1
 
 /** One per process. */
 export class ControllerEngine {
@@ -76,8 +76,8 @@ export class ControllerEngine {
   constructor(options: EngineOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
-    this.#stretches = new TimeBudget(TURN, () => this.#clock.steady())
-    this.#oldStretches = new TimeBudget(OLD_TURN, () => this.#clock.steady())
+    this.#stretches = new TimeBudget(TIME_SLICE_MS, () => this.#clock.steady())
+    this.#oldStretches = new TimeBudget(OLD_KEY_BUDGET_MS, () => this.#clock.steady())
     const concurrency = options.concurrency ?? 64
     const flowConcurrency = options.clusterConcurrency ?? Math.max(1, concurrency >> 1)
     this.#queue = createFairQueue<Item>({ clock: this.#clock, flowConcurrency })
@@ -164,8 +164,8 @@ export class ControllerEngine {
       if (taken === undefined) return
       const stretches = taken.old ? this.#oldStretches : this.#stretches
       for (let full = stretches.waitIfExhausted(); full !== undefined; full = stretches.waitIfExhausted()) await full
-      const turn = taken.old ? undefined : taken.item.cluster.turn?.()
-      if (turn !== undefined) await turn
+      const pause = taken.old ? undefined : taken.item.cluster.turn?.()
+      if (pause !== undefined) await pause
       await this.#one(taken)
     }
   }

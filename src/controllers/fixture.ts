@@ -18,7 +18,7 @@ export interface LoopCluster extends AsyncDisposable {
   readonly client: Client
   readonly engine: ControllerEngine
   /** Warnings and errors that controllers logged. */
-  readonly complaints: readonly string[]
+  readonly loggedErrors: readonly string[]
   create(resource: Resource, object: object, namespace?: string): Promise<KubeObject>
   /** The object, or nothing when there is none. */
   find(resource: Resource, namespace: string, name: string): Promise<KubeObject | undefined>
@@ -42,10 +42,10 @@ let clusters = 0
 export async function loopCluster(controllers: readonly ControllerFactory[], clock?: Clock): Promise<LoopCluster> {
   const store = memoryStore()
   const range = await store.open(`test-${clusters++}`, { base: bootstrapEntries() })
-  const complaints: string[] = []
-  const complain = (msg: string, fields?: Record<string, unknown>): void =>
-    void complaints.push(`${msg} ${JSON.stringify(fields)}`)
-  const log: Log = { debug: () => {}, info: () => {}, warn: complain, error: complain }
+  const loggedErrors: string[] = []
+  const recordError = (msg: string, fields?: Record<string, unknown>): void =>
+    void loggedErrors.push(`${msg} ${JSON.stringify(fields)}`)
+  const log: Log = { debug: () => {}, info: () => {}, warn: recordError, error: recordError }
   const authorizer = {
     authorize: () => ({ allowed: true, reason: '' }),
     rulesFor: () => ({ resourceRules: [], nonResourceRules: [], incomplete: false }),
@@ -72,7 +72,7 @@ export async function loopCluster(controllers: readonly ControllerFactory[], clo
   return {
     client,
     engine,
-    complaints,
+    loggedErrors,
     find,
     create: (resource, object, namespace = 'default') => {
       const where = resource.namespaced ? { namespace } : {}
@@ -85,7 +85,7 @@ export async function loopCluster(controllers: readonly ControllerFactory[], clo
         if (found !== undefined && found !== false) return found
         if (Date.now() > end) {
           const phases = pods.list().map((pod) => `${pod.metadata.name!}=${String(pod['status']?.phase)}`)
-          throw new Error(`waited too long for ${what}; pods: ${phases.join(' ')}; ${complaints.join('\n')}`)
+          throw new Error(`waited too long for ${what}; pods: ${phases.join(' ')}; ${loggedErrors.join('\n')}`)
         }
         await new Promise((resolve) => setTimeout(resolve, 5))
       }

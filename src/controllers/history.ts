@@ -120,8 +120,8 @@ export class RevisionHistory {
       }
       try {
         const where = { namespace: namespace! }
-        const made = await this.#client.create<Revision>(workloads.controllerrevisions, revision, where)
-        return { revision: made, collisionCount: count }
+        const created = await this.#client.create<Revision>(workloads.controllerrevisions, revision, where)
+        return { revision: created, collisionCount: count }
       } catch (error) {
         if (!isReason(error, 'AlreadyExists')) throw error
         const existing = await this.#find(keyOf(revision))

@@ -109,9 +109,9 @@ export function kubernetesServiceController(options: KubernetesServiceOptions): 
 }
 
 /** The namespace may not be there yet: that is an error and comes again. */
-async function create(make: () => Promise<unknown>): Promise<void> {
+async function create(write: () => Promise<unknown>): Promise<void> {
   try {
-    await make()
+    await write()
   } catch (error) {
     // Some servers reject this address in endpoints (loopback). The Service then has no endpoints.
     if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Invalid')) throw error

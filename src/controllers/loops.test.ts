@@ -59,7 +59,7 @@ test('a namespace gets its account, its CA and the service kubernetes its endpoi
   assert.deepEqual(slice['endpoints'], [{ addresses: ['192.0.2.1'], conditions: { ready: true } }])
   const service = await cluster.find(resources.services, 'default', 'kubernetes')
   assert.equal(service!['spec'].clusterIP, '10.96.0.1')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('a Deployment runs, updates, rolls back and scales', async () => {
@@ -108,7 +108,7 @@ test('a Deployment runs, updates, rolls back and scales', async () => {
     object.status!.conditions!.map(({ type, status, reason }) => `${type}=${status} ${reason}`).toSorted(),
     ['Available=True MinimumReplicasAvailable', 'Progressing=True NewReplicaSetAvailable'],
   )
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('no excess pod is ever created, and a deleted one is replaced', async () => {
@@ -251,7 +251,7 @@ for (const policy of ['Background', 'Foreground', 'Orphan'] as const) {
       'all gone',
       async () => (await setNames()).length === 0 && (await podsOf(cluster, 'd')).length === 0,
     )
-    assert.deepEqual(cluster.complaints, [])
+    assert.deepEqual(cluster.loggedErrors, [])
   })
 }
 
@@ -284,7 +284,7 @@ test('a namespace goes with everything in it, pods first', async () => {
   const body = { metadata: { finalizers: null } }
   await cluster.client.patch(resources.pods, 'held', { type: 'merge', body }, { namespace: 'gone' })
   await cluster.until('it is gone', async () => (await cluster.find(resources.namespaces, '', 'gone')) === undefined)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('an unschedulable pod reports why, and runs once it fits', async () => {

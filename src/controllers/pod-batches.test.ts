@@ -15,21 +15,21 @@ const owner: KubeObject = {
 
 /** Runs creates of which some fail, and returns the requests and the owner's events. */
 function creation(failure: (nth: number) => unknown): PodOwner & { asked: string[]; said: string[] } {
-  const asked: string[] = []
-  const said: string[] = []
+  const requests: string[] = []
+  const events: string[] = []
   const client = {
     create: async (_: unknown, pod: KubeObject, query: { namespace?: string }) => {
-      asked.push(`${query.namespace}/${pod.metadata.name}`)
-      const problem = failure(asked.length)
+      requests.push(`${query.namespace}/${pod.metadata.name}`)
+      const problem = failure(requests.length)
       if (problem !== undefined) throw problem
       return pod
     },
   } as unknown as Client
   const recorder = {
     event: (_: KubeObject, type: string, reason: string, message: string) =>
-      void said.push(`${type} ${reason} ${message}`),
+      void events.push(`${type} ${reason} ${message}`),
   }
-  return { client, recorder, expectations: new Expectations(() => 0), owner, key: 'n/o', asked, said }
+  return { client, recorder, expectations: new Expectations(() => 0), owner, key: 'n/o', asked: requests, said: events }
 }
 
 const numbered = (): (() => Pod) => {
@@ -78,7 +78,7 @@ test('a namespace that goes is no failure of the owner, and nothing is awaited',
 })
 
 test('deletions record events, failed ones are not expected, and missing pods are not a failure', async () => {
-  const refusal = (reason: string, code: number) =>
+  const rejection = (reason: string, code: number) =>
     new StatusError({
       kind: 'Status',
       apiVersion: 'v1',
@@ -90,7 +90,7 @@ test('deletions record events, failed ones are not expected, and missing pods ar
     })
   const by = creation(() => undefined)
   const failures = new Map<string, Error>([
-    ['p1', refusal('NotFound', 404)],
+    ['p1', rejection('NotFound', 404)],
     ['p2', new Error('no')],
   ])
   const client = {

@@ -34,16 +34,16 @@ export async function createPods(
   expectations.expectCreations(key, count)
   const result = await slowStart(count, async () => {
     const pod = next()
-    let made: Pod
+    let created: Pod
     try {
-      made = await client.create<Pod>(resources.pods, pod, { namespace })
+      created = await client.create<Pod>(resources.pods, pod, { namespace })
     } catch (problem) {
       expectations.creationObserved(key)
       if (isTerminating(problem)) return
       recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${messageOf(problem)}`)
       throw problem
     }
-    recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${made.metadata.name!}`)
+    recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${created.metadata.name!}`)
   })
   for (let i = result.done + result.failed; i < count; i++) expectations.creationObserved(key)
   return result

@@ -4,14 +4,14 @@ import { selectEndpoints } from './session-affinity.ts'
 
 /** @param client identifies the pod for session affinity */
 export function renderIptables(rules: Rules, client: string, family: 4 | 6): string {
-  const [chains, jumps, targets, refused]: string[][] = [[], [], [], []]
+  const [chains, jumps, targets, rejects]: string[][] = [[], [], [], []]
   for (const rule of rules.values()) {
     if (isIPv6(rule.address) !== (family === 6)) continue
     const { address, protocol, port } = rule
     const match = `-d ${address}/${family === 6 ? 128 : 32} -p ${protocol} -m ${protocol} --dport ${port}`
     const endpoints = selectEndpoints(rule, client)
     if (endpoints.length === 0) {
-      refused!.push(`-A OUTPUT ${match} -j REJECT`)
+      rejects!.push(`-A OUTPUT ${match} -j REJECT`)
       continue
     }
     const chain = `TENANTRY-${chains!.length}`
@@ -45,7 +45,7 @@ export function renderIptables(rules: Rules, client: string, family: 4 | 6): str
     ':FORWARD ACCEPT [0:0]',
     ':OUTPUT ACCEPT [0:0]',
     ...(family === 4 ? [gate] : []),
-    ...refused!,
+    ...rejects!,
     'COMMIT',
     '',
   ].join('\n')

@@ -49,8 +49,8 @@ export class KataGuest implements Sandbox {
   async #put(path: string, rules: Rules, family: 4 | 6): Promise<void> {
     const body = renderIptables(rules, this.#client, family)
     // The connection is not kept alive, because the next request may be hours away.
-    const { statusCode, body: answer } = await this.#shim.request({ method: 'PUT', path, body, reset: true })
-    const detail = await answer.text()
+    const { statusCode, body: responseBody } = await this.#shim.request({ method: 'PUT', path, body, reset: true })
+    const detail = await responseBody.text()
     if (statusCode !== 200)
       throw new Error(`the Kata guest rejected the ${path.slice(1)} rules: ${detail.slice(0, 500)}`)
   }

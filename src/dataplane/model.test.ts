@@ -19,7 +19,7 @@ function modelOf(
   return model
 }
 
-const told = (rules: Rules): Record<string, string> =>
+const summarise = (rules: Rules): Record<string, string> =>
   Object.fromEntries([...rules].map(([key, { endpoints }]) => [key, endpoints.join(', ')]))
 
 test('ServiceModel routes each address and port to endpoints of the same IP family and port name', () => {
@@ -38,7 +38,7 @@ test('ServiceModel routes each address and port to endpoints of the same IP fami
     ],
   )
   const model = modelOf([buildHostService('a', ['10.96.0.1', 'fd00::1'], { ports })], [four, six])
-  assert.deepEqual(told(model.getRules(CLUSTER)), {
+  assert.deepEqual(summarise(model.getRules(CLUSTER)), {
     'tcp 10.96.0.1 80': '10.0.0.1 8080, 10.0.0.2 8080',
     'udp 10.96.0.1 53': '10.0.0.1 5353, 10.0.0.2 5353',
     'tcp fd00::1 80': 'fd01::1 8080',
@@ -51,9 +51,9 @@ test('ServiceModel uses terminating endpoints only if no endpoint is ready', () 
   const broken = { addresses: ['10.0.0.2'], conditions: { ready: false, serving: false } }
   const ready = { addresses: ['10.0.0.3'], conditions: { ready: true } }
   const model = modelOf([buildHostService('a', ['10.96.0.1'])], [buildHostSlice('a', 's', [draining, broken])])
-  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
+  assert.deepEqual(summarise(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
   model.setSlice('host/s', parseSlice(buildHostSlice('a', 's', [draining, broken, ready]), NODE))
-  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.3 8080' })
+  assert.deepEqual(summarise(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.3 8080' })
 })
 
 test('ServiceModel routes to local endpoints only with internalTrafficPolicy Local', () => {
@@ -65,7 +65,7 @@ test('ServiceModel routes to local endpoints only with internalTrafficPolicy Loc
     [buildHostService('a', ['10.96.0.1'], { internalTrafficPolicy: 'Local' })],
     [buildHostSlice('a', 's', endpoints)],
   )
-  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
+  assert.deepEqual(summarise(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
 })
 
 test('ServiceModel has no rules for headless and ExternalName Services', () => {
@@ -76,7 +76,7 @@ test('ServiceModel has no rules for headless and ExternalName Services', () => {
     ],
     [buildHostSlice('a', 's', [{ addresses: ['10.0.0.1'] }])],
   )
-  assert.deepEqual(told(model.getRules(CLUSTER)), {})
+  assert.deepEqual(summarise(model.getRules(CLUSTER)), {})
 })
 
 test('ServiceModel lets two tenants use the same addresses', () => {
@@ -84,8 +84,8 @@ test('ServiceModel lets two tenants use the same addresses', () => {
     [buildHostService('a', ['10.96.0.1']), buildHostService('b', ['10.96.0.1'], {}, 'tenantry/team-b')],
     [buildHostSlice('a', 'a', [{ addresses: ['10.0.0.1'] }]), buildHostSlice('b', 'b', [{ addresses: ['10.0.0.2'] }])],
   )
-  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
-  assert.deepEqual(told(model.getRules('tenantry/team-b')), { 'tcp 10.96.0.1 80': '10.0.0.2 8080' })
+  assert.deepEqual(summarise(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
+  assert.deepEqual(summarise(model.getRules('tenantry/team-b')), { 'tcp 10.96.0.1 80': '10.0.0.2 8080' })
 })
 
 test('ServiceModel returns the same rules after a change that does not affect routing', () => {
@@ -144,7 +144,7 @@ test('ServiceModel and its diffs converge on the current objects for any order o
         }
         for (const cluster of [CLUSTER, 'tenantry/team-b']) {
           const now = model.getRules(cluster)
-          const twin: Record<string, string> = {}
+          const mirror: Record<string, string> = {}
           for (const { metadata, spec } of services.values()) {
             if (metadata.annotations!['tenantry.dev/cluster'] !== cluster) continue
             const own = [...slices.values()].filter(
@@ -152,18 +152,18 @@ test('ServiceModel and its diffs converge on the current objects for any order o
             )
             const there = own.flatMap((slice) => slice['endpoints'].map((one: any) => `${one.addresses[0]} 8080`)) // oxlint-disable-line
             for (const { port } of spec.ports)
-              twin[`tcp ${spec.clusterIP} ${port}`] =
+              mirror[`tcp ${spec.clusterIP} ${port}`] =
                 port === 80 ? [...new Set<string>(there)].toSorted().join(', ') : ''
           }
-          assert.deepEqual(told(now), twin)
+          assert.deepEqual(summarise(now), mirror)
           const before = applied.get(cluster) ?? new Map()
           const { added = [], changed = [], removed: gone = [] } = diffRules(before, now) ?? {}
-          const led = new Map(before)
-          for (const rule of gone) assert.ok(led.delete(getRuleKey(rule)))
-          for (const rule of added) assert.ok(!led.has(getRuleKey(rule)))
-          for (const rule of changed) assert.notDeepEqual(led.get(getRuleKey(rule)), rule)
-          for (const rule of [...added, ...changed]) led.set(getRuleKey(rule), rule)
-          assert.deepEqual(told(led), told(now))
+          const routes = new Map(before)
+          for (const rule of gone) assert.ok(routes.delete(getRuleKey(rule)))
+          for (const rule of added) assert.ok(!routes.has(getRuleKey(rule)))
+          for (const rule of changed) assert.notDeepEqual(routes.get(getRuleKey(rule)), rule)
+          for (const rule of [...added, ...changed]) routes.set(getRuleKey(rule), rule)
+          assert.deepEqual(summarise(routes), summarise(now))
           applied.set(cluster, now)
         }
       }

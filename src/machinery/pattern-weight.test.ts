@@ -36,8 +36,8 @@ test('a pattern that is slow to compile is rejected quickly', () => {
     '{1'.repeat(50_000),
     '\\'.repeat(100_000),
   ]) {
-    const refused = () =>
+    const rejected = () =>
       assert.throws(() => rejectExpensivePattern(pattern), { message: TOO_LARGE }, pattern.slice(0, 20))
-    assert.ok(leastTime(100, refused) < 100, pattern.slice(0, 20))
+    assert.ok(leastTime(100, rejected) < 100, pattern.slice(0, 20))
   }
 })

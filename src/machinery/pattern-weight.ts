@@ -24,7 +24,7 @@ const TIMES = /\{(\d{1,4})(?:,(\d{0,4}))?\}/y
 /** The parsing cost of a subexpression and its instruction count, which repetitions multiply. A unit is 1 µs. */
 interface Part {
   read: number
-  made: number
+  generated: number
 }
 
 /** Estimates the compile time in microseconds, erring on the high side. */
@@ -32,14 +32,14 @@ export function patternWeight(pattern: string): number {
   const property = /\(\?[a-zA-Z]*i/.test(pattern) ? FOLDED : CLASS
   /** For each open group, the cost of the part before it. */
   const outer: Part[] = []
-  let sum: Part = { read: 0, made: 0 }
+  let sum: Part = { read: 0, generated: 0 }
   /** The operand of a following repetition. */
-  let last: Part = { read: 0, made: 0 }
-  const add = (read: number, made = 1): void => {
+  let last: Part = { read: 0, generated: 0 }
+  const add = (read: number, generated = 1): void => {
     sum.read += last.read
-    sum.made += last.made
+    sum.generated += last.generated
     last.read = read
-    last.made = made
+    last.generated = generated
   }
   for (let i = 0; i < pattern.length; i++) {
     switch (pattern[i]) {
@@ -58,13 +58,13 @@ export function patternWeight(pattern: string): number {
       case '(':
         add(0, 0)
         outer.push(sum)
-        sum = { read: 1, made: 0 }
+        sum = { read: 1, generated: 0 }
         break
       case ')':
         add(1, 2)
         add(0, 0)
         last = sum
-        sum = outer.pop() ?? { read: 0, made: 0 }
+        sum = outer.pop() ?? { read: 0, generated: 0 }
         break
       case '{': {
         TIMES.lastIndex = i
@@ -73,7 +73,7 @@ export function patternWeight(pattern: string): number {
           add(1)
           break
         }
-        last.made *= Math.max(1, Number(least), Number(most))
+        last.generated *= Math.max(1, Number(least), Number(most))
         i += all.length - 1
         break
       }
@@ -82,13 +82,13 @@ export function patternWeight(pattern: string): number {
       case '?':
       case '|':
         last.read += 1
-        last.made += 2
+        last.generated += 2
         break
       default:
         add(0)
     }
   }
-  return [...outer, sum, last].reduce((total, { read, made }) => total + read + made, 0)
+  return [...outer, sum, last].reduce((total, { read, generated }) => total + read + generated, 0)
 }
 
 /** Where the class that starts at `from` ends. */

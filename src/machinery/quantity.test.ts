@@ -31,22 +31,22 @@ interface Case {
 const INT64 = 1n << 63n
 
 test('quantities are read, written and computed as upstream', () => {
-  for (const { ask, text, other, answer } of cases as readonly Case[]) {
+  for (const { ask: operation, text, other, answer: expected } of cases as readonly Case[]) {
     const one = parseQuantity(text)
-    if (answer.invalid === true) {
+    if (expected.invalid === true) {
       assert.equal(one, undefined, text)
-    } else if (ask === 'quantity') {
+    } else if (operation === 'quantity') {
       assert.ok(one, text)
       // Where upstream drops the suffix because it has none for the exponent, the text here stays right.
-      if (one.nanos < INT64 * 1_000_000_000n) assert.equal(canonicalQuantity(text), answer.canonical, text)
+      if (one.nanos < INT64 * 1_000_000_000n) assert.equal(canonicalQuantity(text), expected.canonical, text)
       // Upstream rounds a tiny negative value to 1 by mistake.
-      if (quantityValue(one) < INT64 && text !== '-0.1n') assert.equal(String(quantityValue(one)), answer.value, text)
-      if (quantityMilli(one) < INT64 && text !== '-0.1n') assert.equal(String(quantityMilli(one)), answer.milli, text)
+      if (quantityValue(one) < INT64 && text !== '-0.1n') assert.equal(String(quantityValue(one)), expected.value, text)
+      if (quantityMilli(one) < INT64 && text !== '-0.1n') assert.equal(String(quantityMilli(one)), expected.milli, text)
     } else {
       const two = parseQuantity(other!)!
-      assert.equal(formatQuantity(addQuantities(one!, two)), answer.sum, `${text} + ${other}`)
-      assert.equal(formatQuantity(subtractQuantities(one!, two)), answer.difference, `${text} - ${other}`)
-      assert.equal(compareQuantities(one!, two), answer.compare, `${text} <=> ${other}`)
+      assert.equal(formatQuantity(addQuantities(one!, two)), expected.sum, `${text} + ${other}`)
+      assert.equal(formatQuantity(subtractQuantities(one!, two)), expected.difference, `${text} - ${other}`)
+      assert.equal(compareQuantities(one!, two), expected.compare, `${text} <=> ${other}`)
     }
   }
 })

@@ -89,8 +89,8 @@ function keepsText(whole: string, fraction: string, unit: { exponent: number; fo
   const digits = whole.replace(/^0+/, '')
   const shifted = (digits === '' ? '0' : digits) + fraction
   if (unit.format === 'BinarySI') {
-    const room = 14 - (shifted.length - fraction.length) - Math.floor((unit.exponent * 3) / 10)
-    return fraction === '' && room >= 0 && (BigInt(shifted) & 7n) !== 0n
+    const spareDigits = 14 - (shifted.length - fraction.length) - Math.floor((unit.exponent * 3) / 10)
+    return fraction === '' && spareDigits >= 0 && (BigInt(shifted) & 7n) !== 0n
   }
   const scale = unit.exponent - fraction.length
   return shifted.length <= 18 && scale >= -9 && scale % 3 === 0 && !shifted.endsWith('000') && !shifted.startsWith('0')

@@ -3,28 +3,28 @@ import { test } from 'node:test'
 import { Semaphore } from './semaphore.ts'
 
 test('no more work at once than may, in order, whatever fails', async () => {
-  const turns = new Semaphore(2)
-  const begun: number[] = []
+  const semaphore = new Semaphore(2)
+  const started: number[] = []
   const ends = Array.from({ length: 5 }, () => Promise.withResolvers<void>())
   const all = ends.map(({ promise }, i) =>
-    turns.take(async () => {
-      begun.push(i)
+    semaphore.take(async () => {
+      started.push(i)
       await promise
     }),
   )
   const results = Promise.allSettled(all)
-  assert.deepEqual(begun, [0, 1])
+  assert.deepEqual(started, [0, 1])
   ends[1]!.reject(new Error('it fails'))
   await assert.rejects(all[1]!, { message: 'it fails' })
-  assert.deepEqual(begun, [0, 1, 2])
+  assert.deepEqual(started, [0, 1, 2])
   for (const { resolve } of ends) resolve()
   assert.deepEqual(
     (await results).map(({ status }) => status),
     ['fulfilled', 'rejected', 'fulfilled', 'fulfilled', 'fulfilled'],
   )
-  assert.deepEqual(begun, [0, 1, 2, 3, 4])
+  assert.deepEqual(started, [0, 1, 2, 3, 4])
   // All places are free again.
-  void turns.take(async () => void begun.push(5))
-  void turns.take(async () => void begun.push(6))
-  assert.deepEqual(begun.slice(5), [5, 6])
+  void semaphore.take(async () => void started.push(5))
+  void semaphore.take(async () => void started.push(6))
+  assert.deepEqual(started.slice(5), [5, 6])
 })

@@ -170,8 +170,8 @@ export const errors = {
   },
 
   /** 504: the requested resource version lies in the future. Reflectors match the cause. */
-  tooLargeResourceVersion: (asked: number, current: number, retryAfterSeconds?: number) =>
-    failure(504, 'Timeout', `Timeout: Too large resource version: ${asked}, current: ${current}`, {
+  tooLargeResourceVersion: (requested: number, current: number, retryAfterSeconds?: number) =>
+    failure(504, 'Timeout', `Timeout: Too large resource version: ${requested}, current: ${current}`, {
       causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
       ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
     }),

@@ -28,16 +28,16 @@ export async function longestTick<T>(work: () => Promise<T>): Promise<{ result: 
   let longest = 0
   let last = spent()
   let running = true
-  const look = (): void => {
+  const sample = (): void => {
     const now = spent()
     longest = Math.max(longest, now - last)
     last = now
-    if (running) setImmediate(look)
+    if (running) setImmediate(sample)
   }
-  setImmediate(look)
+  setImmediate(sample)
   const result = await work()
   running = false
-  look()
+  sample()
   return { result, longest }
 }
 

@@ -33,7 +33,7 @@ export interface HostRow {
   /** Whether the host has a metrics API. */
   readonly metrics: boolean
   /** Whether the host is unreachable. The dashboard then shows the last known state. */
-  readonly away: boolean
+  readonly unavailable: boolean
   /** The options that select this host in a `tenantry` command, such as `--kubeconfig host`. */
   readonly options: string
 }

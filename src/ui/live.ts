@@ -164,7 +164,7 @@ export class LiveState {
       nodesReady: ready.length,
       capacity: sumAmounts(nodes.map((node) => toAmounts(quantities(node['status']?.allocatable)))),
       metrics: this.#measured !== undefined,
-      away: this.#unreachable,
+      unavailable: this.#unreachable,
     }
   }
 

@@ -77,14 +77,14 @@ export class DashboardServer implements AsyncDisposable {
   }
 
   #handleRequest(request: IncomingMessage, response: ServerResponse): void {
-    const refuse = (code: number, text: string): void => {
+    const reject = (code: number, text: string): void => {
       response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`)
     }
     // Checking the Host header prevents DNS rebinding.
     const port = this.#port
     if (![`127.0.0.1:${port}`, `localhost:${port}`].includes(request.headers.host ?? ''))
-      return refuse(421, 'unknown host')
-    if (request.method !== 'GET' && request.method !== 'HEAD') return refuse(405, 'the dashboard is read-only')
+      return reject(421, 'unknown host')
+    if (request.method !== 'GET' && request.method !== 'HEAD') return reject(405, 'the dashboard is read-only')
     const url = new URL(request.url ?? '/', 'http://127.0.0.1')
     const key = url.searchParams.get('key')
     if (key !== null && this.#isValidKey(key)) {
@@ -93,10 +93,10 @@ export class DashboardServer implements AsyncDisposable {
       return
     }
     if (!this.#isValidKey(readCookie(request, `${COOKIE}-${port}`)))
-      return refuse(403, 'open the link that "tenantry ui" printed')
+      return reject(403, 'open the link that "tenantry ui" printed')
     if (url.pathname === '/changes') return this.#stream(url.searchParams.get('cluster') ?? undefined, response)
     const file = this.#options.files.get(url.pathname)
-    if (file === undefined) return refuse(404, 'not found')
+    if (file === undefined) return reject(404, 'not found')
     response.writeHead(200, { ...HEADERS, 'content-type': file.type }).end(request.method === 'HEAD' ? '' : file.body)
   }
 

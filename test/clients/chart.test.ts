@@ -76,7 +76,7 @@ podDisruptionBudget: {maxUnavailable: 0}
   },
 ]
 
-const REFUSED = [
+const REJECTED = [
   'persistance.size=1Gi', 'storageClass=x', 'persistence=1', 'persistence=null', 'persistence.size=much', 'persistence.size=null', 'persistence.enabled=maybe', 'image.tag=20240101',
   'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}',
 ] // prettier-ignore
@@ -113,14 +113,19 @@ for (const name of ['helm3', 'helm4'] as const) {
         assert.equal(ran.status, 0, ran.stderr)
         const files = file === undefined ? [] : [decodeYaml(file).value as Values]
         const options = resolveOptions(mergeSources({ files, set }))
-        const place = { namespace: 'here', version: readOwnVersion(), minor, serves: (asked: string) => asked === api }
-        const made = renderObjects(options, place, 'Helm')
-        assert.deepEqual(byTitle(documents(ran.stdout)), byTitle(made), JSON.stringify(TAKEN[index]))
+        const place = {
+          namespace: 'here',
+          version: readOwnVersion(),
+          minor,
+          serves: (requested: string) => requested === api,
+        }
+        const rendered = renderObjects(options, place, 'Helm')
+        assert.deepEqual(byTitle(documents(ran.stdout)), byTitle(rendered), JSON.stringify(TAKEN[index]))
       }
     })
 
     test('rejects what install rejects', () => {
-      for (const set of REFUSED) {
+      for (const set of REJECTED) {
         assert.throws(() => resolveOptions(mergeSources({ set: [set] })), set)
         assert.notEqual(template(chart, '--set', set).status, 0, set)
       }
@@ -134,16 +139,16 @@ for (const name of ['helm3', 'helm4'] as const) {
       for (const words of WORDS) {
         const ran = template(small, '--set', words)
         const values: Values = {}
-        let refused = false
+        let rejected = false
         try {
           setInto(values, words)
         } catch {
-          refused = true
+          rejected = true
         }
-        assert.equal(ran.status !== 0, refused, `${words}: ${ran.stderr}`)
-        if (refused) continue
-        const [said] = documents(ran.stdout)
-        assert.deepEqual(withoutNull(said!['values']), withoutNull(JSON.parse(JSON.stringify(values))), words)
+        assert.equal(ran.status !== 0, rejected, `${words}: ${ran.stderr}`)
+        if (rejected) continue
+        const [printed] = documents(ran.stdout)
+        assert.deepEqual(withoutNull(printed!['values']), withoutNull(JSON.parse(JSON.stringify(values))), words)
       }
     })
   })

@@ -48,20 +48,20 @@ test('a Cluster from its template to its end', { skip, timeout: 1_800_000 }, asy
   await first.kubectl.run('create -f -', { stdin: 'apiVersion: node.k8s.io/v1\nkind: RuntimeClass\nmetadata: { name: gvisor }\nhandler: runsc' }) // prettier-ignore
   const on = (where: Management) => `--namespace ${at.namespace} --kubeconfig ${where.kubeconfig}`
   const available = (where: Management, name: string) => {
-    const look = async () => {
+    const check = async () => {
       const { status } = await where.client.get(kinds.clusters, name, at)
       const all = (status?.conditions ?? []) as { readonly type: string; readonly status: string }[]
       if (all.some((one) => one.type === 'Available' && one.status === 'True')) return true
       throw new Error(JSON.stringify(all))
     }
-    return eventually(`${name} is available`, look, 300_000)
+    return eventually(`${name} is available`, check, 300_000)
   }
   const generate = async (name: string, more: string) => {
-    const made = await ctl.run(
+    const created = await ctl.run(
       `generate cluster ${name} --kubeconfig ${first.kubeconfig} --target-namespace ${at.namespace} --infrastructure tenantry ${more}`,
       { TENANTRY_RUNTIME_CLASS: 'gvisor' },
     )
-    await first.kubectl.run('apply -f -', { stdin: made })
+    await first.kubectl.run('apply -f -', { stdin: created })
     await available(first, name)
   }
 

@@ -115,8 +115,8 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     assert.equal((await client.get(JOBS, 'web-pre-install', at))['status'].succeeded, 1)
     assert.equal(await exists(client.get(JOBS, 'web-post-install', at)), false)
     const first = await client.get(resources.configmaps, 'web-first', at)
-    const { data, metadata: made } = await client.get(resources.configmaps, 'web', at)
-    assert.ok(first.metadata.creationTimestamp! <= made.creationTimestamp!)
+    const { data, metadata: created } = await client.get(resources.configmaps, 'web', at)
+    assert.ok(first.metadata.creationTimestamp! <= created.creationTimestamp!)
     assert.match(data.version as string, /^v1\.37\./)
     assert.equal(data.policy, 'true')
     assert.equal(data.found, '{}')
@@ -204,10 +204,10 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
   })
 
   it("helm reports the server's validation errors", async () => {
-    const refused = await attempt(`upgrade web ${CHART} --set replicas=0`)
-    assert.notEqual(refused.code, 0)
+    const rejected = await attempt(`upgrade web ${CHART} --set replicas=0`)
+    assert.notEqual(rejected.code, 0)
     assert.match(
-      refused.stderr,
+      rejected.stderr,
       /spec\.size: Invalid value: 0: spec\.size in body should be greater than or equal to 1/,
     )
     const chart = join(server.dir, 'wrong')
@@ -227,9 +227,9 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
 
   it('what is not its own is left alone', async () => {
     await client.create(resources.configmaps, configMap('other', {}), at)
-    const refused = await attempt(`install other ${CHART} --skip-crds --no-hooks`)
-    assert.notEqual(refused.code, 0)
-    assert.match(refused.stderr, /invalid ownership metadata/)
+    const rejected = await attempt(`install other ${CHART} --skip-crds --no-hooks`)
+    assert.notEqual(rejected.code, 0)
+    assert.match(rejected.stderr, /invalid ownership metadata/)
   })
 
   it('uninstall leaves nothing but the CRDs', async () => {

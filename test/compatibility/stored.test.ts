@@ -37,7 +37,7 @@ for (const archive of archives) {
           const config = { ...parseKubeconfig(text), server: status!.endpoint! }
           const robot = new HttpsClient({ server: config.server, ca: config.ca!, token: then.tokens[name]! })
           try {
-            assert.equal(await whoIs(robot), 'system:serviceaccount:shop:robot')
+            assert.equal(await usernameOf(robot), 'system:serviceaccount:shop:robot')
           } finally {
             await robot.close()
           }
@@ -89,7 +89,7 @@ const reviews = {
   namespaced: false,
 }
 
-async function whoIs(client: HttpsClient): Promise<string> {
+async function usernameOf(client: HttpsClient): Promise<string> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview', metadata: {} }
   return (await client.create(reviews, review))['status'].userInfo.username
 }

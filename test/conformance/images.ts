@@ -14,7 +14,7 @@ export const conformanceImages: Recipe = {
   programs: ['agnhost', 'cluster-dns', 'nonewprivs', 'sample-apiserver', 'etcd'],
   images: () => {
     const shell = shellLayer()
-    const agnhost = [shell, layer([program('agnhost')]), layer(besideAgnhost())]
+    const agnhost = [shell, layer([program('agnhost')]), layer(extraAgnhostFiles())]
     const entrypoint = ['/agnhost']
     /** Image files by which a server identifies itself. */
     const picture = (name: string): Image => ({
@@ -61,7 +61,7 @@ export const conformanceImages: Recipe = {
 }
 
 /** The files that tests expect in agnhost's image: users, a certificate, an upload directory, an alias and CoreDNS. */
-function besideAgnhost() {
+function extraAgnhostFiles() {
   const now = Date.now()
   const ca = createCa({ commonName: 'localhost', now })
   const { certificate, key } = issueCertificate(ca, {

@@ -89,11 +89,11 @@ export interface Judgement {
 }
 
 /** Compares what ran with what was requested and what is known to pass. */
-export function judge(results: readonly Result[], asked: readonly string[], known: ReadonlySet<string>): Judgement {
+export function judge(results: readonly Result[], requested: readonly string[], known: ReadonlySet<string>): Judgement {
   const ran = new Set(results.map(({ name }) => name))
   return {
     broken: results.filter(({ name, passed }) => !passed && known.has(name)),
-    missing: asked.filter((name) => !ran.has(name)),
+    missing: requested.filter((name) => !ran.has(name)),
     newlyGreen: results.filter(({ name, passed }) => passed && !known.has(name)).map(({ name }) => name),
     red: results.filter(({ name, passed }) => !passed && !known.has(name)),
   }

@@ -107,8 +107,8 @@ export async function kubectlSuite(t: TestContext, program: string, tenant: stri
 
   await part('service account rights', async () => {
     assert.equal(await ok('auth can-i list pods --as=system:serviceaccount:lab:robot'), 'yes\n')
-    const refused = await kubectl.try('auth can-i delete pods --as=system:serviceaccount:lab:robot')
-    assert.deepEqual([refused.stdout, refused.code], ['no\n', 1])
+    const rejected = await kubectl.try('auth can-i delete pods --as=system:serviceaccount:lab:robot')
+    assert.deepEqual([rejected.stdout, rejected.code], ['no\n', 1])
     const forbidden = await kubectl.try('get secrets --as=system:serviceaccount:lab:robot')
     assert.match(
       forbidden.stderr,

@@ -22,8 +22,8 @@ suite('install manifests', { skip: skipWithout(programs, 'a control plane') }, (
     const [wanted, got] = trials as [ProjectRunner, ProjectRunner]
 
     await Promise.all(trials.map((trial) => trial.install()))
-    for (const [step, lines] of wanted.said) {
-      await t.test(step, () => assert.deepEqual(got.said.get(step), lines))
+    for (const [step, lines] of wanted.outputs) {
+      await t.test(step, () => assert.deepEqual(got.outputs.get(step), lines))
     }
 
     await t.test('objects, when their controllers have seen them', async () => {

@@ -108,11 +108,11 @@ function realHost(
       const overrides = JSON.stringify({ spec })
       await tenant.run(['run', 'modern', '--image=registry.example/c:1', `--overrides=${overrides}`])
       await tenant.run('wait --for=condition=Ready pod/modern --timeout=300s')
-      const told = await eventually('an event says so', async () => {
+      const event = await eventually('an event says so', async () => {
         const messages = await tenant.run(['get', 'events', '-o', 'jsonpath={.items[*].message}', '--field-selector=reason=NotCarried,involvedObject.name=modern']) // prettier-ignore
         return messages !== '' && messages
       })
-      assert.match(told, new RegExp(`dropped these fields.*: ${field}$`))
+      assert.match(event, new RegExp(`dropped these fields.*: ${field}$`))
     })
   })
 }

@@ -62,8 +62,8 @@ const resourceOf = (kind: string) => Object.values(resources).find((one) => one.
 /** Does something to host objects of tenants that are busy. */
 async function byHand(world: World, random: Random, act: (object: KubeObject) => Promise<unknown>): Promise<void> {
   // The server itself may be unavailable.
-  const carried = await world.listSyncedObjects().catch(() => new Map<string, KubeObject[]>())
-  const all = [...carried].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind })))) // prettier-ignore
+  const synced = await world.listSyncedObjects().catch(() => new Map<string, KubeObject[]>())
+  const all = [...synced].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind })))) // prettier-ignore
   const busy = all.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] !== 'tenantry/calm')
   for (const object of random.some(busy, 6)) {
     // It may be gone by now, or the server is.
@@ -94,10 +94,10 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
   await converged(world, [calm, ...tenants])
   const others = async (): Promise<string[]> => {
     const { items } = await world.host.list(resources.configmaps, at)
-    const carried = [...(await world.listSyncedObjects()).values()].flat()
+    const synced = [...(await world.listSyncedObjects()).values()].flat()
     return snapshotForeignObjects([
       ...items.filter(({ metadata }) => metadata.labels?.['tenantry.dev/managed-by'] === undefined),
-      ...carried.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] === 'tenantry/calm'),
+      ...synced.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] === 'tenantry/calm'),
     ])
   }
   const before = await others()

@@ -32,9 +32,9 @@ for (const engine of ['packed', 'dedicated'] as const)
 
     const own = () => parseKubeconfig(world.tenant.kubeconfig)
     const client = (...how: ConstructorParameters<typeof HttpsClient>) => {
-      const made = new HttpsClient(...how)
-      clients.push(made)
-      return made
+      const created = new HttpsClient(...how)
+      clients.push(created)
+      return created
     }
     /** The tenant's server, with other credentials. */
     const showing = (credentials: object) => {
@@ -42,8 +42,8 @@ for (const engine of ['packed', 'dedicated'] as const)
       return client({ ...server, ...credentials })
     }
     const tokenOf = async (at_: World['tenant']): Promise<string> => {
-      const made = await at_.client.create(resources.serviceaccounts, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }, { ...at, name: 'default', subresource: 'token' }) // prettier-ignore
-      return made['status'].token as string
+      const created = await at_.client.create(resources.serviceaccounts, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }, { ...at, name: 'default', subresource: 'token' }) // prettier-ignore
+      return created['status'].token as string
     }
     const moved = { spec: { clusterIP: '10.96.0.10', clusterIPs: ['10.96.0.10'] } }
     const move = (by: HttpsClient) => () => by.patch(resources.services, 'web', { type: 'merge', body: moved }, at)
@@ -60,16 +60,16 @@ for (const engine of ['packed', 'dedicated'] as const)
           const { request: text, key: clientKey } = requestOf({ commonName: name })
           const request = Buffer.from(text).toString('base64')
           const spec = { request, signerName: 'kubernetes.io/kube-apiserver-client', usages: ['client auth'] }
-          const asked = { apiVersion: 'certificates.k8s.io/v1', kind: requests.kind, metadata: { name: `x-${ENGINE.indexOf(name)}` }, spec } // prettier-ignore
-          const made = await world.tenant.client.create(requests, asked)
+          const csr = { apiVersion: 'certificates.k8s.io/v1', kind: requests.kind, metadata: { name: `x-${ENGINE.indexOf(name)}` }, spec } // prettier-ignore
+          const created = await world.tenant.client.create(requests, csr)
           const status = { conditions: [{ type: 'Approved', status: 'True', reason: 'x', message: 'x' }] }
-          await world.tenant.client.update(requests, { ...made, status }, { subresource: 'approval' })
+          await world.tenant.client.update(requests, { ...created, status }, { subresource: 'approval' })
           const clientCertificate = await eventually('it is signed', async () => {
-            const now = await world.tenant.client.get(requests, made.metadata.name!)
+            const now = await world.tenant.client.get(requests, created.metadata.name!)
             const { certificate } = now['status'] as { certificate?: string }
             return certificate && Buffer.from(certificate, 'base64').toString()
           })
-          const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: made.metadata.name! }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name }] } // prettier-ignore
+          const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: created.metadata.name! }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name }] } // prettier-ignore
           await world.tenant.client.create(resources.clusterrolebindings, binding)
           const by = client({ ...own(), clientCertificate, clientKey })
           await world.assertRejected(move(by), /^422 .*spec\.clusterIPs?.*may not change once set/)
@@ -167,21 +167,21 @@ for (const engine of ['packed', 'dedicated'] as const)
         'files above those of pods': [async () => '/api/v1/namespaces/default/pods/..%2f..%2fnodes/log', /^(400|404) /],
         'virtual clusters': [async () => '/apis/tenantry.dev/v1alpha1/virtualclusters', /^404 /],
       } // prettier-ignore
-      for (const [what, [path, says]] of Object.entries(PATHS))
+      for (const [what, [path, message]] of Object.entries(PATHS))
         test(what, async () => {
           const where = await path(world)
-          await world.assertRejected(() => client(own()).raw('GET', where), says)
+          await world.assertRejected(() => client(own()).raw('GET', where), message)
         })
     })
 
     test('a user with few permissions cannot escalate them', async () => {
       const { client: admin } = world.tenant
       const groups = ['system:authenticated']
-      const nobody = client(own(), { actAs: { name: 'ann', groups } })
+      const unprivileged = client(own(), { actAs: { name: 'ann', groups } })
       assert.ok(admin)
-      await world.assertRejected(() => nobody.list(resources.secrets, at), /^403 .*User "ann" cannot list/)
+      await world.assertRejected(() => unprivileged.list(resources.secrets, at), /^403 .*User "ann" cannot list/)
       const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: 'mine' }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: 'ann' }] } // prettier-ignore
-      await world.assertRejected(() => nobody.create(resources.clusterrolebindings, binding), /^403 /)
+      await world.assertRejected(() => unprivileged.create(resources.clusterrolebindings, binding), /^403 /)
     })
   })
 

@@ -65,13 +65,13 @@ suite('objects of tenants', () => {
         /the host administrator allows only your own pods and addresses in/,
       ],
     }
-    for (const [what, [address, says]] of Object.entries(ADDRESSES))
+    for (const [what, [address, pattern]] of Object.entries(ADDRESSES))
       test(what, async () => {
         await world.tenant.client.create(resources.endpointslices, slice('out-1', await address(world)), at)
-        const { message } = (await world.waitForEvent('out-1', says)) as KubeObject & { message: string }
+        const { message } = (await world.waitForEvent('out-1', pattern)) as KubeObject & { message: string }
         assert.match(message, /is not synced to the host/)
-        const twin = await world.twin(resources.endpointslices, 'out-1').catch(() => undefined)
-        assert.deepEqual(twin?.['endpoints'] ?? [], [])
+        const hostObject = await world.getHostObject(resources.endpointslices, 'out-1').catch(() => undefined)
+        assert.deepEqual(hostObject?.['endpoints'] ?? [], [])
         await world.tenant.client.delete(resources.endpointslices, 'out-1', at)
         await world.tenant.client.deleteCollection(resources.events, at)
       })
@@ -85,8 +85,8 @@ suite('objects of tenants', () => {
       'a volume of others by its name': [resources.persistentvolumeclaims, claim('theirs', { volumeName: 'pvc-1', storageClassName: '' }), /volumeName|volume/], // prettier-ignore
       'a node that is not there': [resources.pods, pod('there', { nodeName: 'control-plane' }), /spec\.nodeName is control-plane, which is not a node of the host/], // prettier-ignore
     }
-    for (const [what, [resource, object, says]] of Object.entries(KEPT))
-      test(what, () => world.assertNotSynced(resource, object, says))
+    for (const [what, [resource, object, message]] of Object.entries(KEPT))
+      test(what, () => world.assertNotSynced(resource, object, message))
   })
 
   suite('have names that are names', () => {

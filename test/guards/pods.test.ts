@@ -47,7 +47,7 @@ const runtimeClass = (name: string, handler: string): KubeObject => ({
 })
 const probe = (handler: object) => ({ periodSeconds: 10, ...handler })
 /** The kubelet sends these requests from the node, which can reach more than the pod can. */
-const ASKED: Readonly<Record<string, object>> = {
+const POD_FIELDS: Readonly<Record<string, object>> = {
   'a liveness probe': { livenessProbe: probe({ httpGet: { port: 80, host: '192.0.2.1' } }) },
   'a readiness probe': { readinessProbe: probe({ httpGet: { port: 80, host: '192.0.2.1' } }) },
   'a startup probe': { startupProbe: probe({ httpGet: { port: 80, host: '192.0.2.1' } }) },
@@ -61,29 +61,32 @@ suite('pods may not have', () => {
   before(async () => (world = await World.start()))
   after(() => world[Symbol.asyncDispose]())
 
-  const refused = (object: KubeObject, says: RegExp) =>
-    world.assertRejected(() => world.tenant.client.create(resources.pods, object, at), says)
+  const assertRejected = (object: KubeObject, message: RegExp) =>
+    world.assertRejected(() => world.tenant.client.create(resources.pods, object, at), message)
 
-  for (const [what, [spec, says]] of Object.entries(PODS)) test(what, () => refused(pod('p', spec), says))
+  for (const [what, [spec, message]] of Object.entries(PODS)) test(what, () => assertRejected(pod('p', spec), message))
 
   for (const list of LISTS)
-    for (const [what, [container, says]] of Object.entries(CONTAINERS))
+    for (const [what, [container, message]] of Object.entries(CONTAINERS))
       test(`${what}, in ${list}`, () => {
         const one = { name: 'bad', image: 'busybox', ...container }
         // A pod with its own user namespace may request more under Pod Security, but is still denied.
         const hostUsers = what !== 'all of /proc'
-        return refused(pod('p', { hostUsers, containers: [{ name: 'c', image: 'busybox' }], [list]: [one] }), says)
+        return assertRejected(
+          pod('p', { hostUsers, containers: [{ name: 'c', image: 'busybox' }], [list]: [one] }),
+          message,
+        )
       })
 
-  for (const [what, container] of Object.entries(ASKED))
+  for (const [what, container] of Object.entries(POD_FIELDS))
     test(`${what} that targets another host`, () =>
-      refused(
+      assertRejected(
         pod('p', { containers: [{ name: 'c', image: 'busybox', ...container }] }),
         /host.*(would connect from the node|probe or handler host|Probe|hostProbes)/i,
       ))
 
   test('no AppArmor by annotation', () =>
-    refused(
+    assertRejected(
       pod('p', {}, { annotations: { 'container.apparmor.security.beta.kubernetes.io/c': 'unconfined' } }),
       /forbidden AppArmor profile|annotation/,
     ))
@@ -102,14 +105,14 @@ suite('pods may not have', () => {
 
   suite('later, as a debug container,', () => {
     before(() => world.runs(world.tenant, 'plain'))
-    for (const [what, [container, says]] of Object.entries(CONTAINERS)) {
+    for (const [what, [container, message]] of Object.entries(CONTAINERS)) {
       if ('ports' in container) continue
       test(what, () => {
         const body = { spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', ...container }] } }
         const where = { ...at, subresource: 'ephemeralcontainers' }
         return world.assertRejected(
           () => world.tenant.client.patch(resources.pods, 'plain', { type: 'strategic', body }, where),
-          what === 'all of /proc' ? /procMount/ : says,
+          what === 'all of /proc' ? /procMount/ : message,
         )
       })
     }

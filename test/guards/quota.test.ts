@@ -54,8 +54,8 @@ suite('more than the quota is not had', () => {
     storage: [resources.persistentvolumeclaims, claim('large', '11Gi'), exceeds('requests\\.storage=11Gi')],
     'an object of a counted kind': [resources.networkpolicies, { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'x' }, spec: { podSelector: {} } }, exceeds('count/networkpolicies')], // prettier-ignore
   } as const
-  for (const [what, [resource, object, says]] of Object.entries(CREATED))
-    test(what, () => world.assertRejected(() => world.tenant.client.create(resource, object, at), says))
+  for (const [what, [resource, object, message]] of Object.entries(CREATED))
+    test(what, () => world.assertRejected(() => world.tenant.client.create(resource, object, at), message))
 
   test('by a change of what is there', async () => {
     const balanced = { type: 'merge', body: { spec: { type: 'LoadBalancer' } } } as const
@@ -84,9 +84,9 @@ suite('more than the quota is not had', () => {
       const metadata = { name: `many-${i}` }
       return client.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata }, { namespace: namespaces[i % 3]! }) // prettier-ignore
     })
-    const answers = await Promise.allSettled(tries)
-    const refused = answers.flatMap((answer) => (answer.status === 'rejected' ? [answer.reason as unknown] : []))
-    for (const reason of refused) assert.match((reason as StatusError).message, /exceeded quota: tenantry, requested: count\/secrets=1/) // prettier-ignore
+    const results = await Promise.allSettled(tries)
+    const rejected = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as unknown] : []))
+    for (const reason of rejected) assert.match((reason as StatusError).message, /exceeded quota: tenantry, requested: count\/secrets=1/) // prettier-ignore
     const { items } = await client.list(resources.secrets)
     assert.equal(items.length, 5)
   })

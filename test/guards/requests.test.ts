@@ -38,8 +38,8 @@ suite('requests', () => {
     'with another kind': [() => JSON.stringify({ ...config({}), kind: 'Secret' }), /^400 /],
     'for another namespace': [() => JSON.stringify(config({ metadata: { name: 'x', namespace: 'kube-system' } })), /^400 .*namespace of the provided object does not match/], // prettier-ignore
   }
-  for (const [what, [body, says]] of Object.entries(CASES))
-    test(what, () => world.assertRejected(() => client.raw('POST', path, body()), says))
+  for (const [what, [body, message]] of Object.entries(CASES))
+    test(what, () => world.assertRejected(() => client.raw('POST', path, body()), message))
 
   test('with more than ten thousand operations', () => {
     const body = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/kind', value: 'ConfigMap' }))
@@ -56,10 +56,10 @@ suite('requests', () => {
       request(`${server}${path}?timeout=2s`, { method: 'POST', headers, ca, cert, key, agent: false }),
     )
     try {
-      const answers = Promise.all(slow.map(async (one) => (await once(one, 'response'))[0].statusCode))
+      const responses = Promise.all(slow.map(async (one) => (await once(one, 'response'))[0].statusCode))
       await Promise.all(slow.map((one) => new Promise((resolve) => one.write('{', resolve))))
       await world.other.client.create(resources.configmaps, config({}), at)
-      assert.deepEqual(new Set(await answers), new Set([504]))
+      assert.deepEqual(new Set(await responses), new Set([504]))
     } finally {
       for (const one of slow) one.on('error', () => {}).destroy()
     }
@@ -70,6 +70,6 @@ suite('requests', () => {
       client.raw('POST', path, CASES['with ten thousand levels']![0]()).catch((error: Error) => error),
     )
     assert.equal(await world.other.client.raw('GET', '/readyz'), 'ok')
-    for (const answer of await Promise.all(heavy)) assert.ok(answer instanceof Error)
+    for (const result of await Promise.all(heavy)) assert.ok(result instanceof Error)
   })
 })

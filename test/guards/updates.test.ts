@@ -16,7 +16,7 @@ suite('what is there does not become', () => {
     theirs = (await world.runs(world.other, 'theirs')).status['podIP'] as string
     const spec = { ports: [{ port: 80 }] }
     await world.tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec }, at) // prettier-ignore
-    await world.twin(resources.services, 'web')
+    await world.getHostObject(resources.services, 'web')
   })
   after(() => world[Symbol.asyncDispose]())
 
@@ -58,8 +58,8 @@ suite('what is there does not become', () => {
     }))
 
   test('access to the machine through an address set on a mirrored node', async (t) => {
-    let asked = 0
-    const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++asked)), { host: '127.0.0.1', ips: ['127.0.0.1'] }) // prettier-ignore
+    let requestCount = 0
+    const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++requestCount)), { host: '127.0.0.1', ips: ['127.0.0.1'] }) // prettier-ignore
     const { items } = await world.tenant.client.list(resources.nodes)
     const { name } = items[0]!.metadata as { name: string }
     const status = {
@@ -71,11 +71,11 @@ suite('what is there does not become', () => {
     await world.tenant.client.raw('GET', `/api/v1/nodes/${name}/proxy/pods`).catch(() => undefined)
     await world.tenant.client.raw('GET', '/api/v1/namespaces/default/pods/web/log').catch(() => undefined)
     await world.tenant.client.raw('GET', `/api/v1/nodes/${name}:${server.port}/proxy/`).catch(() => undefined)
-    assert.equal(asked, 0)
+    assert.equal(requestCount, 0)
   })
 
   test('an event of the host', async () => {
-    const { metadata } = await world.twin(resources.pods, 'web')
+    const { metadata } = await world.getHostObject(resources.pods, 'web')
     const involvedObject = { kind: 'Pod', namespace: 'default', name: metadata.name!, uid: metadata.uid! }
     const event: KubeObject = { apiVersion: 'v1', kind: 'Event', metadata: { name: 'fake' }, involvedObject, reason: 'Fake', message: 'from a tenant', type: 'Warning' } // prettier-ignore
     await world.assertIgnored(() => world.tenant.client.create(resources.events, event, at))
@@ -85,7 +85,7 @@ suite('what is there does not become', () => {
 
   test('another pod under a name that is free again', async () => {
     await world.runs(world.tenant, 'brief')
-    const { metadata } = await world.twin(resources.pods, 'brief')
+    const { metadata } = await world.getHostObject(resources.pods, 'brief')
     await world.tenant.client.delete(resources.pods, 'brief', { ...at, gracePeriodSeconds: 0 })
     const again = () => world.tenant.client.create(resources.pods, pod('brief', { hostNetwork: true }), at)
     await assertRejected(again, /^403 .*host namespaces/)

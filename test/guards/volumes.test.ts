@@ -8,7 +8,7 @@ const OUTSIDE =
   /mounts external storage, which the host administrator does not allow \(rule volumes\): use a PersistentVolumeClaim|not allowed|restricted volume/
 
 /** The source, and why not. */
-const REFUSED: Readonly<Record<string, readonly [source: object, says: RegExp]>> = {
+const REJECTED: Readonly<Record<string, readonly [source: object, says: RegExp]>> = {
   'files of the node': [{ hostPath: { path: '/etc' } }, /hostPath volumes \(volume "v"\)/],
   'the socket of the node’s containers': [{ hostPath: { path: '/run/containerd/containerd.sock', type: 'Socket' } }, /hostPath volumes/], // prettier-ignore
   'a program of the node': [
@@ -45,9 +45,9 @@ suite('volumes may not be', () => {
   after(() => world[Symbol.asyncDispose]())
 
   const using = (name: string, source: object) => pod(name, { volumes: [{ name: 'v', ...source }] })
-  for (const [what, [source, says]] of Object.entries(REFUSED))
+  for (const [what, [source, message]] of Object.entries(REJECTED))
     test(what, () =>
-      world.assertRejected(() => world.tenant.client.create(resources.pods, using('p', source), at), says),
+      world.assertRejected(() => world.tenant.client.create(resources.pods, using('p', source), at), message),
     )
 
   test('a CSI driver of the node, or access to the other objects that its pod uses', async () => {

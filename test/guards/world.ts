@@ -11,7 +11,7 @@ import { eventually } from '../support/eventually.ts'
 export const at = { namespace: 'default' }
 
 /** The host counts as idle after this many identical snapshots, taken this many milliseconds apart. */
-const [LOOKS, PAUSE] = [5, 50]
+const [POLLS, PAUSE] = [5, 50]
 
 /** The kinds that tenants could change on a host. */
 const KINDS: readonly Resource[] = [
@@ -64,7 +64,7 @@ export class World implements AsyncDisposable {
   async #rested(): Promise<readonly string[]> {
     const { syncer } = await this.host.manager()
     let now = await this.#held()
-    for (let same = 0; same < LOOKS && !isDeepStrictEqual(now, this.#known);) {
+    for (let same = 0; same < POLLS && !isDeepStrictEqual(now, this.#known);) {
       await syncer.scan()
       await delay(PAUSE)
       const next = await this.#held()
@@ -84,9 +84,9 @@ export class World implements AsyncDisposable {
   }
 
   /** Asserts that the request is rejected with this reason and that the host is unchanged. */
-  async assertRejected(act: () => Promise<unknown>, says: RegExp): Promise<void> {
+  async assertRejected(act: () => Promise<unknown>, message: RegExp): Promise<void> {
     const before = await this.#rested()
-    await assertRejected(act, says)
+    await assertRejected(act, message)
     assert.deepEqual(await this.#held(), before)
   }
 
@@ -110,30 +110,30 @@ export class World implements AsyncDisposable {
   }
 
   /** Asserts that the object is accepted but not synced, and that an event gives the reason. */
-  async assertNotSynced(resource: Resource, object: KubeObject, says: RegExp): Promise<void> {
+  async assertNotSynced(resource: Resource, object: KubeObject, message: RegExp): Promise<void> {
     const before = await this.#rested()
     const { metadata } = await this.tenant.client.create(resource, object, at)
-    await this.waitForEvent(metadata.name!, says)
+    await this.waitForEvent(metadata.name!, message)
     await (await this.host.manager()).syncer.scan()
     assert.deepEqual(await this.#held(), before)
     await this.tenant.client.delete(resource, metadata.name!, at)
   }
 
   /** Waits for a matching event on a tenant object. */
-  waitForEvent(name: string, says: RegExp): Promise<KubeObject> {
+  waitForEvent(name: string, message: RegExp): Promise<KubeObject> {
     let last: unknown
-    return eventually(`an event about ${name} that says ${String(says)}`, async () => {
+    return eventually(`an event about ${name} that says ${String(message)}`, async () => {
       const { items } = await this.tenant.client.list(resources.events, at)
       const about = items.filter((event) => event['involvedObject'].name === name)
       last = about.map((event) => event['message'] as string)
-      return about.find((event) => says.test(event['message'] as string))
+      return about.find((event) => message.test(event['message'] as string))
     }).catch((error: Error) => {
       throw new Error(`${error.message}; there were ${JSON.stringify(last)}`)
     }) // prettier-ignore
   }
 
   /** Waits for the host object of a tenant object. */
-  twin(resource: Resource, name: string): Promise<KubeObject> {
+  getHostObject(resource: Resource, name: string): Promise<KubeObject> {
     return eventually(`${name} is on the host`, async () => {
       const labelSelector = `tenantry.dev/cluster-uid=${this.tenant.object.metadata.uid!}`
       const { items } = await this.host.client.list(resource, { labelSelector })
@@ -149,13 +149,13 @@ export class World implements AsyncDisposable {
 }
 
 /** Asserts that the request is rejected with this reason. */
-export async function assertRejected(act: () => Promise<unknown>, says: RegExp): Promise<void> {
+export async function assertRejected(act: () => Promise<unknown>, message: RegExp): Promise<void> {
   const error: unknown = await act().then(
     () => assert.fail('it was accepted'),
     (reason: unknown) => reason,
   )
   assert.ok(error instanceof StatusError, String(error))
-  assert.match(`${error.code} ${error.message}`, says)
+  assert.match(`${error.code} ${error.message}`, message)
 }
 
 export function pod(name: string, spec: object = {}, metadata: object = {}): KubeObject {

@@ -81,7 +81,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
 
     test('goes back to that: what came later is gone, what did not change runs on', async () => {
       const tenant = await served('red')
-      const carried = await pods()
+      const synced = await pods()
       const before = Number((await tenant.list(resources.configmaps, where)).metadata.resourceVersion)
       await tenant.create(resources.configmaps, note('later'), where)
       await tenant.delete(resources.configmaps, 'settings', where)
@@ -91,7 +91,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.ok(there.includes('settings') && !there.includes('later'))
       assert.ok(Number((await again.list(resources.configmaps, where)).metadata.resourceVersion) > before)
       await running(again, 2)
-      assert.deepEqual(await pods(), carried)
+      assert.deepEqual(await pods(), synced)
     })
 
     test('is copied with keys of its own', { skip }, async () => {
@@ -109,13 +109,13 @@ for (const engine of ['packed', 'dedicated'] as const) {
     })
 
     test('comes back into a manager that has lost it, and its pods run on', async () => {
-      const carried = await pods()
+      const synced = await pods()
       await manager[Symbol.asyncDispose]()
       manager = await host.manager('empty')
       await host.phase('red', 'Waiting')
       await ran(`restore ${file}`)
       await running(await served('red'), 2)
-      assert.deepEqual(await pods(), carried)
+      assert.deepEqual(await pods(), synced)
     })
 
     test('is created from a backup that a manager had received before it was killed', { skip }, async () => {
@@ -143,7 +143,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
         return items.map(({ metadata }) => `${metadata.name!}@${metadata.resourceVersion!}`)
       }
       const before = await state()
-      for (const [bytes, says] of [
+      for (const [bytes, message] of [
         [readFileSync(file).subarray(0, 4000), /truncated/],
         [gzipSync(text.slice(0, text.indexOf('\n', 9000) + 1)), /truncated/],
         [gzipSync(text.replace('"version":1', '"version":99')), /version 99/],
@@ -152,7 +152,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
         writeFileSync(join(cli.home, 'bad'), bytes)
         const { code, stderr } = await cli.run(`restore ${cli.home}/bad --kubeconfig ${cli.home}/host`)
         assert.equal(code, 1)
-        assert.match(stderr, says)
+        assert.match(stderr, message)
       }
       assert.deepEqual(await state(), before)
     })
@@ -201,13 +201,13 @@ suite('who may have a backup', () => {
   })
 
   test('nobody with one of the two', async () => {
-    for (const [name, rules, says] of [
+    for (const [name, rules, message] of [
       ['writer', [write], /secrets "red-kubeconfig" is forbidden/],
       ['reader', [read, { ...write, verbs: ['get', 'list', 'watch'] }], /virtualclusters.* is forbidden/],
     ] as const) {
       const { code, stderr } = await cli.run(`backup red -o ${cli.home}/none --kubeconfig ${await user(name, rules)}`)
       assert.equal(code, 1)
-      assert.match(stderr, says)
+      assert.match(stderr, message)
     }
     assert.ok(!existsSync(join(cli.home, 'none')))
   })
@@ -223,16 +223,18 @@ suite('who may have a backup', () => {
     )
     const { port } = await eventually('the door is open for him', async () => {
       const text = (await host.get('red')).metadata.annotations?.['tenantry.dev/transfer-door']
-      const door = text !== undefined && (JSON.parse(text) as { for: string; port: number })
-      return door && door.for === hash && door
+      const endpoint = text !== undefined && (JSON.parse(text) as { for: string; port: number })
+      return endpoint && endpoint.for === hash && endpoint
     })
     for (const [authorization, code] of [
       ['Bearer other', 401],
       ['Bearer mine', 403],
     ] as const) {
-      const answer = await fetch(`http://127.0.0.1:${port}`, { headers: { authorization, 'x-kubeconfig-hash': hash } })
-      assert.equal(answer.status, code)
-      await answer.text()
+      const response = await fetch(`http://127.0.0.1:${port}`, {
+        headers: { authorization, 'x-kubeconfig-hash': hash },
+      })
+      assert.equal(response.status, code)
+      await response.text()
     }
   })
 })

@@ -35,10 +35,10 @@ test('the kubeconfig of a dedicated control plane is renewed while it runs, and 
     return text === tenant.kubeconfig ? undefined : parseKubeconfig(text)
   })
   assert.ok(new X509Certificate(renewed.clientCertificate!).validToDate.getTime() > Date.now() + 9 * 365 * 86_400_000)
-  const told = await eventually('who has a copy is told', async () =>
+  const event = await eventually('who has a copy is told', async () =>
     (await status()).conditions!.find((one) => one.type === 'Renewed'),
   )
-  assert.ok(told.message.includes(new Date(end).toISOString().slice(0, 10)), told.message)
+  assert.ok(event.message.includes(new Date(end).toISOString().slice(0, 10)), event.message)
   for (const connection of [before, renewed]) {
     const client = new HttpsClient(connection)
     await client.get(resources.namespaces, 'default')

@@ -51,17 +51,17 @@ suite('a provider of the Cluster API', () => {
 
   test('a control plane is a virtual cluster, from its creation to its end', async () => {
     await management.create('first', { virtualCluster: { weight: 3 } })
-    const made = await management.condition('first', 'Available', 'True')
-    const { host: address, port } = made.spec.controlPlaneEndpoint!
+    const created = await management.condition('first', 'Available', 'True')
+    const { host: address, port } = created.spec.controlPlaneEndpoint!
     const { weight, engine } = (await virtualCluster('first')).spec
     assert.deepEqual([weight, engine], [3, 'packed'])
-    assert.equal(made.status!.initialization!.controlPlaneInitialized, true)
-    assert.deepEqual(made.status!.versions, [{ version: 'v1.37.1', replicas: 1 }])
+    assert.equal(created.status!.initialization!.controlPlaneInitialized, true)
+    assert.deepEqual(created.status!.versions, [{ version: 'v1.37.1', replicas: 1 }])
 
     const secret = await host.client.get(resources.secrets, 'first-kubeconfig', at)
     assert.equal(secret['type'], 'cluster.x-k8s.io/secret')
     assert.equal(secret.metadata.labels!['cluster.x-k8s.io/cluster-name'], 'first')
-    assert.equal(secret.metadata.ownerReferences![0]!.uid, made.metadata.uid)
+    assert.equal(secret.metadata.ownerReferences![0]!.uid, created.metadata.uid)
     const connection = parseKubeconfig(Buffer.from(secret['data'].value as string, 'base64').toString())
     assert.equal(connection.server, `https://${address!}:${port!}`)
     const tenant = new HttpsClient(connection)
@@ -107,8 +107,8 @@ suite('a provider of the Cluster API', () => {
     const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'taken' }, spec: {} } // prettier-ignore
     await host.client.create(resources.virtualclusters, object, at)
     await management.create('taken')
-    const refused = await management.condition('taken', 'Available', 'False', /exists and is not this control plane's/)
-    const annotations = { 'tenantry.dev/control-plane': refused.metadata.annotations!['tenantry.dev/control-plane'] }
+    const rejected = await management.condition('taken', 'Available', 'False', /exists and is not this control plane's/)
+    const annotations = { 'tenantry.dev/control-plane': rejected.metadata.annotations!['tenantry.dev/control-plane'] }
     await host.client.patch(resources.virtualclusters, 'taken', { type: 'merge', body: { metadata: { annotations } } }, at) // prettier-ignore
     await management.condition('taken', 'Available', 'True')
   })
@@ -152,14 +152,14 @@ suite('a provider of the Cluster API', () => {
       await from.client.delete(kinds.clusters, 'moved', at)
     }
 
-    const [elsewhere, other] = await start()
+    const [secondHost, other] = await start()
     try {
       await move(here, management, other)
       await other.condition('moved', 'Available', 'False', /set spec.host to the host cluster that runs it/)
-      assert.deepEqual((await elsewhere.client.list(resources.virtualclusters, at)).items, [])
+      assert.deepEqual((await secondHost.client.list(resources.virtualclusters, at)).items, [])
       const value = Buffer.from(await keeper(host)).toString('base64')
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'host' }, type: 'cluster.x-k8s.io/secret', data: { value } } // prettier-ignore
-      await elsewhere.client.create(resources.secrets, secret, at)
+      await secondHost.client.create(resources.secrets, secret, at)
       await other.change('controlPlanes', 'moved', { spec: { host: { kubeconfigSecret: 'host' } } })
       const there = await other.condition('moved', 'Available', 'True')
       assert.equal((await virtualCluster('moved')).metadata.uid, uid)
@@ -177,7 +177,7 @@ suite('a provider of the Cluster API', () => {
       await host.client.delete(kinds.controlPlanes, 'moved', at)
       await gone('moved')
     } finally {
-      await elsewhere[Symbol.asyncDispose]()
+      await secondHost[Symbol.asyncDispose]()
     }
   })
 })

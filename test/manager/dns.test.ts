@@ -73,7 +73,7 @@ const below = (service: string): string[] => [
     '10-1-0-3',
     '10-1-0-4',
     'fd00-5--0',
-  ].map((front) => `${front}.${service}.default.svc.cluster.local`),
+  ].map((prefix) => `${prefix}.${service}.default.svc.cluster.local`),
   `a.b.c.${service}.default.svc.cluster.local`,
 ]
 
@@ -154,17 +154,19 @@ const DIFFERENCES: readonly Difference[] = [
 ]
 
 /** Returns the sorted response over TCP, where it is not truncated. */
-async function ask(port: number, name: string, type: string): Promise<string[]> {
-  const asked = buildQuery(name, type, { size: 1232 })
+async function query(port: number, name: string, type: string): Promise<string[]> {
+  const queryMessage = buildQuery(name, type, { size: 1232 })
   const socket = connect(port, '127.0.0.1')
-  socket.write(Buffer.concat([Buffer.from([asked.length >> 8, asked.length]), asked]))
-  let answer = Buffer.alloc(0)
+  socket.write(Buffer.concat([Buffer.from([queryMessage.length >> 8, queryMessage.length]), queryMessage]))
+  let response = Buffer.alloc(0)
   for await (const piece of socket) {
-    answer = Buffer.concat([answer, piece as Buffer])
-    if (answer.length >= 2 && answer.length >= 2 + answer.readUInt16BE(0)) break
+    response = Buffer.concat([response, piece as Buffer])
+    if (response.length >= 2 && response.length >= 2 + response.readUInt16BE(0)) break
   }
   // SOA serial numbers are timestamps, and the letter case of names in records can vary.
-  const lines = formatMessage(answer.subarray(2)).map((line) => line.replace(/(SOA \S+ \S+) \d+/, '$1 N').toLowerCase())
+  const lines = formatMessage(response.subarray(2)).map((line) =>
+    line.replace(/(SOA \S+ \S+) \d+/, '$1 N').toLowerCase(),
+  )
   return [lines[0]!, ...lines.slice(1).sort((a, b) => (a < b ? -1 : 1))]
 }
 
@@ -174,10 +176,14 @@ async function upstream(): Promise<{ port: number; close(): void }> {
   socket.on('message', (message, from) => {
     const { id = 0, questions = [] } = decode(message)
     const [{ name, type } = { name: '', type: 'A' }] = questions
-    const answers =
+    const responses =
       type === 'A' && name === 'www.example.com' ? [{ type: 'A' as const, name, ttl: 5, data: '192.0.2.7' }] : []
     const code = name === 'www.example.com' ? 0 : 3
-    socket.send(encode({ type: 'response', id, flags: 0x180 | code, questions, answers }), from.port, from.address)
+    socket.send(
+      encode({ type: 'response', id, flags: 0x180 | code, questions, answers: responses }),
+      from.port,
+      from.address,
+    )
   })
   await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve))
   return { port: socket.address().port, close: () => socket.close() }
@@ -185,7 +191,7 @@ async function upstream(): Promise<{ port: number; close(): void }> {
 
 async function fill(client: Client): Promise<void> {
   const namespace = 'default'
-  const make = (
+  const create = (
     resource: (typeof resources)[keyof typeof resources],
     name: string,
     rest: object,
@@ -193,16 +199,16 @@ async function fill(client: Client): Promise<void> {
     const apiVersion = resource.group === '' ? resource.version : `${resource.group}/${resource.version}`
     return client.create(resource, { apiVersion, kind: resource.kind, metadata: { name, namespace }, ...rest })
   }
-  for (const [name, spec] of SERVICES) await make(resources.services, name, { spec })
+  for (const [name, spec] of SERVICES) await create(resources.services, name, { spec })
   for (const [i, [service, ports, ...endpoints]] of SLICES.entries()) {
     const addressType = JSON.stringify(endpoints).includes('fd00') ? 'IPv6' : 'IPv4'
     const metadata = { name: `${service}-${i}`, namespace, labels: { 'kubernetes.io/service-name': service } }
-    await make(resources.endpointslices, '', { metadata, addressType, ports, endpoints })
+    await create(resources.endpointslices, '', { metadata, addressType, ports, endpoints })
   }
-  await make(resources.serviceaccounts, 'default', {})
+  await create(resources.serviceaccounts, 'default', {})
   for (const [i, phase] of ['Running', 'Succeeded'].entries()) {
     const name = phase.toLowerCase()
-    await make(resources.pods, name, { spec: { containers: [{ name, image: name }] } })
+    await create(resources.pods, name, { spec: { containers: [{ name, image: name }] } })
     const podIPs = [{ ip: `10.5.0.${i + 1}` }, { ip: `fd05::${i + 1}` }]
     const body = { status: { phase, podIP: podIPs[0]!.ip, podIPs } }
     await client.patch(resources.pods, name, { type: 'merge', body }, { namespace, subresource: 'status' })
@@ -236,7 +242,7 @@ test('responses match those of CoreDNS', { skip }, async (t) => {
   for (const name of NAMES) {
     await Promise.all(
       TYPES.map(async (type) => {
-        const both = () => Promise.all([ask(coredns.port, name, type), ask(own, name, type)])
+        const both = () => Promise.all([query(coredns.port, name, type), query(own, name, type)])
         let [theirs, ours] = await both()
         // The server for other zones is this process, and may have been late.
         for (let again = 0; again < 3 && `${theirs[0]} ${ours[0]}`.includes('servfail'); again++)

@@ -61,9 +61,9 @@ suite('isolation', () => {
       await eventually('it is let in', () =>
         tenant.client.create(resources.pods, pod(`agent-${engine}`, spec), at).catch(() => undefined),
       )
-      const twin = await onHost(`agent-${engine}`)
-      assert.equal(twin['spec'].hostNetwork, true)
-      assert.equal(twin['spec'].volumes[0].hostPath.path, '/run')
+      const hostObject = await onHost(`agent-${engine}`)
+      assert.equal(hostObject['spec'].hostNetwork, true)
+      assert.equal(hostObject['spec'].volumes[0].hostPath.path, '/run')
     })
   }
 
@@ -87,11 +87,11 @@ suite('isolation', () => {
     for (const name of ['kata', 'runc-plain'])
       await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler: name }) // prettier-ignore
     await using tenant = closing(await tenantOf('choosy', { isolation: { runtimeClasses: ['kata'] } }))
-    const shown = await eventually('it sees its class', async () => {
+    const mirrored = await eventually('it sees its class', async () => {
       const { items } = await tenant.client.list(resources.runtimeclasses)
       return items.length > 0 && items.map(({ metadata }) => metadata.name)
     })
-    assert.deepEqual(shown, ['kata'])
+    assert.deepEqual(mirrored, ['kata'])
     await tenant.client.create(resources.pods, pod('sandbox', { runtimeClassName: 'kata' }), at)
     assert.equal((await onHost('sandbox'))['spec'].runtimeClassName, 'kata')
     const own = (name: string, handler: string) => ({ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler }) // prettier-ignore
@@ -100,9 +100,9 @@ suite('isolation', () => {
     await tenant.client.create(resources.pods, pod('weaker', { runtimeClassName: 'runc-plain' }), at)
     await tenant.client.create(resources.pods, pod('called', { runtimeClassName: 'mine' }), at)
     assert.equal((await onHost('called'))['spec'].runtimeClassName, 'kata')
-    const told = async (): Promise<unknown> =>
+    const readCondition = async (): Promise<unknown> =>
       (await tenant.client.list(resources.events, at)).items.find((one) => one['involvedObject'].name === 'weaker')
-    const event = (await eventually('it is told', told)) as KubeObject
+    const event = (await eventually('it is told', readCondition)) as KubeObject
     assert.match(event['message'] as string, /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host administrator does not allow; allowed: kata \(kata\)/) // prettier-ignore
     // The pod runs once the host administrator offers it.
     const body = { spec: { isolation: { runtimeClasses: ['kata', 'runc-plain'] } } }
@@ -115,19 +115,19 @@ suite('isolation', () => {
     const named = (name: string, all: readonly KubeObject[]) =>
       all.find(({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name)
     await tenant.client.create(resources.pods, pod('within', {}), at)
-    const twin = await onHost('within')
-    const within = { namespace: twin.metadata.namespace! }
+    const hostObject = await onHost('within')
+    const within = { namespace: hostObject.metadata.namespace! }
     const policies = async () => (await cluster.client.list(resources.networkpolicies, within)).items
     const first = await policies()
     assert.equal(first.length, 3)
     for (const { metadata } of first)
-      assert.ok(Number(metadata.resourceVersion) < Number(twin.metadata.resourceVersion))
+      assert.ok(Number(metadata.resourceVersion) < Number(hostObject.metadata.resourceVersion))
 
-    const everybody = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] }
-    const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'open' }, spec: everybody } // prettier-ignore
+    const allowAll = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] }
+    const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'open' }, spec: allowAll } // prettier-ignore
     await tenant.client.create(resources.networkpolicies, policy, at)
     await eventually('the wall leaves the pod to the policy', async () => {
-      const { metadata } = await cluster.client.get(resources.pods, twin.metadata.name!, within) // prettier-ignore
+      const { metadata } = await cluster.client.get(resources.pods, hostObject.metadata.name!, within) // prettier-ignore
       return metadata.labels!['tenantry.dev/policies'] === 'ingress'
     })
     const open = await eventually('it is on the host', async () => named('open', await policies()))
@@ -182,10 +182,10 @@ suite('isolation', () => {
         const { items } = await tenant.client.list(resources.serviceaccounts)
         return namespaces.every((one) => items.some(({ metadata }) => metadata.namespace === one))
       })
-      const answers = await Promise.all(Array.from({ length: 50 }, (_, i) => create(i)))
-      assert.equal(answers.filter((one) => one === 'made').length, 20)
+      const responses = await Promise.all(Array.from({ length: 50 }, (_, i) => create(i)))
+      assert.equal(responses.filter((one) => one === 'made').length, 20)
       assert.match(
-        answers.find((one) => one !== 'made')!,
+        responses.find((one) => one !== 'made')!,
         /is forbidden: exceeded quota: tenantry, requested: pods=1, used: pods=20, limited: pods=20$/,
       )
       await cluster.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { isolation: { quota: { pods: 21 } } } } }, host) // prettier-ignore

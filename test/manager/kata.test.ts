@@ -94,8 +94,10 @@ suite('Kata', () => {
   test('only the Kata annotations that the host administrator lists are synced', async () => {
     const { metadata } = await create('tuned', { runtimeClassName: 'kata-fc' }, { [MEMORY]: '512', ...DANGEROUS })
     assert.equal(metadata.annotations![MEMORY], '512')
-    const twin = await onHost('tuned')
-    const there = Object.entries(twin.metadata.annotations!).filter(([key]) => key.startsWith('io.katacontainers.'))
+    const hostObject = await onHost('tuned')
+    const there = Object.entries(hostObject.metadata.annotations!).filter(([key]) =>
+      key.startsWith('io.katacontainers.'),
+    )
     assert.deepEqual(there, [[MEMORY, '512']])
   })
 })

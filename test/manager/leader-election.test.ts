@@ -17,7 +17,7 @@ const rounds = Number(process.env['TENANTRY_PAUSE_ROUNDS'] ?? 4)
 /** The lease duration. A process can stall for half of it without losing leadership. */
 const SECONDS = 5
 /** Waits until a standby manager has checked the Lease again. */
-const looked = () => delay((SECONDS + 1) * 1000)
+const waitForCheck = () => delay((SECONDS + 1) * 1000)
 
 let host: ManagedHost
 before(async () => {
@@ -47,7 +47,7 @@ test('managers with Leases of their own share the work', async () => {
     await using again = await host.manager('left', left)
     await eventually('its manager serves it again', () => again.manager.controlPlane(mine) !== undefined)
     await host.phase('mine', 'Running')
-    await looked()
+    await waitForCheck()
     assert.equal(other.manager.controlPlane(mine), undefined)
     assert.equal((await host.get('mine')).status!.phase, 'Running')
   }
@@ -56,7 +56,7 @@ test('managers with Leases of their own share the work', async () => {
   await host.client.patch(resources.virtualclusters, 'mine', { type: 'merge', body }, at)
   await eventually('the other one has taken it', () => other.manager.controlPlane(mine) !== undefined)
   await using back = await host.manager('left', left)
-  await looked()
+  await waitForCheck()
   assert.equal(back.manager.controlPlane(mine), undefined)
   await host.client.delete(resources.virtualclusters, 'mine', at)
   await eventually('it is gone', async () => (await host.client.list(resources.virtualclusters, at)).items.length === 0)
@@ -168,17 +168,17 @@ const ENOUGH = 10
  * Milliseconds that a write may be in flight. This is shorter than the final part of a Lease, in which the leader sends
  * no writes.
  */
-const ON_ITS_WAY = 500
+const IN_FLIGHT_MS = 500
 
 /** Observes all host writes in the order of their responses. */
 class Judge {
   /** When the host last stalled. The order of requests that were sent during a stall is unknown. */
   #still = 0
-  #looked = Date.now()
+  #checkedAt = Date.now()
   readonly #looking = setInterval(() => {
     const now = Date.now()
-    if (now - this.#looked > ON_ITS_WAY) this.#still = now
-    this.#looked = now
+    if (now - this.#checkedAt > IN_FLIGHT_MS) this.#still = now
+    this.#checkedAt = now
   }, 20)
 
   /** The Lease holder, and the time at which its acquisition was confirmed. */
@@ -199,8 +199,8 @@ class Judge {
    * A manager that may have lost the Lease resumes. It may have been suspended between its last Lease check and the
    * socket write, so that single write is sent now.
    */
-  wakes(who: string): void {
-    this.#woken = who
+  wakes(writer: string): void {
+    this.#woken = writer
   }
 
   end(): void {
@@ -219,27 +219,27 @@ class Judge {
     responseObject,
     responseStatus,
   }: AuditEvent): void {
-    const who = userAgent.split(' ')[0]!
-    if (!['a', 'b', 'c'].includes(who)) return
+    const writer = userAgent.split(' ')[0]!
+    if (!['a', 'b', 'c'].includes(writer)) return
     const { resource, namespace, name } = objectRef ?? {}
     if (resource === 'leases') {
       const got = responseStatus!.code < 300 && (responseObject?.['spec'].holderIdentity ?? null) !== null
-      if (!got || who === this.holder) return
-      this.holder = who
+      if (!got || writer === this.holder) return
+      this.holder = writer
       this.#since = Date.parse(stageTimestamp)
       this.takeovers++
       this.lately = 0
       return
     }
-    this.writes.set(who, (this.writes.get(who) ?? 0) + 1)
-    if (who === this.holder) this.lately++
+    this.writes.set(writer, (this.writes.get(writer) ?? 0) + 1)
+    if (writer === this.holder) this.lately++
     // A write received before the Lease changed hands is valid.
     const received = Date.parse(requestReceivedTimestamp)
-    if (who === this.holder || received <= this.#since || received - this.#still <= ON_ITS_WAY) return
-    if (who === this.#woken) this.#woken = undefined
+    if (writer === this.holder || received <= this.#since || received - this.#still <= IN_FLIGHT_MS) return
+    if (writer === this.#woken) this.#woken = undefined
     else
       this.wrong.push(
-        `${who} wrote while ${this.holder} held: ${verb} ${resource} ${namespace}/${name} at ${requestReceivedTimestamp}`,
+        `${writer} wrote while ${this.holder} held: ${verb} ${resource} ${namespace}/${name} at ${requestReceivedTimestamp}`,
       )
   }
 }

@@ -67,26 +67,26 @@ for (const placement of ['namespaces', 'single'] as const) {
     }
 
     test('an empty data directory deletes nothing from the host without confirmation', async () => {
-      const { carried } = await left('red', 'a')
+      const { carried: synced } = await left('red', 'a')
       {
         await using manager = await host.manager('empty')
         const waiting = await host.phase('red', 'Waiting')
         assert.equal(reasonOf(waiting), 'StateLost')
         await settle(manager, 'red')
-        assert.deepEqual(await host.listSyncedObjects(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), synced)
       }
       {
         await using manager = await host.manager('a')
         await running(await served(manager, 'red'), 2)
         await settle(manager, 'red')
-        assert.deepEqual(await host.listSyncedObjects(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), synced)
       }
       await using manager = await host.manager('empty')
       await host.phase('red', 'Waiting')
       await decide('red', 'nonsense')
       await host.phase('red', 'Failed')
       await decide('red', 'discard')
-      const anew = await served(manager, 'red')
+      const recreated = await served(manager, 'red')
       // The namespace stays as the host administrator created it, because the tenant has one of that name again.
       const objects = async () => (await host.listSyncedObjects()).filter((line) => !line.startsWith('namespaces'))
       await eventually('what it had is gone', async () => (await objects()).length === 0)
@@ -94,12 +94,12 @@ for (const placement of ['namespaces', 'single'] as const) {
         const { annotations } = (await host.get('red')).metadata
         return annotations?.['tenantry.dev/lost-state'] === undefined
       })
-      await deploy(anew)
+      await deploy(recreated)
       await remove('red')
     })
 
     test('a recreated virtual cluster keeps its state and its pods', async () => {
-      const { carried, kubeconfig } = await left('blue', 'b')
+      const { carried: synced, kubeconfig } = await left('blue', 'b')
       const { annotations, uid } = (await host.get('blue')).metadata
       for (const metadata of [{ annotations }, {}]) {
         await host.client.patch(
@@ -113,7 +113,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         await using manager = await host.manager('b')
         await running(await served(manager, 'blue'), 2)
         await settle(manager, 'blue')
-        assert.deepEqual(await host.listSyncedObjects(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), synced)
         const tenant = new HttpsClient({
           ...parseKubeconfig(kubeconfig),
           server: (await host.phase('blue', 'Running')).status!.endpoint!,
@@ -127,7 +127,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     test('the same while the manager runs', async () => {
-      const { carried } = await left('cyan', 'b')
+      const { carried: synced } = await left('cyan', 'b')
       await using manager = await host.manager('b')
       await served(manager, 'cyan')
       const { uid } = (await host.get('cyan')).metadata
@@ -140,10 +140,10 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host.client.delete(resources.virtualclusters, 'cyan', at)
       await eventually('cyan is released', () => manager.manager.controlPlane(uid!) === undefined)
       await settle(manager, 'cyan')
-      assert.deepEqual(await host.listSyncedObjects(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), synced)
       await host.create('cyan', { spec: { placement } })
       await running(await served(manager, 'cyan'), 2)
-      assert.deepEqual(await host.listSyncedObjects(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), synced)
       await remove('cyan')
     })
 
@@ -156,18 +156,18 @@ for (const placement of ['namespaces', 'single'] as const) {
         await tenant.create(resources.deployments, { ...web, metadata: { name: 'later' } }, { namespace: 'default' })
         await running(tenant, 4)
       }
-      const carried = await host.listSyncedObjects()
+      const synced = await host.listSyncedObjects()
       rmSync(host.path('c'), { recursive: true })
       await using manager = await host.manager('copy')
       const waiting = await host.phase('green', 'Waiting')
       assert.equal(reasonOf(waiting), 'StateOutdated')
       await settle(manager, 'green')
-      assert.deepEqual(await host.listSyncedObjects(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), synced)
       await decide('green', 'discard')
       await running(await served(manager, 'green'), 2)
       await eventually('what came later is gone', async () => {
         const pods = (await host.listSyncedObjects()).filter((line) => line.startsWith('pods'))
-        return pods.length === 2 && pods.every((line) => carried.includes(line))
+        return pods.length === 2 && pods.every((line) => synced.includes(line))
       })
       await remove('green')
     })
@@ -181,7 +181,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         await tenant.create(resources.deployments, { ...web, metadata: { name: 'later' } }, { namespace: 'default' })
         await running(tenant, 4)
       }
-      const carried = await host.listSyncedObjects()
+      const synced = await host.listSyncedObjects()
       for (const [directory, reason] of [
         ['nothing', 'StateLost'],
         ['older', 'StateOutdated'],
@@ -189,11 +189,11 @@ for (const placement of ['namespaces', 'single'] as const) {
         await using manager = await host.manager(directory)
         await eventually(reason, async () => reasonOf(await host.get('grey')) === reason)
         await settle(manager, 'grey')
-        assert.deepEqual(await host.listSyncedObjects(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), synced)
       }
       await using manager = await host.manager('d')
       await running(await served(manager, 'grey'), 4)
-      assert.deepEqual(await host.listSyncedObjects(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), synced)
       await remove('grey')
     })
   })

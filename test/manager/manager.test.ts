@@ -62,8 +62,8 @@ suite('the manager', () => {
   })
 
   test('with its own nodes, isolation settings for host pods are rejected', async () => {
-    const walled = { ...object('walled'), spec: { nodes: 'own', isolation: { profile: 'dedicated' } } }
-    await host.client.create(resources.virtualclusters, walled, at)
+    const isolated = { ...object('walled'), spec: { nodes: 'own', isolation: { profile: 'dedicated' } } }
+    await host.client.create(resources.virtualclusters, isolated, at)
     const message = await eventually('it failed', async () => {
       const { status } = await host.client.get<VirtualCluster>(resources.virtualclusters, 'walled', at)
       return status?.phase === 'Failed' && status.conditions!.find((c) => c.type === 'Ready')!.message

@@ -47,20 +47,20 @@ test('upstream’s metric names are served to authorized users', async () => {
   const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } })
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(cluster.kubeconfig)
   const pool = new Pool(server, { connections: 3, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
-  const nobody = new Pool(server, { connections: 1, connect: { ca: ca! } })
+  const anonymous = new Pool(server, { connections: 1, connect: { ca: ca! } })
   const path = '/api/v1/namespaces/default/configmaps'
   const watch = await pool.request({ method: 'GET', path: `${path}?watch=true` })
   await client.create(resources.configmaps, map('one'), { namespace: 'default' })
-  const ask = async (from: Pool, what: string) => {
-    const answer = await from.request({ method: 'GET', path: what })
-    return { code: answer.statusCode, text: await answer.body.text(), headers: answer.headers }
+  const send = async (from: Pool, what: string) => {
+    const response = await from.request({ method: 'GET', path: what })
+    return { code: response.statusCode, text: await response.body.text(), headers: response.headers }
   }
-  const listed = await ask(pool, path)
+  const listed = await send(pool, path)
   assert.match(String(listed.headers['x-kubernetes-pf-flowschema-uid']), /^[0-9a-f-]{36}$/)
   assert.match(String(listed.headers['x-kubernetes-pf-prioritylevel-uid']), /^[0-9a-f-]{36}$/)
   const text = await eventually('the event is counted', async () => {
-    const { text: shown } = await ask(pool, '/metrics')
-    return /apiserver_watch_events_total\{group="",resource="configmaps",version="v1"\} [1-9]/.test(shown) && shown
+    const { text: exposed } = await send(pool, '/metrics')
+    return /apiserver_watch_events_total\{group="",resource="configmaps",version="v1"\} [1-9]/.test(exposed) && exposed
   })
   for (const expected of [
     /^apiserver_request_total\{code="200",component="apiserver",dry_run="",group="",resource="configmaps",scope="namespace",subresource="",verb="LIST",version="v1"\} 1$/m,
@@ -78,21 +78,21 @@ test('upstream’s metric names are served to authorized users', async () => {
   watch.body.on('error', () => undefined)
   watch.body.destroy()
   await eventually('the watch is counted off', async () =>
-    /apiserver_longrunning_requests\{[^}]*verb="WATCH",[^}]*\} 0$/m.test((await ask(pool, '/metrics')).text),
+    /apiserver_longrunning_requests\{[^}]*verb="WATCH",[^}]*\} 0$/m.test((await send(pool, '/metrics')).text),
   )
-  assert.match((await ask(pool, '/metrics/slis')).text, /^kubernetes_healthcheck\{name="ping",type="livez"\} 1$/m)
-  const shown = await ask(pool, '/metrics')
+  assert.match((await send(pool, '/metrics/slis')).text, /^kubernetes_healthcheck\{name="ping",type="livez"\} 1$/m)
+  const shown = await send(pool, '/metrics')
   assert.equal(shown.headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores')
   const reset = await pool.request({ method: 'DELETE', path: '/metrics' })
   assert.equal(await reset.body.text(), 'metrics reset\n')
-  assert.doesNotMatch((await ask(pool, '/metrics')).text, /^apiserver_request_total\{[^}]*configmaps[^}]*\} [1-9]/m)
+  assert.doesNotMatch((await send(pool, '/metrics')).text, /^apiserver_request_total\{[^}]*configmaps[^}]*\} [1-9]/m)
   for (const hidden of ['/metrics', '/metrics/slis', '/debug/pprof/heap', '/debug/flags/v', '/configz'])
-    assert.equal((await ask(nobody, hidden)).code, 403, hidden)
+    assert.equal((await send(anonymous, hidden)).code, 403, hidden)
   for (const missing of [
     '/debug/pprof/heap',
     '/debug/flags/v',
     '/debug/api_priority_and_fairness/dump_priority_levels',
   ])
-    assert.equal((await ask(pool, missing)).code, 404, missing)
-  await Promise.all([pool.destroy(), nobody.destroy()])
+    assert.equal((await send(pool, missing)).code, 404, missing)
+  await Promise.all([pool.destroy(), anonymous.destroy()])
 })

@@ -111,19 +111,19 @@ suite('nodes of the host and others', () => {
       const { items } = await tenant.client.list(resources.endpointslices, { ...at, labelSelector: 'kubernetes.io/service-name=web' }) // prettier-ignore
       return items.length === 2 && items.every((one) => one['endpoints'].length === 1) && items
     })
-    const led = slices.map(({ metadata, endpoints }) => [endpoints[0].targetRef.name, metadata.labels!['service.kubernetes.io/headless']]) // prettier-ignore
-    assert.deepEqual(Object.fromEntries(led), { 'web-home': undefined, 'web-shared': '' })
+    const routed = slices.map(({ metadata, endpoints }) => [endpoints[0].targetRef.name, metadata.labels!['service.kubernetes.io/headless']]) // prettier-ignore
+    assert.deepEqual(Object.fromEntries(routed), { 'web-home': undefined, 'web-shared': '' })
   })
 
   test('no machine joins under a name that the host has', async () => {
     const reviews = { group: 'authorization.k8s.io', version: 'v1', resource: 'subjectaccessreviews', kind: 'SubjectAccessReview', namespaced: false } // prettier-ignore
-    const asks = async (node: string) => {
+    const requestsOf = async (node: string) => {
       const spec = { user: `system:node:${node}`, groups: ['system:nodes'], resourceAttributes: { verb: 'create', resource: 'pods' } } // prettier-ignore
       const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: {}, spec }
       return (await tenant.client.create(reviews, review))['status'] as { allowed: boolean; reason?: string }
     }
-    assert.equal((await asks(taken)).allowed, true)
-    const { allowed, reason } = await asks(used)
+    assert.equal((await requestsOf(taken)).allowed, true)
+    const { allowed, reason } = await requestsOf(used)
     assert.equal(allowed, false)
     assert.match(reason!, /^node: the host has a node 'node-\d': join under another name$/)
   })

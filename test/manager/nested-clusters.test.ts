@@ -28,9 +28,9 @@ const DEPLOYMENT = `web-${'d'.repeat(42)}`
 const at = { namespace: NAMESPACE }
 const IMAGE = 'registry.example/tenantry:1'
 /** The number of pods that fit in the innermost cluster. */
-const ROOM = 3
+const CAPACITY = 3
 /** The outermost cluster's quota, which covers everything nested in it, including two managers. */
-const QUOTA = ROOM + 2
+const QUOTA = CAPACITY + 2
 
 interface Level {
   readonly object: VirtualCluster
@@ -42,13 +42,13 @@ interface Level {
 /** Creates a virtual cluster with a manager that runs on `host`. */
 async function level(host: Client, manager: Manager, name: string, isolation: object): Promise<Level> {
   const kind = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster' }
-  const made = await host.create<VirtualCluster>(resources.virtualclusters, { ...kind, metadata: { name }, spec: { isolation } }, installed) // prettier-ignore
+  const created = await host.create<VirtualCluster>(resources.virtualclusters, { ...kind, metadata: { name }, spec: { isolation } }, installed) // prettier-ignore
   await eventually(`${name} runs`, async () => {
     const { status } = await host.get<VirtualCluster>(resources.virtualclusters, name, installed)
     return status?.phase === 'Running'
   })
-  const { admin: client, kubeconfig } = manager.controlPlane(made.metadata.uid!)!
-  return { object: made, client, kubeconfig }
+  const { admin: client, kubeconfig } = manager.controlPlane(created.metadata.uid!)!
+  return { object: created, client, kubeconfig }
 }
 
 suite('tenants of tenants', () => {
@@ -68,11 +68,11 @@ suite('tenants of tenants', () => {
     const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir: '' }) }), (one) => one.close()) // prettier-ignore
     // Containers do not run on simulated nodes, so this process acts as the installed manager, with its permissions.
     const connection = parseKubeconfig(await asAccount(client, kubeconfig, installed.namespace, 'tenantry'))
-    const way = ends.adopt(new HttpsClient(connection), (one) => one.close())
+    const nestedClient = ends.adopt(new HttpsClient(connection), (one) => one.close())
     const setup = {
       store: 'memory',
       dataDir: host.path('inner'),
-      host: way,
+      host: nestedClient,
       connection,
       runtime,
       log: silentLog,
@@ -107,17 +107,17 @@ suite('tenants of tenants', () => {
   after(() => ends.disposeAsync())
 
   /** Pods on the host that are of the innermost. */
-  const carried = async (): Promise<readonly KubeObject[]> =>
+  const synced = async (): Promise<readonly KubeObject[]> =>
     (await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })).items.filter(
       ({ spec }) => spec.containers[0].image !== IMAGE,
     )
   const pods = async () => (await inner.client.list(resources.pods, at)).items
   const runs = (pod: KubeObject): boolean => pod['status']?.phase === 'Running'
   /** Returns what the innermost tenant sees reported about an object. */
-  const told = (name: string, says: RegExp) =>
-    eventually(`${name} is told ${String(says)}`, async () => {
+  const waitForMessage = (name: string, message: RegExp) =>
+    eventually(`${name} is told ${String(message)}`, async () => {
       const { items } = await inner.client.list(resources.events, at)
-      return items.some((event) => event['involvedObject'].name === name && says.test(event['message'] as string))
+      return items.some((event) => event['involvedObject'].name === name && message.test(event['message'] as string))
     })
 
   test('a Deployment in the innermost ends in pods on the host, and their status comes back', async () => {
@@ -131,37 +131,37 @@ suite('tenants of tenants', () => {
     })
     const seen = (all: readonly KubeObject[]) =>
       all.map(({ spec, status }) => `${spec.nodeName} ${status.podIP} ${status.phase}`).toSorted()
-    const there = await carried()
+    const there = await synced()
     assert.deepEqual(seen(await pods()), seen(there))
     assert.equal(new Set(there.map(({ status }) => status.podIP as string)).size, 2)
   })
 
   test('the isolation of outer clusters applies to inner clusters', async () => {
-    for (const { spec } of await carried()) assert.equal(spec.runtimeClassName, 'gvisor')
+    for (const { spec } of await synced()) assert.equal(spec.runtimeClassName, 'gvisor')
     const containers = [{ name: 'c', image: 'i', securityContext: { privileged: true } }]
     await inner.client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'root' }, spec: { containers } }, at) // prettier-ignore
-    await told('root', /privileged/)
-    assert.equal((await carried()).length, 2)
+    await waitForMessage('root', /privileged/)
+    assert.equal((await synced()).length, 2)
     await inner.client.delete(resources.pods, 'root', at)
   })
 
   test('so do their quotas', async () => {
     const scale = (replicas: number) =>
       inner.client.patch(resources.deployments, DEPLOYMENT, { type: 'merge', body: { spec: { replicas } } }, at)
-    await scale(ROOM + 1)
+    await scale(CAPACITY + 1)
     const left = await eventually('all that may run do', async () => {
       const all = await pods()
-      return all.length === ROOM + 1 && all.filter(runs).length === ROOM && all.find((pod) => !runs(pod))
+      return all.length === CAPACITY + 1 && all.filter(runs).length === CAPACITY && all.find((pod) => !runs(pod))
     })
-    await told(left.metadata.name!, /exceeded quota/)
-    assert.equal((await carried()).length, ROOM)
+    await waitForMessage(left.metadata.name!, /exceeded quota/)
+    assert.equal((await synced()).length, CAPACITY)
     await scale(1)
-    await eventually('the host has one', async () => (await carried()).length === 1)
+    await eventually('the host has one', async () => (await synced()).length === 1)
   })
 
   test('deletion leaves nothing, from the innermost to the outermost', async () => {
     await middle.client.delete(resources.virtualclusters, 'inner', installed)
-    await eventually('the host has no pod', async () => (await carried()).length === 0)
+    await eventually('the host has no pod', async () => (await synced()).length === 0)
     await outer.client.delete(resources.virtualclusters, 'middle', installed)
     for (const [name, { client }] of Object.entries({ inner: middle, middle: outer }))
       await eventually(`${name} is gone`, async () => (await client.list(resources.virtualclusters)).items.length === 0)

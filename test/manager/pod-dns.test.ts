@@ -47,14 +47,14 @@ test('a pod finds the Services of its virtual cluster by name', async () => {
     const service = await tenant.create(resources.services, web, at)
     await tenant.create(resources.pods, pod(), at)
     const ofTenant = { labelSelector: 'tenantry.dev/managed-by=tenantry' }
-    const twin = await eventually('the pod is on the host', async () =>
+    const hostObject = await eventually('the pod is on the host', async () =>
       (await host.client.list(resources.pods, ofTenant)).items.at(0),
     )
-    const front = await host.client.get(resources.services, 'red-dns', at)
-    assert.deepEqual(twin['spec'].dnsConfig.nameservers, [front['spec'].clusterIP])
-    assert.deepEqual(twin['spec'].dnsConfig.searches[0], 'default.svc.cluster.local')
-    const ask = async () => answer(await port('red-dns-ipv4'), 'web.default.svc.cluster.local')
-    const found = await eventually('names are answered', ask)
+    const dnsService = await host.client.get(resources.services, 'red-dns', at)
+    assert.deepEqual(hostObject['spec'].dnsConfig.nameservers, [dnsService['spec'].clusterIP])
+    assert.deepEqual(hostObject['spec'].dnsConfig.searches[0], 'default.svc.cluster.local')
+    const queryWeb = async () => resolveName(await port('red-dns-ipv4'), 'web.default.svc.cluster.local')
+    const found = await eventually('names are answered', queryWeb)
     assert.ok(found.includes(service['spec'].clusterIP), found)
     assert.equal(await port('red-dns-ipv6'), await port('red-dns-ipv4'))
     await tenant.close()
@@ -62,9 +62,9 @@ test('a pod finds the Services of its virtual cluster by name', async () => {
     await end(first.child, 'SIGKILL')
     await host.client.delete(resources.services, 'red-dns', at)
     second = await cli.start(manager)
-    await eventually('names are answered again', async () => (await ask()) === found)
+    await eventually('names are answered again', async () => (await queryWeb()) === found)
     const now = await host.client.get(resources.services, 'red-dns', at)
-    assert.equal(now['spec'].clusterIP, front['spec'].clusterIP, 'pods that run go on asking the same address')
+    assert.equal(now['spec'].clusterIP, dnsService['spec'].clusterIP, 'pods that run go on asking the same address')
   } finally {
     if (first.child.exitCode === null && first.child.signalCode === null) await end(first.child, 'SIGTERM')
     if (second !== undefined) await end(second.child, 'SIGTERM')
@@ -81,7 +81,7 @@ function pod(): KubeObject {
 }
 
 /** Sends one query, and retries because datagrams may be lost. */
-async function answer(port: number, name: string): Promise<string> {
+async function resolveName(port: number, name: string): Promise<string> {
   const socket = createSocket('udp4')
   try {
     socket.send(buildQuery(name, 'A'), port, '127.0.0.1')

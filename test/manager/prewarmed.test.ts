@@ -34,8 +34,8 @@ test('the second virtual cluster gets the process that waited, and nothing that 
   )
 })
 
-for (const told of [false, true])
-  test(`a process exits if its manager dies ${told ? 'right after' : 'before'} sending its configuration`, async (t) => {
+for (const prewarmed of [false, true])
+  test(`a process exits if its manager dies ${prewarmed ? 'right after' : 'before'} sending its configuration`, async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
     const { child } = startProcess(dir, true)
     t.after(() => {
@@ -43,7 +43,7 @@ for (const told of [false, true])
       rmSync(dir, { recursive: true, force: true })
     })
     const args = ['--role', 'virtual', '--store', 'memory', '--data-dir', dir]
-    if (told) await new Promise((resolve) => child.send({ of: 'a/b', args }, resolve))
+    if (prewarmed) await new Promise((resolve) => child.send({ of: 'a/b', args }, resolve))
     child.disconnect()
     assert.deepEqual(await once(child, 'exit'), [0, null])
   })

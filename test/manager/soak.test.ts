@@ -59,9 +59,9 @@ test(`${DAYS} days without a restart`, async () => {
   ends.defer(() => rmSync(dataDir, { recursive: true, force: true }))
   const clock = new JumpingClock(Date.now() - BEFORE - DAYS * DAY - HOUR)
   const now = () => clock.now()
-  const complaints: string[] = []
-  const complain = (msg: string, fields?: object) => void complaints.push(`${new Date(now()).toISOString()} ${msg} ${JSON.stringify(fields)}`) // prettier-ignore
-  const log: Log = { debug() {}, info() {}, warn: complain, error: complain }
+  const loggedErrors: string[] = []
+  const recordError = (msg: string, fields?: object) => void loggedErrors.push(`${new Date(now()).toISOString()} ${msg} ${JSON.stringify(fields)}`) // prettier-ignore
+  const log: Log = { debug() {}, info() {}, warn: recordError, error: recordError }
   const choice = { store: 'sqlite', dataDir } as const
   const store = await openStore(choice, now)
   const runtime = new Runtime({ log, store, clock })
@@ -163,8 +163,8 @@ test(`${DAYS} days without a restart`, async () => {
       const { server, ca } = parseKubeconfig(kubeconfig)
       const inside = new HttpsClient({ server, ca: ca!, token })
       const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview', metadata: {} }
-      const asked = { group: 'authentication.k8s.io', version: 'v1', resource: 'selfsubjectreviews', kind: 'SelfSubjectReview', namespaced: false } // prettier-ignore
-      const { status } = (await inside.create(asked, review)) as KubeObject
+      const tokenReviews = { group: 'authentication.k8s.io', version: 'v1', resource: 'selfsubjectreviews', kind: 'SelfSubjectReview', namespaced: false } // prettier-ignore
+      const { status } = (await inside.create(tokenReviews, review)) as KubeObject
       assert.equal(status.userInfo.username, 'system:serviceaccount:default:default')
       const { exp } = JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as { exp: number }
       assert.ok(exp * 1000 > now(), `a pod's token has ended on day ${day}`)
@@ -209,7 +209,7 @@ test(`${DAYS} days without a restart`, async () => {
     }
   }
 
-  assert.deepEqual(complaints, [])
+  assert.deepEqual(loggedErrors, [])
   const [first, last] = [measures[0]!, measures.at(-1)!]
   assert.ok(last.objects <= first.objects + 300, `${first.objects} objects have become ${last.objects}`)
   assert.ok(last.heap <= first.heap * 1.1 + 6, `${first.heap} MiB of heap have become ${last.heap}`)

@@ -25,25 +25,25 @@ interface Review {
 
 /** A webhook that denies requests, served under a Service name. */
 async function webhook(t: TestContext, host = '127.0.0.1') {
-  const asked: Review[] = []
+  const reviews: Review[] = []
   const server = await httpsServer(
     t,
     (_, response, body) => {
       const review = JSON.parse(body.toString()) as Review
-      asked.push(review)
+      reviews.push(review)
       const { uid } = review.request
       const status = { message: 'as the Service says' }
-      const answer = {
+      const result = {
         kind: 'AdmissionReview',
         apiVersion: 'admission.k8s.io/v1',
         response: { uid, allowed: false, status },
       }
       response.setHeader('content-type', 'application/json')
-      response.end(JSON.stringify(answer))
+      response.end(JSON.stringify(result))
     },
     { host, dns: ['hook.system.svc'], ips: ['127.0.0.1'] },
   )
-  return { ...server, asked }
+  return { ...server, asked: reviews }
 }
 
 const configuration = (clientConfig: object) => ({
@@ -62,7 +62,7 @@ const configuration = (clientConfig: object) => ({
   ],
 })
 
-async function refusal(client: Client): Promise<string> {
+async function rejectionOf(client: Client): Promise<string> {
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'x-' } }
   try {
     await client.create(resources.configmaps, object, { namespace: 'default' })
@@ -125,24 +125,24 @@ suite('webhooks of a virtual cluster', () => {
         await hostService(host.client, tenant.object.metadata.uid!)
 
         const where = 'Post "https://hook.system.svc:443/v?timeout=10s"'
-        const nobody = `Internal error occurred: failed calling webhook "hook.example.com": failed to call webhook: ${where}: no endpoints available for service "hook"`
+        const unreachable = `Internal error occurred: failed calling webhook "hook.example.com": failed to call webhook: ${where}: no endpoints available for service "hook"`
         // The host has it before the manager hears from a process of its own that it was written.
-        await eventually('its Service is known', async () => (await refusal(tenant.client)) === nobody)
+        await eventually('its Service is known', async () => (await rejectionOf(tenant.client)) === unreachable)
         // The tenant's endpoints are ignored, because they could name any address.
         await tenant.client.create(resources.endpointslices, slice('hook', hook.port), { namespace: 'system' })
-        assert.equal(await refusal(tenant.client), nobody)
+        assert.equal(await rejectionOf(tenant.client), unreachable)
 
         const { metadata } = await hostService(host.client, tenant.object.metadata.uid!)
         await host.client.create(resources.endpointslices, slice(metadata.name!, hook.port, 'operator'), {
           namespace: metadata.namespace!,
         })
-        const said = 'admission webhook "hook.example.com" denied the request: as the Service says'
-        assert.equal(await refusal(tenant.client), said)
+        const message = 'admission webhook "hook.example.com" denied the request: as the Service says'
+        assert.equal(await rejectionOf(tenant.client), message)
         assert.equal(hook.asked.length, 1)
 
         // Another tenant names a Service of its own.
         await other.client.create(configurations, configuration(clientConfig))
-        assert.match(await refusal(other.client), /: service "hook" not found$/)
+        assert.match(await rejectionOf(other.client), /: service "hook" not found$/)
       },
     )
   }
@@ -159,12 +159,12 @@ suite('webhooks of a virtual cluster', () => {
       `https://0.0.0.0:${hook.port}/`,
     ]) {
       await tenant.client.create(configurations, configuration({ url, caBundle }))
-      assert.match(await refusal(tenant.client), /this cluster may not connect to this address/, url)
+      assert.match(await rejectionOf(tenant.client), /this cluster may not connect to this address/, url)
       await tenant.client.delete(configurations, 'hook')
     }
     assert.equal(hook.asked.length, 0)
     await host.client.create(configurations, configuration({ url: hook.url, caBundle }))
-    assert.match(await refusal(host.client), /denied the request/)
+    assert.match(await rejectionOf(host.client), /denied the request/)
   })
 
   test('the host administrator can allow addresses', async (t) => {
@@ -173,7 +173,7 @@ suite('webhooks of a virtual cluster', () => {
     await using tenant = await createVirtualCluster({ host, name: 'team' })
     const caBundle = Buffer.from(hook.ca).toString('base64')
     await tenant.client.create(configurations, configuration({ url: hook.url, caBundle }))
-    assert.match(await refusal(tenant.client), /denied the request/)
+    assert.match(await rejectionOf(tenant.client), /denied the request/)
   })
 
   for (const [entryPoint, api] of Object.entries({ tenantry: library, 'tenantry/in-process': inProcess }))
@@ -185,6 +185,6 @@ suite('webhooks of a virtual cluster', () => {
       await using tenant = await createTenant({ host, name: 'team' })
       const caBundle = Buffer.from(hook.ca).toString('base64')
       await tenant.client.create(configurations, configuration({ url: hook.url, caBundle }))
-      assert.match(await refusal(tenant.client), /denied the request/)
+      assert.match(await rejectionOf(tenant.client), /denied the request/)
     })
 })

@@ -4,18 +4,18 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { KUBERNETES_VERSION } from '../support/kubernetes.ts'
-import type { Answer, Case, Fixture } from './case.ts'
+import type { CaseResponse, Case, Fixture } from './case.ts'
 
 /** Keyed by a digest of the request and of the normalization. */
-export class Answers {
+export class ResponseCache {
   readonly #file = join(
     process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'),
     'tenantry',
     'parity',
     `${KUBERNETES_VERSION}.jsonl`,
   )
-  readonly #known = new Map<string, Answer[]>()
-  readonly #way = readFileSync(join(import.meta.dirname, 'normalise.ts'), 'utf8')
+  readonly #known = new Map<string, CaseResponse[]>()
+  readonly #normaliserSource = readFileSync(join(import.meta.dirname, 'normalise.ts'), 'utf8')
   readonly #fixtures = new Map<string, Fixture>()
   #changed = false
 
@@ -32,17 +32,17 @@ export class Answers {
     }
     for (const line of text.split('\n')) {
       if (line === '') continue
-      const [key, answers] = JSON.parse(line) as [string, Answer[]]
-      this.#known.set(key, answers)
+      const [key, responses] = JSON.parse(line) as [string, CaseResponse[]]
+      this.#known.set(key, responses)
     }
   }
 
-  get(asked: Case): Answer[] | undefined {
-    return this.#known.get(this.#key(asked))
+  get(testCase: Case): CaseResponse[] | undefined {
+    return this.#known.get(this.#key(testCase))
   }
 
-  set(asked: Case, answers: Answer[]): void {
-    this.#known.set(this.#key(asked), answers)
+  set(testCase: Case, responses: CaseResponse[]): void {
+    this.#known.set(this.#key(testCase), responses)
     this.#changed = true
   }
 
@@ -51,17 +51,17 @@ export class Answers {
     // Entries from other runs are kept.
     const own = [...this.#known]
     this.read()
-    for (const [key, answers] of own) this.#known.set(key, answers)
+    for (const [key, responses] of own) this.#known.set(key, responses)
     mkdirSync(dirname(this.#file), { recursive: true })
     const partial = `${this.#file}.${process.pid}`
     writeFileSync(partial, [...this.#known].map((entry) => `${JSON.stringify(entry)}\n`).join(''))
     renameSync(partial, this.#file)
   }
 
-  #key(asked: Case): string {
-    const fixture = asked.fixture === undefined ? undefined : this.#fixtures.get(asked.fixture)
+  #key(testCase: Case): string {
+    const fixture = testCase.fixture === undefined ? undefined : this.#fixtures.get(testCase.fixture)
     return createHash('sha1')
-      .update(JSON.stringify([this.#way, fixture, asked.id, asked.steps]))
+      .update(JSON.stringify([this.#normaliserSource, fixture, testCase.id, testCase.steps]))
       .digest('base64url')
   }
 }

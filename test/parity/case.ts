@@ -41,7 +41,7 @@ export interface Fixture {
 }
 
 /** One server's normalized response. */
-export interface Answer {
+export interface CaseResponse {
   readonly code: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: Json

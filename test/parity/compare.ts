@@ -1,5 +1,5 @@
 /** Finds and classifies the differences between two responses. */
-import type { Answer, Json, JsonObject } from './case.ts'
+import type { CaseResponse, Json, JsonObject } from './case.ts'
 
 /** In the order of how much a client minds. */
 export const CLASSES = ['code', 'reason', 'field', 'object', 'header', 'message'] as const
@@ -17,7 +17,7 @@ const ABSENT = '(absent)'
 /** The most differences reported for one response. */
 const MOST = 25
 
-export function compare(real: Answer, ours: Answer): Difference[] {
+export function compare(real: CaseResponse, ours: CaseResponse): Difference[] {
   const out: Difference[] = []
   if (real.code !== ours.code) {
     out.push({ class: 'code', path: '', real: summary(real), ours: summary(ours) })
@@ -39,7 +39,7 @@ function asStatus(body: Json): JsonObject | undefined {
     : undefined
 }
 
-function summary({ code, body }: Answer): string {
+function summary({ code, body }: CaseResponse): string {
   const status = asStatus(body)
   if (status === undefined) return typeof body === 'string' ? `${code} ${body.slice(0, 200)}` : String(code)
   return `${code} ${str(status['reason'])} ${str(status['message'])}`

@@ -1,6 +1,6 @@
 /** Removes the parts of a response that vary between servers and runs. */
 import { load } from 'js-yaml'
-import type { Answer, Json, JsonObject } from './case.ts'
+import type { CaseResponse, Json, JsonObject } from './case.ts'
 
 /** Headers that clients read. */
 const COMPARED = ['content-type', 'warning', 'location', 'retry-after', 'www-authenticate', 'cache-control', 'allow']
@@ -14,14 +14,14 @@ const CLUSTER_IP = /^10\.96\.\d+\.\d+$/
 const VERSION_KEYS = new Set(['resourceVersion', 'storageVersionHash'])
 const NODE_PORT_KEYS = new Set(['nodePort', 'healthCheckNodePort'])
 
-export interface RawAnswer {
+export interface RawCaseResponse {
   readonly code: number
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly text: string
 }
 
 /** `request` is the request before substitution. Values that occur in it are not normalised. */
-export function normalise(raw: RawAnswer, request: string): Answer {
+export function normalise(raw: RawCaseResponse, request: string): CaseResponse {
   const headers: Record<string, string> = {}
   for (const name of COMPARED) {
     const value = raw.headers[name]

@@ -8,22 +8,22 @@ const FILE = join(import.meta.dirname, 'open.txt')
 /** Returns a short digest of a case id. The list is not meant to be read; `--show` prints the differences. */
 const digest = ({ id }: Case): string => hash(id).toString(36)
 
-export function readOpen(): (asked: Case) => boolean {
+export function readOpen(): (testCase: Case) => boolean {
   const known = new Map<string, ReadonlySet<string>>()
   for (const line of readFileSync(FILE, 'utf8').split('\n')) {
     const [kind, ...digests] = line.split(' ')
     if (kind !== '') known.set(kind!, new Set(digests))
   }
-  return (asked) => known.get(asked.kind)?.has(digest(asked)) ?? false
+  return (testCase) => known.get(testCase.kind)?.has(digest(testCase)) ?? false
 }
 
 /** Replaces the list. */
 export function writeOpen(open: readonly Case[]): void {
   const kinds = new Map<string, Set<string>>()
-  for (const asked of open) {
-    const found = kinds.get(asked.kind)
-    if (found === undefined) kinds.set(asked.kind, new Set([digest(asked)]))
-    else found.add(digest(asked))
+  for (const testCase of open) {
+    const found = kinds.get(testCase.kind)
+    if (found === undefined) kinds.set(testCase.kind, new Set([digest(testCase)]))
+    else found.add(digest(testCase))
   }
   const lines = [...kinds].map(([kind, digests]) => [kind, ...[...digests].sort()].join(' ')).sort()
   writeFileSync(FILE, `${lines.join('\n')}\n`)

@@ -3,7 +3,7 @@ import type { Case } from './case.ts'
 import { CLASSES, type Class, type Difference } from './compare.ts'
 
 export interface Result {
-  readonly asked: Case
+  readonly testCase: Case
   /** The step that differs. */
   readonly step: number
   /** Neither equal nor harmless. */
@@ -24,7 +24,7 @@ export function summary(results: readonly Result[], group: (kind: string) => str
   const rows = new Map<string, Row>()
   const total: Row = emptyRow()
   for (const result of results) {
-    const name = group(result.asked.kind)
+    const name = group(result.testCase.kind)
     let row = rows.get(name)
     if (row === undefined) rows.set(name, (row = emptyRow()))
     for (const one of [row, total]) count(one, result)
@@ -44,9 +44,9 @@ function emptyRow(): Row {
   return { cases: 0, requests: 0, equal: 0, harmless: 0, classes: new Map() }
 }
 
-function count(row: Row, { asked, differences, harmless }: Result): void {
+function count(row: Row, { testCase, differences, harmless }: Result): void {
   row.cases++
-  row.requests += asked.steps.length
+  row.requests += testCase.steps.length
   if (differences.length === 0) {
     if (harmless > 0) row.harmless++
     else row.equal++
@@ -72,7 +72,7 @@ export function details(results: readonly Result[], most: number): string {
     for (const difference of result.differences) {
       const key = signature(difference)
       const found = groups.get(key)
-      const { kind } = result.asked
+      const { kind } = result.testCase
       if (found === undefined) groups.set(key, { result, difference, count: 1, kinds: new Set([kind]) })
       else {
         found.count++
@@ -83,10 +83,10 @@ export function details(results: readonly Result[], most: number): string {
   const order = (d: Difference) => CLASSES.indexOf(d.class)
   const sorted = [...groups.values()].sort((a, b) => order(a.difference) - order(b.difference) || b.count - a.count)
   const out = sorted.slice(0, most).map(({ result, difference: d, count: n, kinds }) => {
-    const { asked, step } = result
-    const at = asked.steps.length > 1 ? ` (step ${step + 1}: ${asked.steps[step]!.method})` : ''
+    const { testCase, step } = result
+    const at = testCase.steps.length > 1 ? ` (step ${step + 1}: ${testCase.steps[step]!.method})` : ''
     const where = kinds.size > 1 ? ` in ${kinds.size} kinds` : ''
-    return `${n}× ${d.class} ${d.path}${where}\n    ${asked.id}${at}\n    real: ${cut(d.real)}\n    ours: ${cut(d.ours)}`
+    return `${n}× ${d.class} ${d.path}${where}\n    ${testCase.id}${at}\n    real: ${cut(d.real)}\n    ours: ${cut(d.ours)}`
   })
   if (sorted.length > most) out.push(`… and ${sorted.length - most} more kinds of differences`)
   return out.join('\n')

@@ -8,8 +8,8 @@ import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { flowSchemaStatusController } from '../../src/controllers/flowcontrol/status.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startControlPlane } from '../support/control-plane.ts'
-import type { Answer, Fixture, Step } from './case.ts'
-import { normalise, type RawAnswer } from './normalise.ts'
+import type { CaseResponse, Fixture, Step } from './case.ts'
+import { normalise, type RawCaseResponse } from './normalise.ts'
 
 /** Connections to one server, and requests that it gets at the same time. */
 export const CONCURRENCY = 16
@@ -20,9 +20,9 @@ const LEARNING = 20
 
 export interface Server extends AsyncDisposable {
   /** Sends the steps in order. Names in them are taken from `fixture` and from the responses. */
-  run(steps: readonly Step[], fixture?: string): Promise<Answer[]>
+  run(steps: readonly Step[], fixture?: string): Promise<CaseResponse[]>
   /** Creates a fixture once. */
-  prepare(fixture: Fixture): Promise<Answer[]>
+  prepare(fixture: Fixture): Promise<CaseResponse[]>
 }
 
 export async function startReal(programs: string): Promise<Server> {
@@ -82,20 +82,20 @@ class Connected implements Server {
     })
   }
 
-  async prepare(fixture: Fixture): Promise<Answer[]> {
+  async prepare(fixture: Fixture): Promise<CaseResponse[]> {
     const seen: Seen = { version: '', uid: '' }
-    const answers = await this.#all(fixture.steps, seen)
+    const responses = await this.#all(fixture.steps, seen)
     this.#seen.set(fixture.name, seen)
-    return answers
+    return responses
   }
 
-  async run(steps: readonly Step[], fixture?: string): Promise<Answer[]> {
+  async run(steps: readonly Step[], fixture?: string): Promise<CaseResponse[]> {
     const from = fixture === undefined ? undefined : this.#seen.get(fixture)
     return this.#all(steps, { version: '', uid: '', ...from })
   }
 
-  async #all(steps: readonly Step[], seen: Seen): Promise<Answer[]> {
-    const out: Answer[] = []
+  async #all(steps: readonly Step[], seen: Seen): Promise<CaseResponse[]> {
+    const out: CaseResponse[] = []
     let granted = false
     for (const step of steps) {
       const fill = (text: string) => text.replaceAll('$RV', seen.version).replaceAll('$UID', seen.uid)
@@ -109,7 +109,7 @@ class Connected implements Server {
         raw = await send()
       }
       // A server observes RBAC changes through a watch, and the comparison is not about that delay.
-      for (let again = 0; again < LEARNING && granted && isRefused(raw); again++) {
+      for (let again = 0; again < LEARNING && granted && isRejected(raw); again++) {
         await delay(100)
         raw = await send()
       }
@@ -120,18 +120,18 @@ class Connected implements Server {
     return out
   }
 
-  async #send(step: Step, path: string, content: string | undefined): Promise<RawAnswer> {
+  async #send(step: Step, path: string, content: string | undefined): Promise<RawCaseResponse> {
     const body = step.base64 === undefined || content === undefined ? content : Buffer.from(content, 'base64')
     const headers: Record<string, string> = { accept: 'application/json', 'user-agent': 'parity', ...step.headers }
     if (body !== undefined) headers['content-type'] ??= step.type ?? 'application/json'
     try {
-      const answer = await this.#pool.request({
+      const response = await this.#pool.request({
         method: step.method,
         path,
         headers,
         ...(body !== undefined && { body }),
       })
-      return { code: answer.statusCode, headers: answer.headers, text: await answer.body.text() }
+      return { code: response.statusCode, headers: response.headers, text: await response.body.text() }
     } catch (error) {
       return { code: 0, headers: {}, text: String(error) }
     }
@@ -144,7 +144,7 @@ class Connected implements Server {
 }
 
 /** Returns whether a conditional write conflicted with another writer. */
-function lostRace({ method, path }: Step, content: string | undefined, { code, text }: RawAnswer): boolean {
+function lostRace({ method, path }: Step, content: string | undefined, { code, text }: RawCaseResponse): boolean {
   return (
     code === 409 &&
     method !== 'POST' &&
@@ -154,7 +154,7 @@ function lostRace({ method, path }: Step, content: string | undefined, { code, t
 }
 
 /** Returns whether the server denied the request as unauthorized. */
-const isRefused = ({ code, text }: RawAnswer): boolean => code === 403 && / cannot \w+ resource /.test(text)
+const isRejected = ({ code, text }: RawCaseResponse): boolean => code === 403 && / cannot \w+ resource /.test(text)
 
 function remember(text: string, seen: Seen): void {
   try {

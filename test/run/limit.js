@@ -8,13 +8,13 @@ import { isMainThread } from 'node:worker_threads'
 /** Several times what the longest file takes on two busy cores. */
 const MINUTES = Number(process.env['TENANTRY_TEST_MINUTES'] || 15)
 
-function tell() {
+function report() {
   const kept = new Map()
   for (const kind of process.getActiveResourcesInfo()) kept.set(kind, (kept.get(kind) ?? 0) + 1)
-  const told = [...kept].map(([kind, count]) => `${count} ${kind}`).join(', ')
-  writeSync(2, `not over after ${MINUTES} minutes; what keeps it: ${told}\n`)
+  const summary = [...kept].map(([kind, count]) => `${count} ${kind}`).join(', ')
+  writeSync(2, `not over after ${MINUTES} minutes; what keeps it: ${summary}\n`)
   process.exit(1)
 }
 
 // The runner, which loads this as well, may take its time.
-if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) setTimeout(tell, MINUTES * 60_000).unref()
+if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) setTimeout(report, MINUTES * 60_000).unref()

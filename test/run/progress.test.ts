@@ -84,16 +84,16 @@ function events(name: string): readonly TestEvent[] {
 
 test('files that share a process are reported separately', () => {
   const progress = new Progress({ repeat: false, cwd: '/', start: 0 })
-  const room = events('.tests/house.2.mjs')
-  progress.event(room[0]!)
-  progress.event(room[1]!)
+  const group = events('.tests/house.2.mjs')
+  progress.event(group[0]!)
+  progress.event(group[1]!)
   for (const file of ['door.test.ts', 'wall.test.ts']) {
     const [found, , ended] = events(file)
     for (const { type, data } of [found!, ended!])
       progress.event({ type, data: { ...data, entryFile: '/.tests/house.2.mjs', ...(type === 'test:complete' && { details: { passed: true, duration_ms: 2000, type: 'suite' } }) } } as TestEvent) // prettier-ignore
     if (file === 'door.test.ts') assert.equal(progress.tick(1000), '0:01  1 of 2 files; 0 passed; house\n')
   }
-  progress.event(room[2]!)
+  progress.event(group[2]!)
   assert.equal(progress.end(4000), 'slowest: door.test.ts 2 s, wall.test.ts 2 s\n0 passed; 2 files in 0:04\n')
 })
 

@@ -29,7 +29,7 @@ interface File {
 
 const SLOWEST = 5
 /** Files that share a process, each a suite of it, with their number: `bin/test.js` generates them. */
-const ROOM = /^\.tests\/(.*)\.(\d+)\.mjs$/
+const GROUP_FILE = /^\.tests\/(.*)\.(\d+)\.mjs$/
 const ABORTED: ReadonlySet<string> = new Set(['cancelledByParent', 'testAborted'])
 const MAX_OUTPUT = 8192
 const CLEAR = '\r\u001b[K'
@@ -56,7 +56,8 @@ export class Progress {
   event(event: TestEvent): string {
     switch (event.type) {
       case 'test:enqueue':
-        if (event.data.entryFile === undefined) this.#files += Number(ROOM.exec(this.#path(event.data.name))?.[2] ?? 1)
+        if (event.data.entryFile === undefined)
+          this.#files += Number(GROUP_FILE.exec(this.#path(event.data.name))?.[2] ?? 1)
         else this.#running.get(this.#name(event.data.entryFile))?.names.set(event.data.testId, named(event.data))
         return ''
       case 'test:dequeue':
@@ -74,7 +75,7 @@ export class Progress {
       case 'test:interrupted':
         return this.#whole(`interrupted while these ran: ${[...this.#running.keys()].join(', ')}\n`)
       case 'test:summary':
-        return event.data.file === undefined ? '' : this.#told(this.#name(event.data.file))
+        return event.data.file === undefined ? '' : this.#describeOutput(this.#name(event.data.file))
       default:
         return ''
     }
@@ -111,7 +112,7 @@ export class Progress {
     const file = this.#name(data.entryFile!)
     if (this.#isFile(data)) this.#durations.push({ file: data.name, ms: data.details.duration_ms })
     const running = this.#running.get(file)
-    const way = nameOf(running, data)
+    const path = nameOf(running, data)
     running?.names.delete(data.testId)
     if (data.skip !== undefined) {
       const reason = typeof data.skip === 'string' ? data.skip : `as ${file} says`
@@ -127,7 +128,7 @@ export class Progress {
     if (failureType(error) === 'subtestsFailed') return ''
     if (running !== undefined) running.failures++
     const place = data.line === undefined ? file : `${this.#name(data.file ?? file)}:${data.line}`
-    return this.#fail(`✖ ${way}\n  ${place}`, reasonOf(error))
+    return this.#fail(`✖ ${path}\n  ${place}`, reasonOf(error))
   }
 
   #fileEnded(data: Data<'test:complete'>): string {
@@ -160,7 +161,7 @@ export class Progress {
   }
 
   /** The runner has delivered all events of a file, whose process may not have exited yet. */
-  #told(name: string): string {
+  #describeOutput(name: string): string {
     const running = this.#running.get(name)
     if (running !== undefined) running.complete = true
     const file = this.#failed.get(name)
@@ -189,12 +190,14 @@ export class Progress {
 
   /** A file of tests is a process of its own, or a suite of one that several share. */
   #isFile({ name, nesting, entryFile }: Data<'test:complete'>): boolean {
-    return entryFile === undefined ? !ROOM.test(this.#path(name)) : nesting === 0 && ROOM.test(this.#path(entryFile))
+    return entryFile === undefined
+      ? !GROUP_FILE.test(this.#path(name))
+      : nesting === 0 && GROUP_FILE.test(this.#path(entryFile))
   }
 
   #name(file: string): string {
     const path = this.#path(file)
-    return ROOM.exec(path)?.[1] ?? path
+    return GROUP_FILE.exec(path)?.[1] ?? path
   }
 
   #path(file: string): string {
@@ -208,10 +211,10 @@ function named({ name, parentId }: Data<'test:enqueue'>): { name: string; parent
 
 /** With the tests around it. */
 function nameOf(file: File | undefined, { name, parentId }: Data<'test:complete'>): string {
-  const way = [name]
+  const path = [name]
   for (let at = file?.names.get(parentId ?? 0); at !== undefined; at = file?.names.get(at.parent ?? 0))
-    way.unshift(at.name)
-  return way.join(' › ')
+    path.unshift(at.name)
+  return path.join(' › ')
 }
 
 function failureType(error: unknown): string | undefined {

@@ -8,24 +8,24 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { HostCluster } from '../../src/index.ts'
 import { createCluster } from '../../src/index.ts'
-import type { Answer } from './admission/run.ts'
+import type { StepResult } from './admission/run.ts'
 import { runScenarios } from './admission/run.ts'
 import { scenarios } from './admission/scenario.ts'
 import { createRawSender } from '../support/raw-request.ts'
 
 const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'admission/answers.json'), 'utf8')) as Record<
   string,
-  readonly Answer[]
+  readonly StepResult[]
 >
 const all = scenarios()
 let cluster: HostCluster
-let answers: Record<string, readonly Answer[]>
+let answers: Record<string, readonly StepResult[]>
 
 before(async () => {
   // As in the recording, no controller changes the scenarios' objects.
   cluster = await createCluster({ nodes: 0, controllers: 'none' })
-  using ask = createRawSender(cluster.kubeconfig)
-  answers = await runScenarios(ask, all)
+  using sendRaw = createRawSender(cluster.kubeconfig)
+  answers = await runScenarios(sendRaw, all)
 })
 after(() => cluster[Symbol.asyncDispose]())
 

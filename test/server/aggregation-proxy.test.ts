@@ -104,7 +104,7 @@ async function register(): Promise<void> {
   const serving = issueCertificate(ca, { commonName: 'echo', usage: 'server', dns: ['echo.default.svc'], now })
   const server = createServer(
     { cert: serving.certificate, key: serving.key, ca: trusted, requestCert: true, rejectUnauthorized: true },
-    answer,
+    response,
   )
   server.on('upgrade', upgrade)
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve))
@@ -140,22 +140,22 @@ async function register(): Promise<void> {
   await eventually('it is available', async () => (await send('GET', ROOT)).status === 200)
 }
 
-function answer(asked: IncomingMessage, given: ServerResponse): void {
-  const path = asked.url ?? ''
+function response(clientRequest: IncomingMessage, given: ServerResponse): void {
+  const path = clientRequest.url ?? ''
   if (path === '/openapi/v3') {
     given.writeHead(404).end()
   } else if (path === '/openapi/v2') {
-    if (asked.headers['if-none-match'] === SPEC.etag) given.writeHead(304).end()
+    if (clientRequest.headers['if-none-match'] === SPEC.etag) given.writeHead(304).end()
     else
       given.writeHead(200, { 'content-type': 'application/json', etag: SPEC.etag }).end(JSON.stringify(SPEC.document))
   } else if (path.endsWith('/hash')) {
     const hash = createHash('sha256')
     let size = 0
-    asked.on('data', (piece: Buffer) => {
+    clientRequest.on('data', (piece: Buffer) => {
       hash.update(piece)
       size += piece.length
     })
-    asked.on('end', () => given.end(JSON.stringify({ size, hash: hash.digest('hex') })))
+    clientRequest.on('end', () => given.end(JSON.stringify({ size, hash: hash.digest('hex') })))
   } else if (path.endsWith('/large')) {
     given.writeHead(200, { 'content-type': 'application/octet-stream' })
     Readable.from(megabytes()).pipe(given)
@@ -164,21 +164,21 @@ function answer(asked: IncomingMessage, given: ServerResponse): void {
     given.write('a part')
     setTimeout(() => given.destroy(), 20)
   } else {
-    const headers = { ...asked.headers, groups: asked.headersDistinct['x-remote-group'] }
+    const headers = { ...clientRequest.headers, groups: clientRequest.headersDistinct['x-remote-group'] }
     given.writeHead(200, { 'content-type': 'application/json', 'x-own': 'yes' })
-    given.end(JSON.stringify({ method: asked.method, url: path, headers }))
+    given.end(JSON.stringify({ method: clientRequest.method, url: path, headers }))
   }
 }
 
-function upgrade(asked: IncomingMessage, socket: Duplex): void {
-  if (asked.url?.endsWith('/refused') === true) {
+function upgrade(clientRequest: IncomingMessage, socket: Duplex): void {
+  if (clientRequest.url?.endsWith('/refused') === true) {
     socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 2\r\n\r\nno')
     // A proxy that spliced now would hand over everything that the client sends next.
     socket.on('data', (piece: Buffer) => backend.seen.push({ commonName: piece.toString(), authorized: false }))
     return
   }
   socket.write('HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: websocket\r\n\r\n')
-  socket.write(`hello ${String(asked.headers['x-remote-user'])}\n`)
+  socket.write(`hello ${String(clientRequest.headers['x-remote-user'])}\n`)
   socket.on('data', (piece: Buffer) => socket.write(piece.toString().toUpperCase()))
   socket.on('error', () => undefined)
 }
@@ -195,17 +195,21 @@ interface Got {
 
 function send(method: string, path: string, options: RequestOptions = {}, body?: Readable | string): Promise<Got> {
   return new Promise((resolve, reject) => {
-    const asked = request(`${cluster.url}${path}`, { agent: new Agent(), ...tls, method, ...options }, (answered) => {
-      const pieces: Buffer[] = []
-      answered.on('data', (piece: Buffer) => pieces.push(piece))
-      answered.on('end', () => {
-        resolve({ status: answered.statusCode!, headers: answered.headers, body: Buffer.concat(pieces) })
-      })
-      answered.on('error', reject)
-    })
-    asked.on('error', reject)
-    if (body instanceof Readable) body.pipe(asked)
-    else asked.end(body)
+    const clientRequest = request(
+      `${cluster.url}${path}`,
+      { agent: new Agent(), ...tls, method, ...options },
+      (response) => {
+        const pieces: Buffer[] = []
+        response.on('data', (piece: Buffer) => pieces.push(piece))
+        response.on('end', () => {
+          resolve({ status: response.statusCode!, headers: response.headers, body: Buffer.concat(pieces) })
+        })
+        response.on('error', reject)
+      },
+    )
+    clientRequest.on('error', reject)
+    if (body instanceof Readable) body.pipe(clientRequest)
+    else clientRequest.end(body)
   })
 }
 
@@ -216,19 +220,19 @@ describe('requests to an aggregated server', () => {
     const headers = { 'x-remote-user': 'root', 'x-remote-extra-a': 'b', 'x-own': '1', authorization: 'Basic eDp5' }
     const got = await send('GET', `${ROOT}/things?a=b%20c`, { headers })
     assert.equal(got.headers['x-own'], 'yes')
-    const { headers: told, ...rest } = json(got)
+    const { headers: echoed, ...rest } = json(got)
     assert.deepEqual(rest, { method: 'GET', url: `${ROOT}/things?a=b%20c` })
-    assert.partialDeepStrictEqual(told, {
+    assert.partialDeepStrictEqual(echoed, {
       'x-remote-user': 'kubernetes-admin',
       groups: ['system:masters', 'system:authenticated'],
       'x-own': '1',
       host: 'echo.default.svc',
       'x-forwarded-proto': 'https',
     })
-    assert.equal(told['authorization'], undefined)
-    assert.equal(told['x-remote-extra-a'], undefined)
+    assert.equal(echoed['authorization'], undefined)
+    assert.equal(echoed['x-remote-extra-a'], undefined)
     assert.match(
-      String(told['x-remote-extra-authentication.kubernetes.io%2Fcredential-id'.toLowerCase()]),
+      String(echoed['x-remote-extra-authentication.kubernetes.io%2Fcredential-id'.toLowerCase()]),
       /^X509SHA256=/,
     )
   })
@@ -240,8 +244,8 @@ describe('requests to an aggregated server', () => {
       'impersonate-uid': '42',
       'impersonate-extra-a%2fb': 'c',
     }
-    const told = json(await send('DELETE', `${ROOT}/things/x`, { headers }))
-    assert.equal(told.method, undefined)
+    const echoed = json(await send('DELETE', `${ROOT}/things/x`, { headers }))
+    assert.equal(echoed.method, undefined)
     await cluster.client.create(resources.clusterroles, {
       kind: 'ClusterRole',
       apiVersion: 'rbac.authorization.k8s.io/v1',

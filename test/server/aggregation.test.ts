@@ -49,7 +49,7 @@ function suite(start: () => Promise<Server>): void {
   let sample: SampleApiServer
   let kubectl: Kubectl
   let client: Client
-  let ask: SendRaw
+  let sendRaw: SendRaw
 
   const condition = async (name: string) => {
     const object = await client.get(APISERVICES, name)
@@ -75,11 +75,11 @@ function suite(start: () => Promise<Server>): void {
     server = await start()
     sample = await startSampleApiServer({ programs: programs!, kubeconfig: server.kubeconfig })
     kubectl = new Kubectl(join(programs!, 'kubectl'), server.kubeconfig)
-    ask = createRawSender(server.kubeconfig)
+    sendRaw = createRawSender(server.kubeconfig)
     client = new HttpsClient(parseKubeconfig(server.kubeconfig))
   })
   after(async () => {
-    ask?.[Symbol.dispose]()
+    sendRaw?.[Symbol.dispose]()
     await client?.close()
     kubectl?.[Symbol.dispose]()
     await sample?.[Symbol.asyncDispose]()
@@ -167,7 +167,7 @@ function suite(start: () => Promise<Server>): void {
       )
     })
     const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf'
-    const encoded = (await ask('/openapi/v2', { headers: { accept } })).body
+    const encoded = (await sendRaw('/openapi/v2', { headers: { accept } })).body
     for (const path of ['/apis/wardle.example.com/v1alpha1/namespaces/{namespace}/flunders', '/api/v1/nodes'])
       assert.ok(encoded.includes(`${path}\x12`), path)
     // kubectl may know older documents for a moment.
@@ -270,7 +270,7 @@ function suite(start: () => Promise<Server>): void {
   /** The freshness of the group's versions in aggregated discovery. */
   async function freshness(): Promise<(string | undefined)[]> {
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
-    const { body } = await ask('/apis', { headers: { accept } })
+    const { body } = await sendRaw('/apis', { headers: { accept } })
     const { items } = JSON.parse(body.toString()) as {
       items: { metadata: { name: string }; versions: { freshness?: string }[] }[]
     }

@@ -4,7 +4,7 @@ import { suite, test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
-import { readAnswers, runStory } from './apply/story.ts'
+import { readResults, runStory } from './apply/story.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { findKubectl, skipWithout } from '../support/kubernetes.ts'
 
@@ -17,9 +17,10 @@ suite('kubectl apply --server-side', { skip: skipWithout(program, 'kubectl') }, 
     const logs = () => ''
     await using cluster = await startCluster({ runtime, id: 'apply', name: 'apply', controllers: () => [], logs })
     using kubectl = new Kubectl(program!, cluster.kubeconfig)
-    const wanted = readAnswers()
-    const answers = await runStory(kubectl)
-    for (const [i, answer] of answers.entries()) assert.deepEqual(answer, wanted[i], `step ${i + 1}: ${answer.run}`)
-    assert.equal(answers.length, wanted.length)
+    const wanted = readResults()
+    const results = await runStory(kubectl)
+    for (const [i, response] of results.entries())
+      assert.deepEqual(response, wanted[i], `step ${i + 1}: ${response.run}`)
+    assert.equal(results.length, wanted.length)
   })
 })

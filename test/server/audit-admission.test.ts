@@ -179,7 +179,7 @@ describe('audit of admission', { skip: skipWithout(programs, 'a control plane') 
     ]
     await using hooks = await startWebhooks()
     await using real = await startControlPlane({ programs: programs!, controllers: false, apiserver: args })
-    found.real = await ask(real.kubeconfig, realLog, hooks)
+    found.real = await sendRequests(real.kubeconfig, realLog, hooks)
 
     const ownLog = join(dir, 'own.log')
     const runtime = new Runtime({ log: silentLog, store: memoryStore() })
@@ -193,7 +193,7 @@ describe('audit of admission', { skip: skipWithout(programs, 'a control plane') 
       logs: () => '',
       audit,
     })
-    found.own = await ask(cluster.kubeconfig, ownLog, hooks)
+    found.own = await sendRequests(cluster.kubeconfig, ownLog, hooks)
     await cluster.stop()
     await runtime.close()
     await output.close()
@@ -233,33 +233,33 @@ interface Noted {
 }
 
 /** Codes and annotations of the requests. */
-async function ask(kubeconfig: string, log: string, hooks: WebhookServer): Promise<Noted[]> {
+async function sendRequests(kubeconfig: string, log: string, hooks: WebhookServer): Promise<Noted[]> {
   using send = createRawSender(kubeconfig)
   const headers = { 'content-type': 'application/json' }
-  const make = async (path: string, body: object): Promise<void> => {
-    const answer = await send(path, { method: 'POST', headers, body: JSON.stringify(body) })
-    assert.equal(answer.status, 201, `${path} ${answer.body.toString()}`)
+  const create = async (path: string, body: object): Promise<void> => {
+    const result = await send(path, { method: 'POST', headers, body: JSON.stringify(body) })
+    assert.equal(result.status, 201, `${path} ${result.body.toString()}`)
   }
   for (const namespace of NAMESPACES) {
-    await make('/api/v1/namespaces', namespace)
-    await make(`/api/v1/namespaces/${namespace.metadata.name}/serviceaccounts`, object('ServiceAccount', 'default'))
+    await create('/api/v1/namespaces', namespace)
+    await create(`/api/v1/namespaces/${namespace.metadata.name}/serviceaccounts`, object('ServiceAccount', 'default'))
   }
-  for (const [path, body] of [...configurations(hooks), ...POLICIES]) await make(path, body)
+  for (const [path, body] of [...configurations(hooks), ...POLICIES]) await create(path, body)
   for (const labels of LAST) {
     const body = JSON.stringify(object('ConfigMap', 'trial', labels))
-    const refused = async () => (await send(`${MAPS}?dryRun=All`, { method: 'POST', headers, body })).status >= 400
-    await eventually(`${Object.keys(labels).join()} is heeded`, refused)
+    const rejected = async () => (await send(`${MAPS}?dryRun=All`, { method: 'POST', headers, body })).status >= 400
+    await eventually(`${Object.keys(labels).join()} is heeded`, rejected)
   }
   const codes: number[] = []
   for (const [i, [line, body]] of REQUESTS.entries()) {
     const [method, path] = line.split(' ') as [string, string]
     const sent = { ...headers, 'audit-id': `request-${i}` }
-    const answer = await send(path, {
+    const result = await send(path, {
       method,
       headers: sent,
       ...(body !== undefined && { body: JSON.stringify(body) }),
     })
-    codes.push(answer.status)
+    codes.push(result.status)
   }
   type Event = { auditID: string; annotations?: Labels }
   const read = (): Event[] =>
@@ -274,7 +274,7 @@ async function ask(kubeconfig: string, log: string, hooks: WebhookServer): Promi
   return REQUESTS.map((_, i) => {
     const { annotations = {} } = events.find(({ auditID }) => auditID === `request-${i}`) ?? {}
     const kept = Object.entries(annotations).filter(([key]) => !key.startsWith('apiserver.latency.k8s.io/'))
-    const shown = kept.map(([key, value]) => [key, value.replace(/^JTI=[0-9a-f-]{36}$/, 'JTI=<uuid>')])
-    return { code: codes[i]!, annotations: Object.fromEntries(shown) as Labels }
+    const normalised = kept.map(([key, value]) => [key, value.replace(/^JTI=[0-9a-f-]{36}$/, 'JTI=<uuid>')])
+    return { code: codes[i]!, annotations: Object.fromEntries(normalised) as Labels }
   })
 }

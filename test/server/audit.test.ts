@@ -161,7 +161,7 @@ describe('audit', { skip: skipWithout(programs, 'a control plane') }, () => {
       '--audit-log-mode=blocking-strict',
     ]
     await using real = await startControlPlane({ programs: programs!, controllers: false, apiserver: args })
-    found.real = await ask(real.kubeconfig, realLog)
+    found.real = await sendRequests(real.kubeconfig, realLog)
 
     const ownLog = join(dir, 'own.log')
     const runtime = new Runtime({ log: silentLog, store: memoryStore() })
@@ -176,7 +176,7 @@ describe('audit', { skip: skipWithout(programs, 'a control plane') }, () => {
       },
       audit: { policy: readAuditPolicy(POLICY), output },
     })
-    found.own = await ask(cluster.kubeconfig, ownLog)
+    found.own = await sendRequests(cluster.kubeconfig, ownLog)
     await cluster.stop()
     await runtime.close()
     await output.close()
@@ -184,23 +184,23 @@ describe('audit', { skip: skipWithout(programs, 'a control plane') }, () => {
   after(() => rmSync(dir, { recursive: true, force: true }))
 
   for (const [i, { method, path, headers }] of REQUESTS.entries()) {
-    const who = headers?.['impersonate-user'] ?? headers?.['authorization'] ?? ''
-    it(`${i} ${method} ${path} ${who}`, () => assert.deepEqual(found.own[i], found.real[i]))
+    const identity = headers?.['impersonate-user'] ?? headers?.['authorization'] ?? ''
+    it(`${i} ${method} ${path} ${identity}`, () => assert.deepEqual(found.own[i], found.real[i]))
   }
 })
 
 type Event = Record<string, unknown>
 
 /** Sends the requests one after the other; the events of each. */
-async function ask(kubeconfig: string, log: string): Promise<Event[][]> {
+async function sendRequests(kubeconfig: string, log: string): Promise<Event[][]> {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
   // A connection of HTTP/1.1 has its next request when all is noted of the one before.
   const one = { connections: 1, allowH2: false }
   const admin = new Pool(server, { ...one, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
-  const nobody = new Pool(server, { ...one, connect: { ca: ca! } })
+  const anonymous = new Pool(server, { ...one, connect: { ca: ca! } })
   for (const [i, { method, path, body, headers }] of REQUESTS.entries()) {
-    const pool = headers?.['authorization'] === undefined ? admin : nobody
-    const answer = await pool.request({
+    const pool = headers?.['authorization'] === undefined ? admin : anonymous
+    const response = await pool.request({
       method: method as 'GET',
       path,
       headers: {
@@ -211,15 +211,15 @@ async function ask(kubeconfig: string, log: string): Promise<Event[][]> {
       },
       ...(body !== undefined && { body: JSON.stringify(body) }),
     })
-    await answer.body.dump()
+    await response.body.dump()
   }
-  const ends = { 'end-of-admin': admin, 'end-of-nobody': nobody }
+  const ends = { 'end-of-admin': admin, 'end-of-nobody': anonymous }
   for (const [id, pool] of Object.entries(ends)) {
     const { body } = await pool.request({ method: 'GET', path: '/version', headers: { 'audit-id': id } })
     await body.dump()
   }
   await admin.close()
-  await nobody.close()
+  await anonymous.close()
   const idOf = (i: number) => REQUESTS[i]!.headers?.['audit-id'] ?? `request-${i}`
   const read = () =>
     readFileSync(log, 'utf8')

@@ -179,12 +179,12 @@ const OBJECTS: readonly [string, object][] = [
   ],
 ]
 
-interface Who {
+interface Subject {
   readonly user: string
   readonly groups?: readonly string[]
 }
 
-const people: readonly Who[] = [
+const people: readonly Subject[] = [
   { user: 'ann' },
   { user: 'ben' },
   { user: 'eve' },
@@ -218,7 +218,7 @@ const resource = (text: string): object => {
 }
 const path = (verb: string, at: string): object => ({ nonResourceAttributes: { verb, path: at } })
 
-const asked: readonly object[] = [
+const attributeSets: readonly object[] = [
   ...[
     'get pods a',
     'get pods/log b x',
@@ -251,8 +251,8 @@ const asked: readonly object[] = [
   path('get', '/api/v1'),
 ]
 
-const kubelet: Who = { user: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] }
-const nodes: readonly [Who, object][] = [
+const kubelet: Subject = { user: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] }
+const nodes: readonly [Subject, object][] = [
   ...[
     'get secrets a pull',
     'get secrets a env',
@@ -316,25 +316,25 @@ const nodes: readonly [Who, object][] = [
     'create resourceslices.resource.k8s.io -',
     'get namespaces - a',
     'list deployments.apps a',
-  ].map((text): [Who, object] => [kubelet, resource(text)]),
+  ].map((text): [Subject, object] => [kubelet, resource(text)]),
   [kubelet, path('get', '/healthz')],
   [kubelet, path('get', '/metrics')],
-  ...['get secrets a pull', 'get pods a q', 'get nodes - n2'].map((text): [Who, object] => [
+  ...['get secrets a pull', 'get pods a q', 'get nodes - n2'].map((text): [Subject, object] => [
     { ...kubelet, user: 'system:node:n2' },
     resource(text),
   ]),
   [{ user: 'system:node:n1' }, resource('get secrets a pull')],
   [{ user: 'n1', groups: ['system:nodes'] }, resource('get secrets a pull')],
 ]
-const CASES: readonly [Who, object][] = [
-  ...people.flatMap((who) => asked.map((what): [Who, object] => [who, what])),
+const CASES: readonly [Subject, object][] = [
+  ...people.flatMap((subject) => attributeSets.map((what): [Subject, object] => [subject, what])),
   ...nodes,
 ]
 
 /**
  * Requests that the last object of each kind allows. A real server's authorizers see objects asynchronously, in order.
  */
-const LAST: readonly [Who, object][] = [
+const LAST: readonly [Subject, object][] = [
   [{ user: 'path' }, path('post', '/anything')],
   [{ user: 'ben' }, resource('update configmaps a m')],
   [{ user: 'ed' }, resource('delete pods a x')],
@@ -367,8 +367,8 @@ describe('authorization', { skip: skipWithout(programs, 'a control plane') }, ()
   })
   after(() => assert.ok(CASES.length >= 200))
 
-  for (const [i, [who, what]] of CASES.entries())
-    it(`${who.user} ${JSON.stringify(what)}`, () => assert.deepEqual(found.own[i], found.real[i]))
+  for (const [i, [subject, what]] of CASES.entries())
+    it(`${subject.user} ${JSON.stringify(what)}`, () => assert.deepEqual(found.own[i], found.real[i]))
 })
 
 async function decisions(kubeconfig: string): Promise<unknown[]> {
@@ -376,18 +376,18 @@ async function decisions(kubeconfig: string): Promise<unknown[]> {
   const pool = new Pool(server, { connections: 4, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
   const post = async (at: string, body: object) => {
     const headers = { 'content-type': 'application/json' }
-    const answer = await pool.request({ method: 'POST', path: at, headers, body: JSON.stringify(body) })
-    return { code: answer.statusCode, answer: (await answer.body.json()) as { status?: unknown; message?: string } }
+    const response = await pool.request({ method: 'POST', path: at, headers, body: JSON.stringify(body) })
+    return { code: response.statusCode, answer: (await response.body.json()) as { status?: unknown; message?: string } }
   }
   for (const [at, object] of OBJECTS) {
-    const { code, answer } = await post(at, object)
-    assert.equal(code, 201, `${at}: ${answer.message}`)
+    const { code, answer: response } = await post(at, object)
+    assert.equal(code, 201, `${at}: ${response.message}`)
   }
   const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview' }
-  const decision = async ([{ user: name, groups = [] }, what]: readonly [Who, object]) => {
+  const decision = async ([{ user: name, groups = [] }, what]: readonly [Subject, object]) => {
     const body = { ...review, spec: { user: name, groups, ...what } }
-    const { answer } = await post('/apis/authorization.k8s.io/v1/subjectaccessreviews', body)
-    return answer.status as { allowed: boolean; reason?: string }
+    const { answer: response } = await post('/apis/authorization.k8s.io/v1/subjectaccessreviews', body)
+    return response.status as { allowed: boolean; reason?: string }
   }
   for (const one of LAST)
     await eventually(`${JSON.stringify(one)} is allowed`, async () => (await decision(one)).allowed)

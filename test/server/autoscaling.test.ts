@@ -129,7 +129,7 @@ function autoscaler(name: string, { metrics, more, version = 'autoscaling/v2' }:
   }
 }
 
-interface Told {
+interface ReportedStatus {
   readonly status: Record<string, unknown>
   readonly events: readonly string[]
 }
@@ -180,7 +180,7 @@ class Side implements AsyncDisposable {
   }
 
   /** Omits timestamps and pod name suffixes, and identifies events by their message. */
-  async told(): Promise<Record<string, Told>> {
+  async readStatuses(): Promise<Record<string, ReportedStatus>> {
     const events = await this.#items('events --field-selector involvedObject.kind=HorizontalPodAutoscaler')
     const all = await this.#items('hpa')
     return Object.fromEntries(
@@ -191,10 +191,13 @@ class Side implements AsyncDisposable {
           ({ metadata, message }) =>
             metadata.namespace === namespace && !/the object has been modified/.test(String(message)),
         )
-        const said = own.map(({ type, reason, message }) =>
+        const conditions = own.map(({ type, reason, message }) =>
           unnamed(`${String(type)} ${String(reason)}: ${String(message)}`),
         )
-        return [namespace, { status: JSON.parse(text) as Told['status'], events: [...new Set(said)].toSorted() }]
+        return [
+          namespace,
+          { status: JSON.parse(text) as ReportedStatus['status'], events: [...new Set(conditions)].toSorted() },
+        ]
       }),
     )
   }
@@ -226,12 +229,12 @@ suite('autoscalers', { skip: skipWithout(programs, 'a control plane') }, () => {
       '--horizontal-pod-autoscaler-sync-period=3s',
     ])
     await using ours = await Side.start(await embeddedServer('--nodes 3'))
-    let both: [Record<string, Told>, Record<string, Told>] = [{}, {}]
+    let both: [Record<string, ReportedStatus>, Record<string, ReportedStatus>] = [{}, {}]
     try {
       await eventually(
         'the same status and events',
         async () => {
-          both = [await ours.told(), await upstream.told()]
+          both = [await ours.readStatuses(), await upstream.readStatuses()]
           return isDeepStrictEqual(...both)
         },
         300_000,

@@ -60,7 +60,7 @@ function unclosed(client: Client): Client {
   })
 }
 
-const refusal = async (call: Promise<unknown>): Promise<string> => {
+const rejectionOf = async (call: Promise<unknown>): Promise<string> => {
   const error = await call.then(
     () => undefined,
     (thrown: unknown) => thrown,
@@ -94,12 +94,12 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     })
 
     it('create, get, update, list, delete', async () => {
-      const made = await client.create(configmaps, map('a', { k: '1' }))
-      assert.equal(made.kind, 'ConfigMap')
-      assert.deepEqual(await client.get(configmaps, 'a', where), made)
-      const next = await client.update(configmaps, { ...made, data: { k: '2' } })
+      const created = await client.create(configmaps, map('a', { k: '1' }))
+      assert.equal(created.kind, 'ConfigMap')
+      assert.deepEqual(await client.get(configmaps, 'a', where), created)
+      const next = await client.update(configmaps, { ...created, data: { k: '2' } })
       assert.equal(next['data'].k, '2')
-      assert.notEqual(next.metadata.resourceVersion, made.metadata.resourceVersion)
+      assert.notEqual(next.metadata.resourceVersion, created.metadata.resourceVersion)
       const list = await client.list(configmaps, { ...where, fieldSelector: 'metadata.name=a' })
       assert.equal(list.kind, 'ConfigMapList')
       assert.deepEqual(list.items, [next])
@@ -108,17 +108,26 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     })
 
     it('errors are Status objects', async () => {
-      const made = await client.create(configmaps, map('e'))
-      assert.equal(await refusal(client.get(configmaps, 'none', where)), '404 NotFound: configmaps "none" not found')
+      const created = await client.create(configmaps, map('e'))
       assert.equal(
-        await refusal(client.create(configmaps, map('e'))),
+        await rejectionOf(client.get(configmaps, 'none', where)),
+        '404 NotFound: configmaps "none" not found',
+      )
+      assert.equal(
+        await rejectionOf(client.create(configmaps, map('e'))),
         '409 AlreadyExists: configmaps "e" already exists',
       )
-      await client.update(configmaps, { ...made, data: { k: '1' } })
-      assert.match(await refusal(client.update(configmaps, { ...made, data: { k: '2' } })), /^409 Conflict: Operation/)
-      assert.match(await refusal(client.create(configmaps, map('Not A Name'))), /^422 Invalid: ConfigMap "Not A Name"/)
+      await client.update(configmaps, { ...created, data: { k: '1' } })
       assert.match(
-        await refusal(client.delete(configmaps, 'e', { ...where, preconditions: { uid: 'another' } })),
+        await rejectionOf(client.update(configmaps, { ...created, data: { k: '2' } })),
+        /^409 Conflict: Operation/,
+      )
+      assert.match(
+        await rejectionOf(client.create(configmaps, map('Not A Name'))),
+        /^422 Invalid: ConfigMap "Not A Name"/,
+      )
+      assert.match(
+        await rejectionOf(client.delete(configmaps, 'e', { ...where, preconditions: { uid: 'another' } })),
         /^409 Conflict: .*another/,
       )
       const unknown: Resource = {
@@ -128,7 +137,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
         kind: 'Thing',
         namespaced: true,
       }
-      assert.match(await refusal(client.list(unknown, where)), /^404 NotFound/)
+      assert.match(await rejectionOf(client.list(unknown, where)), /^404 NotFound/)
     })
 
     it('every kind of patch', async () => {
@@ -166,7 +175,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
           { ...where, fieldManager: manager },
         )
       assert.equal((await apply('one', '1'))['data'].k, '1')
-      assert.match(await refusal(apply('two', '2')), /^409 Conflict: Apply failed with 1 conflict/)
+      assert.match(await rejectionOf(apply('two', '2')), /^409 Conflict: Apply failed with 1 conflict/)
       const forced = await apply('two', '2', true)
       assert.equal(forced['data'].k, '2')
       const managers = (forced.metadata.managedFields as { manager: string }[]).map(({ manager }) => manager)
@@ -176,12 +185,12 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     it('dry runs change nothing', async () => {
       const dry = { ...where, dryRun: true }
       assert.ok((await client.create(configmaps, map('dry'), dry)).metadata.uid)
-      assert.match(await refusal(client.get(configmaps, 'dry', where)), /^404/)
-      const made = await client.create(configmaps, map('dry', { k: '1' }))
+      assert.match(await rejectionOf(client.get(configmaps, 'dry', where)), /^404/)
+      const created = await client.create(configmaps, map('dry', { k: '1' }))
       const changed = await client.patch(configmaps, 'dry', { type: 'merge', body: { data: { k: '2' } } }, dry)
       assert.equal(changed['data'].k, '2')
       await client.delete(configmaps, 'dry', dry)
-      assert.deepEqual(await client.get(configmaps, 'dry', where), made)
+      assert.deepEqual(await client.get(configmaps, 'dry', where), created)
     })
 
     it('subresources', async () => {
@@ -194,8 +203,8 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       const bound = await client.get(pods, 'sub', where)
       assert.equal(bound['spec'].nodeName, 'somewhere')
       const running = { ...bound, status: { ...(bound['status'] as object), phase: 'Running' } }
-      const shown = await client.update(pods, running, { ...where, subresource: 'status' })
-      assert.equal(shown['status'].phase, 'Running')
+      const updated = await client.update(pods, running, { ...where, subresource: 'status' })
+      assert.equal(updated['status'].phase, 'Running')
     })
 
     it('delete returns the object only if it still exists', async () => {
@@ -203,13 +212,13 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       const waiting = await client.delete(pods, 'sub', { ...where, gracePeriodSeconds: 5 })
       assert.equal(waiting?.metadata.deletionGracePeriodSeconds, 5)
       assert.equal(await client.delete(pods, 'sub', { ...where, gracePeriodSeconds: 0 }), undefined)
-      assert.match(await refusal(client.get(pods, 'sub', where)), /^404/)
+      assert.match(await rejectionOf(client.get(pods, 'sub', where)), /^404/)
       const held = map('held')
       await client.create(configmaps, { ...held, metadata: { ...held.metadata, finalizers: ['tenantry.dev/test'] } })
       const marked = await client.delete(configmaps, 'held', where)
       assert.ok(marked?.metadata.deletionTimestamp)
       await client.patch(configmaps, 'held', { type: 'merge', body: { metadata: { finalizers: null } } }, where)
-      assert.match(await refusal(client.get(configmaps, 'held', where)), /^404/)
+      assert.match(await rejectionOf(client.get(configmaps, 'held', where)), /^404/)
       assert.equal(await client.delete(services, 'p', where), undefined)
     })
 
@@ -309,7 +318,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       const version = JSON.parse(await client.raw('GET', '/version')) as { major: string }
       assert.equal(version.major, '1')
       await eventually('it is ready', async () => (await client.raw('GET', '/readyz')) === 'ok')
-      assert.match(await refusal(client.raw('GET', '/apis/no.such.io')), /^404/)
+      assert.match(await rejectionOf(client.raw('GET', '/apis/no.such.io')), /^404/)
     })
   })
 

@@ -166,10 +166,10 @@ test(
       assert.match(conflict.stderr, /conflict with "kubectl": \.port\n/)
       await send('apply --server-side --field-manager=other --force-conflicts', v1('c', 'host2:81'))
       assert.equal((await get(`${at('v2')} c`)).port, '81')
-      const refused = await kubectl.try('apply --server-side --force-conflicts -f -', {
+      const rejected = await kubectl.try('apply --server-side --force-conflicts -f -', {
         stdin: JSON.stringify(v2('c', 'nowhere', '1')),
       })
-      assert.match(refused.stderr, /there is no nowhere/)
+      assert.match(rejected.stderr, /there is no nowhere/)
     })
 
     await t.test('another version stores', async () => {

@@ -198,7 +198,7 @@ const ANONYMOUS = ['/livez', '/version', '/readyz', '/api', '/livez/ping']
 
 describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-identity-'))
-  const found: { real?: Answers; own?: Answers } = {}
+  const found: { real?: Responses; own?: Responses } = {}
 
   before(async () => {
     await using first = await startIssuer(keys)
@@ -222,7 +222,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
     await eventually('keys are there', async () => {
       return (await whoAmI(real.kubeconfig, early([first, second]))).code === 201
     })
-    found.real = await ask(real.kubeconfig, tokens)
+    found.real = await authenticateAll(real.kubeconfig, tokens)
 
     let time = Date.now()
     const clock = { ...systemClock, now: () => time, steady: () => time }
@@ -238,16 +238,16 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
       authentication: readAuthentication(text),
       staticTokens: staticTokens(TOKEN_FILE),
     })
-    found.own = await ask(cluster.kubeconfig, tokens)
+    found.own = await authenticateAll(cluster.kubeconfig, tokens)
     // Rotated keys are picked up without a restart, and unknown key ids do not each trigger a fetch.
     const fresh = issuerKey('fresh', 'ES256')
     first.keys = [fresh]
-    const { asked } = first
+    const { requestCount } = first
     const bad = await whoAmI(cluster.kubeconfig, signed(unknown, { ...plain, iss: first.url }))
-    assert.deepEqual([bad.code, first.asked - asked], [401, 0])
+    assert.deepEqual([bad.code, first.requestCount - requestCount], [401, 0])
     time += 10_000
     const good = await whoAmI(cluster.kubeconfig, signed(fresh, { ...plain, iss: first.url }))
-    assert.deepEqual([good.code, first.asked - asked], [201, 1])
+    assert.deepEqual([good.code, first.requestCount - requestCount], [201, 1])
     cluster.setAuthentication(undefined)
     assert.equal((await whoAmI(cluster.kubeconfig, signed(fresh, { ...plain, iss: first.url }))).code, 401)
     await cluster.stop()
@@ -289,7 +289,7 @@ it('a token in a Secret authenticates its ServiceAccount until the Secret is del
   assert.equal((await whoAmI(kubeconfig, text)).code, 401)
 })
 
-interface Answers {
+interface Responses {
   readonly users: Readonly<Record<string, unknown>>
   readonly reviews: Readonly<Record<string, unknown>>
   readonly anonymous: Readonly<Record<string, number>>
@@ -299,26 +299,26 @@ async function whoAmI(kubeconfig: string, token: string): Promise<{ code: number
   const { server, ca } = parseKubeconfig(kubeconfig)
   const pool = new Pool(server, { connections: 1, connect: { ca: ca! } })
   try {
-    const answer = await pool.request({
+    const response = await pool.request({
       method: 'POST',
       path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       body: JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }),
     })
-    return { code: answer.statusCode, answer: await answer.body.json() }
+    return { code: response.statusCode, answer: await response.body.json() }
   } finally {
     await pool.close()
   }
 }
 
-async function ask(kubeconfig: string, tokens: readonly [string, string][]): Promise<Answers> {
+async function authenticateAll(kubeconfig: string, tokens: readonly [string, string][]): Promise<Responses> {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
   const admin = new Pool(server, { connections: 1, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
-  const nobody = new Pool(server, { connections: 1, connect: { ca: ca! } })
+  const anonymousPool = new Pool(server, { connections: 1, connect: { ca: ca! } })
   const post = async (path: string, body: object) => {
     const headers = { 'content-type': 'application/json' }
-    const answer = await admin.request({ method: 'POST', path, headers, body: JSON.stringify(body) })
-    return { code: answer.statusCode, answer: (await answer.body.json()) as Record<string, unknown> }
+    const response = await admin.request({ method: 'POST', path, headers, body: JSON.stringify(body) })
+    return { code: response.statusCode, answer: (await response.body.json()) as Record<string, unknown> }
   }
   for (const secret of SECRETS) {
     const { code } = await post('/api/v1/namespaces/kube-system/secrets', secret)
@@ -331,8 +331,8 @@ async function ask(kubeconfig: string, tokens: readonly [string, string][]): Pro
   const reviews: Record<string, unknown> = {}
   const anonymous: Record<string, number> = {}
   for (const [name, token] of tokens) {
-    const { code, answer } = await whoAmI(kubeconfig, token)
-    users[name] = { code, user: (answer as { status?: { userInfo?: unknown } }).status?.userInfo }
+    const { code, answer: response } = await whoAmI(kubeconfig, token)
+    users[name] = { code, user: (response as { status?: { userInfo?: unknown } }).status?.userInfo }
     const review = await post('/apis/authentication.k8s.io/v1/tokenreviews', {
       apiVersion: 'authentication.k8s.io/v1',
       kind: 'TokenReview',
@@ -345,12 +345,12 @@ async function ask(kubeconfig: string, tokens: readonly [string, string][]): Pro
     reviews[name] = { code: review.code, status }
   }
   for (const path of ANONYMOUS) {
-    const answer = await nobody.request({ method: 'GET', path })
-    await answer.body.dump()
-    anonymous[path] = answer.statusCode
+    const response = await anonymousPool.request({ method: 'GET', path })
+    await response.body.dump()
+    anonymous[path] = response.statusCode
   }
   await admin.close()
-  await nobody.close()
+  await anonymousPool.close()
   return { users, reviews, anonymous }
 }
 
@@ -388,8 +388,8 @@ for (const engine of ['packed', 'dedicated'] as const)
     })
     // A process of its own does not call issuers on its machine.
     if (engine === 'packed') {
-      const { code, answer } = await whoAmI(kubeconfig, token)
-      const { status } = answer as { status?: { userInfo: { username: string } } }
+      const { code, answer: response } = await whoAmI(kubeconfig, token)
+      const { status } = response as { status?: { userInfo: { username: string } } }
       assert.deepEqual([code, status?.userInfo.username], [201, 'oidc:jane'])
     }
     // The same configuration from a referenced object, which is reloaded when it changes.
@@ -404,13 +404,13 @@ for (const engine of ['packed', 'dedicated'] as const)
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'auth' }, data: { config: text('one') } }
     await host.client.create(resources.configmaps, map, at)
     await ready('True')
-    const answers = (code: number) =>
+    const respondsWith = (code: number) =>
       eventually(`it answers ${code}`, async () => (await whoAmI(kubeconfig, token)).code === code)
     if (engine === 'packed') {
-      await answers(201)
+      await respondsWith(201)
       const body = { data: { config: text('other') } }
       await host.client.patch(resources.configmaps, 'auth', { type: 'merge', body }, at)
-      await answers(401)
+      await respondsWith(401)
       const data = { config: Buffer.from('kind: secret-word').toString('base64') }
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'auth' }, data }
       await host.client.create(resources.secrets, secret, at)
@@ -419,7 +419,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       const good = { data: { config: Buffer.from(text('one')).toString('base64') } }
       await host.client.patch(resources.secrets, 'auth', { type: 'merge', body: good }, at)
       await ready('True')
-      await answers(201)
+      await respondsWith(201)
     }
     // A restarted process may listen on another address.
     const again = await eventually('the control plane serves again', async () => {

@@ -57,9 +57,9 @@ async function load(kubeconfig: string, round: number, seen: Seen, kill: () => P
   const lists = (async () => {
     for (let i = 0; ; i++) {
       const { collection } = SUBJECTS[i % SUBJECTS.length]!
-      const answer = await reader.send(`${collection}?limit=5`, { keep: true }).catch(() => undefined)
-      if (answer === undefined || answer.status !== 200) return
-      seen.see(answer.text)
+      const response = await reader.send(`${collection}?limit=5`, { keep: true }).catch(() => undefined)
+      if (response === undefined || response.status !== 200) return
+      seen.see(response.text)
     }
   })()
   // The kill happens during writes, however slow the startup is.

@@ -17,7 +17,7 @@ import { startWebhooks } from './webhooks/server.ts'
 const golden = readGolden()
 
 describe('metrics as upstream’s', () => {
-  let told: MetricsResult
+  let result: MetricsResult
   before(async () => {
     const runtime = new Runtime({ log: silentLog, store: memoryStore() })
     await using hooks = await startWebhooks()
@@ -31,19 +31,19 @@ describe('metrics as upstream’s', () => {
       processMetrics: true,
       logs: () => '',
     })
-    told = await runStory({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
+    result = await runStory({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
     await cluster.stop()
     await runtime.close()
   })
 
   it('names, types, stability, labels, buckets', () => {
-    const own = new Map([...told.families].map(([name, family]) => [name, shape(family)]))
+    const own = new Map([...result.families].map(([name, family]) => [name, shape(family)]))
     for (const [name, line] of golden.shapes) {
       const reason = absent(name)
       if (reason === undefined) assert.equal(own.get(name), line)
       else assert.ok(!own.has(name), `${name} is there, take it out of absent.ts: ${reason}`)
     }
-    for (const [name, { stability }] of told.families)
+    for (const [name, { stability }] of result.families)
       assert.ok(
         golden.shapes.has(name) || !/STABLE|BETA/.test(stability) || unseen.has(name),
         `${name} is not upstream’s`,
@@ -52,23 +52,23 @@ describe('metrics as upstream’s', () => {
 
   it('the same requests get the same status codes', () => {
     assert.deepEqual(
-      told.counted.map(({ line, code }) => `${line} ${code}`),
+      result.counted.map(({ line, code }) => `${line} ${code}`),
       golden.counts.map(({ request }) => request),
     )
   })
 
   for (const [i, { request, grown }] of golden.counts.entries())
     it(`counts of ${i} ${request}`, () => {
-      const own = told.counted[i]!.grown
+      const own = result.counted[i]!.grown
       const kept = (series: string): boolean => {
         const family = series.slice(0, series.indexOf('{'))
         if (absent(family) !== undefined || mayDiffer(request, series)) return false
         // This server does not call plugins that do not apply to a resource.
         return !family.startsWith('apiserver_admission_controller') || own.has(series)
       }
-      const shown = [...own].filter(([series]) => !/^(?:process|workqueue|tenantry)_/.test(series))
+      const exposed = [...own].filter(([series]) => !/^(?:process|workqueue|tenantry)_/.test(series))
       const compared = (all: Iterable<[string, number]>) =>
         Object.fromEntries([...all].filter(([series]) => kept(series)))
-      assert.deepEqual(compared(shown), compared(grown))
+      assert.deepEqual(compared(exposed), compared(grown))
     })
 })

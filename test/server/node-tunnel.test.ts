@@ -65,17 +65,18 @@ after(async () => {
 })
 
 /** Retry delays are short, and the test triggers the liveness checks. */
-const looks = new Set<() => void>()
+const timerCallbacks = new Set<() => void>()
 const clock: Clock = {
   ...systemClock,
   after(delay, run) {
     if (delay !== 15_000) return systemClock.after(delay > 5000 ? delay : 10, run)
-    looks.add(run)
-    return () => looks.delete(run)
+    timerCallbacks.add(run)
+    return () => timerCallbacks.delete(run)
   },
 }
 
-const ask = (path: string, node = 'far'): Promise<string> => client.raw('GET', `/api/v1/nodes/${node}/proxy${path}`)
+const getThroughTunnel = (path: string, node = 'far'): Promise<string> =>
+  client.raw('GET', `/api/v1/nodes/${node}/proxy${path}`)
 
 function offer(
   node: string,
@@ -87,7 +88,7 @@ function offer(
   const { clientCertificate: _, clientKey: _key, ...bare } = admin
   const server = port === undefined ? admin.server : `https://127.0.0.1:${port}`
   const streams = new Streams({ ...(token === undefined ? admin : { ...bare, token }), server })
-  const told: string[] = []
+  const messages: string[] = []
   const kept = runNodeTunnel(
     {
       server: {
@@ -101,54 +102,59 @@ function offer(
       kubelet: { host: '127.0.0.1', port: (kubelet.address() as AddressInfo).port },
       clock,
       random: () => 0,
-      log: { ...silentLog, warn: (text, fields) => void told.push(`${text} ${JSON.stringify(fields)}`) },
+      log: { ...silentLog, warn: (text, fields) => void messages.push(`${text} ${JSON.stringify(fields)}`) },
     },
     signal,
   )
-  return { told, kept }
+  return { told: messages, kept }
 }
 
 test('a kubelet is reached through the tunnel of its node alone, and again when that broke', async () => {
-  await assert.rejects(ask('/metrics'), /address not allowed/)
+  await assert.rejects(getThroughTunnel('/metrics'), /address not allowed/)
   offer('far', over.signal)
-  await eventually('the tunnel leads to the kubelet', async () => (await ask('/metrics').catch(() => '')) !== '')
-  assert.equal(await ask('/metrics'), 'GET /metrics kube-apiserver-kubelet-client')
-  const many = await Promise.all(Array.from({ length: 16 }, (_, i) => ask(i % 8 === 0 ? '/large' : `/${i}`)))
+  await eventually(
+    'the tunnel leads to the kubelet',
+    async () => (await getThroughTunnel('/metrics').catch(() => '')) !== '',
+  )
+  assert.equal(await getThroughTunnel('/metrics'), 'GET /metrics kube-apiserver-kubelet-client')
+  const many = await Promise.all(
+    Array.from({ length: 16 }, (_, i) => getThroughTunnel(i % 8 === 0 ? '/large' : `/${i}`)),
+  )
   assert.deepEqual([...new Set(many.map((text) => text.length > 100 && text.length))], [LARGE, false])
-  await assert.rejects(ask('/metrics', 'other'), /address not allowed/)
+  await assert.rejects(getThroughTunnel('/metrics', 'other'), /address not allowed/)
 
   sockets.at(-1)!.destroy()
-  await eventually('it is there again', async () => (await ask('/x').catch(() => '')).startsWith('GET /x'))
+  await eventually('it is there again', async () => (await getThroughTunnel('/x').catch(() => '')).startsWith('GET /x'))
   assert.equal(sockets.length, 2)
 })
 
 test('a server that is silent is left for a new connection', async () => {
   const before = sockets.length
-  const others = new Set(looks)
+  const others = new Set(timerCallbacks)
   const server = new URL(parseKubeconfig(cluster.kubeconfig).server)
-  const carried: Socket[] = []
+  const forwarded: Socket[] = []
   const relay = createTcp((near) => {
     const far = connect(Number(server.port), server.hostname)
-    for (const socket of [near, far]) carried.push(socket.on('error', () => undefined))
+    for (const socket of [near, far]) forwarded.push(socket.on('error', () => undefined))
     near.pipe(far).pipe(near)
   }).listen(0, '127.0.0.1')
   await once(relay, 'listening')
   const attempt = new AbortController()
-  const { told, kept } = offer('far', attempt.signal, undefined, (relay.address() as AddressInfo).port)
+  const { told: messages, kept } = offer('far', attempt.signal, undefined, (relay.address() as AddressInfo).port)
   await eventually('there is a second tunnel', () => sockets.length > before)
-  assert.equal(await ask('/x'), 'GET /x kube-apiserver-kubelet-client')
-  for (const socket of carried) socket.unpipe().pause()
-  const [look] = [...looks].filter((each) => !others.has(each))
+  assert.equal(await getThroughTunnel('/x'), 'GET /x kube-apiserver-kubelet-client')
+  for (const socket of forwarded) socket.unpipe().pause()
+  const [timerCallback] = [...timerCallbacks].filter((each) => !others.has(each))
   // One check sends a ping, and the next finds it unanswered.
-  look!()
-  look!()
+  timerCallback!()
+  timerCallback!()
   await eventually('it is made anew', () => sockets.length > before + 1)
-  assert.match(told[0]!, /the tunnel to the API server closed/)
-  assert.equal(await ask('/x'), 'GET /x kube-apiserver-kubelet-client')
+  assert.match(messages[0]!, /the tunnel to the API server closed/)
+  assert.equal(await getThroughTunnel('/x'), 'GET /x kube-apiserver-kubelet-client')
   attempt.abort()
   await kept
   relay.close()
-  for (const socket of carried) socket.destroy()
+  for (const socket of forwarded) socket.destroy()
 })
 
 test("only a node's own pod or a cluster administrator may open its tunnel", async () => {
@@ -166,25 +172,27 @@ test("only a node's own pod or a cluster administrator may open its tunnel", asy
   )
   const tokenOf = async (name: string, spec: object): Promise<string> => {
     const path = `/api/v1/namespaces/${account.namespace}/serviceaccounts/${name}/token`
-    const asked = { kind: 'TokenRequest', apiVersion: 'authentication.k8s.io/v1', spec }
-    return (JSON.parse(await client.raw('POST', path, JSON.stringify(asked))) as { status: { token: string } }).status
-      .token
+    const tokenRequest = { kind: 'TokenRequest', apiVersion: 'authentication.k8s.io/v1', spec }
+    return (JSON.parse(await client.raw('POST', path, JSON.stringify(tokenRequest))) as { status: { token: string } })
+      .status.token
   }
   const ofPod = await tokenOf(account.name, { boundObjectRef: pod })
-  const refused: [token: string, node: string, why: RegExp][] = [
+  const rejected: [token: string, node: string, why: RegExp][] = [
     [ofPod, 'far', /403.*tenantry-node-tunnel offers no tunnel of this node/],
     [await tokenOf(account.name, {}), 'other', /403.*tenantry-node-tunnel offers no tunnel of this node/],
     [await tokenOf('default', {}), 'other', /403.*cannot get path/],
     [ofPod, '..%2Fother', /failed to open the tunnel/],
   ]
-  for (const [token, node, why] of refused) {
+  for (const [token, node, why] of rejected) {
     const attempt = new AbortController()
-    const { told, kept } = offer(node, attempt.signal, token)
-    await eventually(`it is refused: ${why}`, () => told.some((text) => why.test(text)))
+    const { told: messages, kept } = offer(node, attempt.signal, token)
+    await eventually(`it is refused: ${why}`, () => messages.some((text) => why.test(text)))
     attempt.abort()
     await kept
   }
-  await assert.rejects(ask('/metrics', 'other'), /address not allowed/)
+  await assert.rejects(getThroughTunnel('/metrics', 'other'), /address not allowed/)
   offer('other', over.signal, ofPod)
-  await eventually('the pod offers it', async () => (await ask('/x', 'other').catch(() => '')).startsWith('GET /x'))
+  await eventually('the pod offers it', async () =>
+    (await getThroughTunnel('/x', 'other').catch(() => '')).startsWith('GET /x'),
+  )
 })

@@ -14,9 +14,9 @@ test('responses, objects and reviews are those of a real API server', async (t) 
   await using cluster = await startCluster({ runtime, id: 'hooks', name: 'hooks', controllers: () => [], logs })
   await using hooks = await startWebhooks()
   const wanted = readAnswers()
-  const told = await runStory({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
-  assert.equal(told.length, wanted.length)
-  for (const [i, each] of told.entries()) {
+  const results = await runStory({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
+  assert.equal(results.length, wanted.length)
+  for (const [i, each] of results.entries()) {
     await t.test(`${i} ${each.scene}: ${each.ask}`, () => assert.deepEqual(each, wanted[i]))
   }
 })

@@ -79,28 +79,28 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
       subjects: [{ kind: 'ServiceAccount', ...metadata }],
     })
     const path = '/api/v1/namespaces/web/serviceaccounts/browser/token'
-    const asked = { kind: 'TokenRequest', apiVersion: 'authentication.k8s.io/v1', spec: {} }
-    const { status } = JSON.parse(await client.raw('POST', path, JSON.stringify(asked))) as {
+    const tokenRequest = { kind: 'TokenRequest', apiVersion: 'authentication.k8s.io/v1', spec: {} }
+    const { status } = JSON.parse(await client.raw('POST', path, JSON.stringify(tokenRequest))) as {
       status: { token: string }
     }
     const watch = '/api/v1/namespaces/web/configmaps?watch=true'
     const protocol = (token: string) =>
       `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`
     // A real server's authorizer hears of the binding in the background.
-    const shown = await eventually('it may watch', async () => {
-      const begun = open(watch, [protocol(status.token), 'base64.binary.k8s.io'])
-      await begun.opened
-      return begun
+    const opened = await eventually('it may watch', async () => {
+      const started = open(watch, [protocol(status.token), 'base64.binary.k8s.io'])
+      await started.opened
+      return started
     })
-    assert.equal(shown.socket.protocol, 'base64.binary.k8s.io')
-    await eventually('something is told', () => shown.messages.length > 0)
-    shown.socket.close()
-    for (const refused of [
+    assert.equal(opened.socket.protocol, 'base64.binary.k8s.io')
+    await eventually('something is told', () => opened.messages.length > 0)
+    opened.socket.close()
+    for (const rejected of [
       [protocol('wrong'), 'base64.binary.k8s.io'],
       [protocol(status.token)],
       [protocol(status.token), 'a', 'b'],
     ]) {
-      await assert.rejects(open(watch, refused).opened)
+      await assert.rejects(open(watch, rejected).opened)
     }
   })
 

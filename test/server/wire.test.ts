@@ -18,26 +18,26 @@ import { isTimedWatch, requests, tableRequests, type WireRequest } from './wire/
 const programs = findControlPlane()
 
 interface Server extends AsyncDisposable {
-  readonly ask: SendRaw
+  readonly sendRaw: SendRaw
   compact(): Promise<void>
 }
 
 test('lists, watches, discovery and negotiation', { skip: skipWithout(programs, 'a control plane') }, async (t) => {
   await using real = await startReal()
   await using ours = await startOurs()
-  const all = [...requests, ...tableRequests(await listable(real.ask))]
+  const all = [...requests, ...tableRequests(await listable(real.sendRaw))]
   const names = { real: new Map<string, string>(), ours: new Map<string, string>() }
-  const askBoth = (request: WireRequest) =>
-    Promise.all([send(real.ask, request, names.real), send(ours.ask, request, names.ours)])
-  const asked = new Map<WireRequest, ReturnType<typeof askBoth>>()
+  const sendToBoth = (request: WireRequest) =>
+    Promise.all([send(real.sendRaw, request, names.real), send(ours.sendRaw, request, names.ours)])
+  const responses = new Map<WireRequest, ReturnType<typeof sendToBoth>>()
   let compared = 0
   for (const [i, request] of all.entries()) {
     if (request.compacted === true) await Promise.all([real.compact(), ours.compact()])
     const { method = 'GET', path, headers } = request
     const what = [method, path, headers?.['accept'] ?? '', headers?.['content-type'] ?? ''].join(' ').trim()
-    for (let next = i; isTimedWatch(all[next]!) && !asked.has(all[next]!); next++)
-      asked.set(all[next]!, askBoth(all[next]!))
-    const [theirs, own] = await (asked.get(request) ?? askBoth(request))
+    for (let next = i; isTimedWatch(all[next]!) && !responses.has(all[next]!); next++)
+      responses.set(all[next]!, sendToBoth(all[next]!))
+    const [theirs, own] = await (responses.get(request) ?? sendToBoth(request))
     if (request.setup === true) {
       assert.equal(own.status, theirs.status, `${what}: ${own.body.toString()}`)
       continue
@@ -56,30 +56,30 @@ test('lists, watches, discovery and negotiation', { skip: skipWithout(programs, 
   t.diagnostic(`${compared} requests compared`)
 })
 
-async function send(ask: SendRaw, request: WireRequest, names: Map<string, string>): Promise<RawResponse> {
+async function send(sendRaw: SendRaw, request: WireRequest, names: Map<string, string>): Promise<RawResponse> {
   const fill = (text: string) => text.replaceAll(/\$([A-Z]+\d?)/g, (_, name: string) => names.get(name) ?? '')
   const headers: Record<string, string> = { 'user-agent': 'wire' }
   for (const [name, value] of Object.entries(request.headers ?? {})) headers[name] = fill(value)
-  const answer = await ask(fill(request.path), {
+  const response = await sendRaw(fill(request.path), {
     method: request.method ?? 'GET',
     headers,
     ...(request.endless === true && { cut: 10_000 }),
     ...(request.body !== undefined && { body: request.body }),
   })
   for (const [name, place] of Object.entries(request.keep ?? {})) {
-    if (place.startsWith('header:')) names.set(name, answer.headers[place.slice(7)] ?? '')
+    if (place.startsWith('header:')) names.set(name, response.headers[place.slice(7)] ?? '')
     else {
-      let value: unknown = JSON.parse(answer.body.toString())
+      let value: unknown = JSON.parse(response.body.toString())
       for (const step of place.split('.')) value = (value as Record<string, unknown> | undefined)?.[step]
       names.set(name, String(value as string))
     }
   }
-  return answer
+  return response
 }
 
 /** Paths of what can be listed, from discovery. */
-async function listable(ask: SendRaw): Promise<{ path: string; namespaced: boolean }[]> {
-  const read = async <T>(path: string) => JSON.parse((await ask(path)).body.toString()) as T
+async function listable(sendRaw: SendRaw): Promise<{ path: string; namespaced: boolean }[]> {
+  const read = async <T>(path: string) => JSON.parse((await sendRaw(path)).body.toString()) as T
   const { groups } = await read<{ groups: { versions: { groupVersion: string }[] }[] }>('/apis')
   const roots = ['/api/v1', ...groups.flatMap((g) => g.versions.map((v) => `/apis/${v.groupVersion}`))]
   const out: { path: string; namespaced: boolean }[] = []
@@ -100,9 +100,9 @@ async function startReal(): Promise<Server> {
     // Pages of a list that the cache still knows would come although the history is gone.
     apiserver: ['--feature-gates=ListFromCacheSnapshot=false'],
   })
-  const ask = createRawSender(plane.kubeconfig)
+  const sendRaw = createRawSender(plane.kubeconfig)
   return {
-    ask,
+    sendRaw,
     async compact() {
       const body = (object: object) => ({ method: 'POST', body: JSON.stringify(object) })
       const range = await fetch(`${plane.etcd}/v3/kv/range`, body({ key: Buffer.from('/').toString('base64') }))
@@ -110,7 +110,7 @@ async function startReal(): Promise<Server> {
       await fetch(`${plane.etcd}/v3/kv/compaction`, body({ revision: header.revision, physical: true }))
     },
     async [Symbol.asyncDispose]() {
-      ask[Symbol.dispose]()
+      sendRaw[Symbol.dispose]()
       await plane[Symbol.asyncDispose]()
     },
   }
@@ -128,12 +128,12 @@ async function startOurs(): Promise<Server> {
       throw new Error('no logs')
     },
   })
-  const ask = createRawSender(cluster.kubeconfig)
+  const sendRaw = createRawSender(cluster.kubeconfig)
   return {
-    ask,
+    sendRaw,
     compact: async () => store.compact(0),
     async [Symbol.asyncDispose]() {
-      ask[Symbol.dispose]()
+      sendRaw[Symbol.dispose]()
       await cluster.stop()
       await runtime.close()
     },

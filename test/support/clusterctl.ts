@@ -44,10 +44,10 @@ export class Clusterctl implements Disposable {
     // Nodes of tests have the image, and reach no registry.
     const components = built.stdout.toString().replace('imagePullPolicy: Always', 'imagePullPolicy: IfNotPresent')
     writeFileSync(join(core, 'core-components.yaml'), components)
-    const made = spawnSync(process.execPath, [tenantry.bin, 'install', '--clusterctl', this.dir, ...options], {
+    const result = spawnSync(process.execPath, [tenantry.bin, 'install', '--clusterctl', this.dir, ...options], {
       env: tenantry.env,
     })
-    if (made.status !== 0) throw new Error(made.stderr.toString())
+    if (result.status !== 0) throw new Error(result.stderr.toString())
     const provider = `- {name: cluster-api, type: CoreProvider, url: '${join(core, 'core-components.yaml')}'}`
     writeFileSync(join(this.dir, 'clusterctl.yaml'), `  ${provider}\n`, { flag: 'a' })
   }
@@ -104,8 +104,8 @@ export async function issueWebhookCertificate(client: HttpsClient, port?: number
   const caBundle = Buffer.from(ca.certificate).toString('base64')
   const trusted = <T extends Called>(one: T): T => {
     const { service } = one.clientConfig
-    const way = port === undefined ? { service } : { url: `https://127.0.0.1:${port}${service?.path ?? ''}` }
-    return { ...one, clientConfig: { ...way, caBundle } }
+    const clientConfig = port === undefined ? { service } : { url: `https://127.0.0.1:${port}${service?.path ?? ''}` }
+    return { ...one, clientConfig: { ...clientConfig, caBundle } }
   }
   for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
     const group = 'admissionregistration.k8s.io'

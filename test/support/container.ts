@@ -74,15 +74,15 @@ export class Contained {
     const end = this.ended.then(({ code, stdout, stderr }) => {
       if (!words.test(stdout + stderr)) throw new Error(`it ended with ${code}:\n${stdout}${stderr}`)
     })
-    const said = new Promise<void>((resolve) => {
-      const look = (): void => {
+    const printed = new Promise<void>((resolve) => {
+      const check = (): void => {
         if (words.test(this.#stdout + this.#stderr)) resolve()
       }
-      this.#child.stdout!.on('data', look)
-      this.#child.stderr!.on('data', look)
-      look()
+      this.#child.stdout!.on('data', check)
+      this.#child.stderr!.on('data', check)
+      check()
     })
-    await Promise.race([said, end])
+    await Promise.race([printed, end])
   }
 
   /** Sends a signal to process 1 in there. */

@@ -158,19 +158,19 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       ...(options.apiserver ?? []),
     ] // prettier-ignore
     let serving = start('kube-apiserver', apiserver)
-    const answers = (path: string) => answering(`${url}${path}`, ca.certificate, admin, processes)
+    const isServing = (path: string) => answering(`${url}${path}`, ca.certificate, admin, processes)
     await site?.open(secure)
     /** The components that are allowed to exit when they lose the API server. */
     const controllers = new Map<string, { readonly args: readonly string[]; child: ReturnType<typeof start> }>()
     const restart = async () => {
       for (const child of [serving, ...[...controllers.values()].map((one) => one.child)]) await processes.kill(child)
       serving = start('kube-apiserver', apiserver)
-      await answers('/readyz')
+      await isServing('/readyz')
       for (const [name, one] of controllers) one.child = start(name, one.args)
     }
-    await answers('/readyz')
+    await isServing('/readyz')
     const readyAfter = performance.now() - started
-    for (const path of OWN) await answers(path)
+    for (const path of OWN) await isServing(path)
     if (options.controllers ?? true) {
       const common = [
         `--kubeconfig=${kubeconfigFile}`,
@@ -216,12 +216,12 @@ async function answering(
   for (;;) {
     processes.check()
     const code = await new Promise<number>((resolve) => {
-      const asked = request(url, { ca, cert: admin.certificate, key: admin.key, agent: false }, (answer) => {
-        answer.resume()
-        resolve(answer.statusCode ?? 0)
+      const clientRequest = request(url, { ca, cert: admin.certificate, key: admin.key, agent: false }, (response) => {
+        response.resume()
+        resolve(response.statusCode ?? 0)
       })
-      asked.on('error', () => resolve(0))
-      asked.end()
+      clientRequest.on('error', () => resolve(0))
+      clientRequest.end()
     })
     if (code === 200) return
     if (Date.now() > end) throw new Error(`${url} is not answered after 180 s (last answer ${code})`)

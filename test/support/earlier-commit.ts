@@ -41,12 +41,12 @@ export function commitOrThis(commit: string): string {
 export function buildEarlierCommit(commit: string): EarlierBuild {
   const folder = folderOf(commit)
   const tag = tagOf(commit)
-  const made: EarlierBuild = {
+  const build: EarlierBuild = {
     image: join(folder, 'image.tar'),
     tag,
     bin: join(folder, 'usr/lib/tenantry/bin/tenantry.js'),
   }
-  if (existsSync(folder)) return made
+  if (existsSync(folder)) return build
   mkdirSync(join(folder, '..'), { recursive: true })
   const making = mkdtempSync(`${folder}-`)
   try {
@@ -71,5 +71,5 @@ export function buildEarlierCommit(commit: string): EarlierBuild {
     // Another process may have been faster.
     if (!existsSync(folder)) throw error
   }
-  return made
+  return build
 }

@@ -61,29 +61,29 @@ export class Gateway implements AsyncDisposable {
     const onward = ask(new URL(url!, this.#to), { method, headers: { ...headers, host: this.#to.host }, agent: this.#agent }) // prettier-ignore
     onward.on('error', () => response.destroy())
     request.pipe(onward)
-    const [answer] = (await once(onward, 'response').catch(() => [undefined])) as [IncomingMessage | undefined]
-    if (answer === undefined) return
-    answer.on('error', () => response.destroy())
+    const [result] = (await once(onward, 'response').catch(() => [undefined])) as [IncomingMessage | undefined]
+    if (result === undefined) return
+    result.on('error', () => response.destroy())
     if (mishap !== undefined) {
-      answer.resume()
+      result.resume()
       return fail(mishap)
     }
-    response.writeHead(answer.statusCode!, answer.headers)
+    response.writeHead(result.statusCode!, result.headers)
     const watch = { url: url!, end: () => void response.destroy() }
     const watches = /[?&]watch=/.test(url!)
     if (watches) this.watches.add(watch)
     // The delay is the same for all events of a watch, so they stay in order.
     const { late } = this
     if (watches && late > 0) {
-      answer.on('data', (piece: Buffer) => setTimeout(() => response.write(piece), late))
-      answer.on('end', () => setTimeout(() => response.end(), late))
-    } else answer.pipe(response)
+      result.on('data', (piece: Buffer) => setTimeout(() => response.write(piece), late))
+      result.on('end', () => setTimeout(() => response.end(), late))
+    } else result.pipe(response)
     response.on('close', () => {
       this.watches.delete(watch)
-      answer.destroy()
+      result.destroy()
     })
     if (this.cuts && url!.includes('watch='))
-      answer.on('data', (piece: Buffer) => {
+      result.on('data', (piece: Buffer) => {
         if (piece.includes('"type":"MODIFIED"')) response.end(() => response.destroy())
       })
   }

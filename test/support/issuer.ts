@@ -20,7 +20,7 @@ export interface Issuer extends AsyncDisposable {
   /** Further documents by path. Each handler receives the Authorization header. */
   readonly documents: Map<string, (authorization: string | undefined) => string>
   /** How often the key set was fetched. */
-  readonly asked: number
+  readonly requestCount: number
   token(claims: object, key?: IssuerKey, header?: object): string
 }
 
@@ -57,14 +57,14 @@ export async function startIssuer(keys: readonly IssuerKey[]): Promise<Issuer> {
     dns: ['localhost'],
     now,
   })
-  let asked = 0
+  let requestCount = 0
   const documents: Issuer['documents'] = new Map()
   const server = createServer({ cert: certificate, key }, (request, response) => {
     response.setHeader('content-type', 'application/json')
     if (request.url === '/.well-known/openid-configuration') {
       response.end(JSON.stringify({ issuer: issuer.url, jwks_uri: `${issuer.url}/keys` }))
     } else if (request.url === '/keys') {
-      asked++
+      requestCount++
       const set = issuer.keys.map(({ id, algorithm, publicKey }) => ({
         ...publicKey.export({ format: 'jwk' }),
         kid: id,
@@ -84,8 +84,8 @@ export async function startIssuer(keys: readonly IssuerKey[]): Promise<Issuer> {
     ca: authority.certificate,
     keys,
     documents,
-    get asked() {
-      return asked
+    get requestCount() {
+      return requestCount
     },
     token: (claims: object, by = keys[0]!, header: object = {}) => signed(by, claims, header),
     async [Symbol.asyncDispose]() {

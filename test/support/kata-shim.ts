@@ -22,12 +22,12 @@ createServer((request, response) => {
   const program = { '/iptables': 'iptables', '/ip6tables': 'ip6tables' }[request.url!]
   if (program === undefined) return void response.writeHead(404).end('404 page not found\n')
   if (request.method === 'GET') {
-    const { ok, said } = agent(`${program}-save`)
-    return void response.writeHead(ok ? 200 : 500).end(said)
+    const { ok, said: output } = agent(`${program}-save`)
+    return void response.writeHead(ok ? 200 : 500).end(output)
   }
   if (request.method !== 'PUT') return void response.writeHead(501).end()
   void text(request).then((body) => {
-    const { ok, said } = agent(`${program}-restore`, body)
-    response.writeHead(ok ? 200 : 500).end(ok ? '' : said)
+    const { ok, said: output } = agent(`${program}-restore`, body)
+    response.writeHead(ok ? 200 : 500).end(ok ? '' : output)
   })
 }).listen(socket, () => process.stdout.write('listening\n'))

@@ -80,12 +80,12 @@ export class Kubectl implements Disposable {
     let output = ''
     let acted: Promise<unknown> | undefined
     const seen = Promise.withResolvers<void>()
-    const look = (piece: string) => {
+    const check = (piece: string) => {
       output += piece
       if (acted === undefined) (acted = act()).catch(seen.reject)
       if (until(output)) seen.resolve()
     }
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', look)
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', check)
     child.on('error', seen.reject)
     const late = () => seen.reject(new Error(`kubectl ${words} has not shown it after ${milliseconds} ms:\n${output}`))
     const timer = setTimeout(late, milliseconds)

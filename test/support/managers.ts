@@ -90,12 +90,12 @@ export class ManagedHost implements AsyncDisposable {
    */
   async manager(
     directory: string,
-    { way, ...more }: Partial<ManagerSetup> & { readonly way?: string } = {},
+    { way: proxyUrl, ...more }: Partial<ManagerSetup> & { readonly way?: string } = {},
   ): Promise<RunningManager> {
     const choice = { store: 'sqlite', dataDir: this.path(directory) } as const
     const runtime = new Runtime({ log: silentLog, store: await openStore(choice) })
-    const connection = parseKubeconfig(way ?? this.kubeconfig)
-    const client = way === undefined ? undefined : new HttpsClient(connection)
+    const connection = parseKubeconfig(proxyUrl ?? this.kubeconfig)
+    const client = proxyUrl === undefined ? undefined : new HttpsClient(connection)
     const manager = createManager({
       ...choice,
       host: client ?? this.client,

@@ -25,7 +25,7 @@ export interface MetricsServer extends AsyncDisposable {
   /** The manifests that register the server. */
   readonly manifests: readonly object[]
   /** Paths and queries that were requested. */
-  readonly asked: ReadonlySet<string>
+  readonly requested: ReadonlySet<string>
 }
 
 export async function startMetricsServer(client: Client, { usage, values }: Metrics): Promise<MetricsServer> {
@@ -37,9 +37,9 @@ export async function startMetricsServer(client: Client, { usage, values }: Metr
     dns: ['api.metrics.svc'],
     now,
   })
-  const asked = new Set<string>()
+  const requested = new Set<string>()
 
-  async function answer(url: URL): Promise<object | undefined> {
+  async function responseFor(url: URL): Promise<object | undefined> {
     const [, , group = '', version = '', , namespace = '', ...rest] = url.pathname.split('/').map(decodeURIComponent)
     const groupVersion = `${group}/${version}`
     if (url.pathname.endsWith('/nodes')) {
@@ -52,7 +52,7 @@ export async function startMetricsServer(client: Client, { usage, values }: Metr
       }
     }
     if (rest.length === 0) return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: [] }
-    asked.add(decodeURIComponent(url.pathname + url.search))
+    requested.add(decodeURIComponent(url.pathname + url.search))
     const timestamp = new Date().toISOString().replace(/\.\d+/, '')
     const value = (name: string | undefined, more: object): object | undefined =>
       name === undefined || !Object.hasOwn(values, name) ? undefined : { timestamp, value: values[name], ...more }
@@ -90,7 +90,7 @@ export async function startMetricsServer(client: Client, { usage, values }: Metr
     }
     const failure = (code: number, reason: string, message: string): void =>
       send(code, { kind: 'Status', apiVersion: 'v1', status: 'Failure', reason, code, message })
-    answer(new URL(request.url!, 'https://metrics')).then(
+    responseFor(new URL(request.url!, 'https://metrics')).then(
       (found) => (found === undefined ? failure(404, 'NotFound', 'the metric is not known') : send(200, found)),
       (error: unknown) => failure(500, 'InternalError', String(error)),
     )
@@ -126,7 +126,7 @@ export async function startMetricsServer(client: Client, { usage, values }: Metr
   ]
   return {
     manifests,
-    asked,
+    requested,
     async [Symbol.asyncDispose]() {
       server.closeAllConnections()
       await new Promise((resolve) => void server.close(resolve))

@@ -18,7 +18,7 @@ export interface RawResponse {
   readonly body: Buffer
 }
 
-export type SendRaw = ((path: string, asked?: RawRequest) => Promise<RawResponse>) & Disposable
+export type SendRaw = ((path: string, rawRequest?: RawRequest) => Promise<RawResponse>) & Disposable
 
 /** Sends requests over HTTP/1.1 as the user of a kubeconfig with a client certificate. */
 export function createRawSender(kubeconfig: string): SendRaw {
@@ -30,27 +30,27 @@ export function createRawSender(kubeconfig: string): SendRaw {
   const { 'client-certificate-data': cert = '', 'client-key-data': key = '' } = config.users[0]!.user
   const pem = (data: string) => Buffer.from(data, 'base64')
   const agent = new Agent({ keepAlive: true, maxSockets: 64, ca: pem(ca), cert: pem(cert), key: pem(key) })
-  const ask = (path: string, { method = 'GET', headers = {}, body, cut, until }: RawRequest = {}) =>
+  const send = (path: string, { method = 'GET', headers = {}, body, cut, until }: RawRequest = {}) =>
     new Promise<RawResponse>((resolve, reject) => {
-      const asked = request(`${server}${path}`, { agent, method, headers: { ...headers } }, (answer) => {
+      const rawRequest = request(`${server}${path}`, { agent, method, headers: { ...headers } }, (response) => {
         const pieces: Buffer[] = []
         const done = (): void => {
           clearTimeout(timer)
           const named: Record<string, string> = {}
-          for (const [name, values] of Object.entries(answer.headersDistinct)) named[name] = (values ?? []).join(', ')
-          resolve({ status: answer.statusCode ?? 0, headers: named, body: Buffer.concat(pieces) })
-          if (!answer.complete) asked.destroy()
+          for (const [name, values] of Object.entries(response.headersDistinct)) named[name] = (values ?? []).join(', ')
+          resolve({ status: response.statusCode ?? 0, headers: named, body: Buffer.concat(pieces) })
+          if (!response.complete) rawRequest.destroy()
         }
         const timer = cut === undefined ? undefined : setTimeout(done, cut)
-        answer.on('data', (piece: Buffer) => {
+        response.on('data', (piece: Buffer) => {
           pieces.push(piece)
           if (until?.(Buffer.concat(pieces).toString()) === true) done()
         })
-        answer.on('end', done)
-        answer.on('error', reject)
+        response.on('end', done)
+        response.on('error', reject)
       })
-      asked.on('error', reject)
-      asked.end(body)
+      rawRequest.on('error', reject)
+      rawRequest.end(body)
     })
-  return Object.assign(ask, { [Symbol.dispose]: () => agent.destroy() })
+  return Object.assign(send, { [Symbol.dispose]: () => agent.destroy() })
 }

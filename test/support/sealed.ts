@@ -9,11 +9,11 @@ const INSIDE = 'TENANTRY_TEST_SEALED'
 
 if (process.env[INSIDE] === undefined) {
   const shell = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
-  const ways = [['--net'], ['--map-root-user', '--net']].map((how) => [...how, ...shell])
-  const way = ways.find((words) => spawnSync('unshare', [...words, 'true']).status === 0)
+  const candidates = [['--net'], ['--map-root-user', '--net']].map((how) => [...how, ...shell])
+  const flags = candidates.find((words) => spawnSync('unshare', [...words, 'true']).status === 0)
   const env = { ...process.env, [INSIDE]: 'yes' }
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
-  if (way !== undefined) process.execve!(findTool('unshare')!, ['unshare', ...way, ...again], env)
+  if (flags !== undefined) process.execve!(findTool('unshare')!, ['unshare', ...flags, ...again], env)
   const reason = 'needs the rights to make network namespaces, and unshare of util-linux'
   if (process.env['CI'] === 'true') throw new Error(reason)
   const skipped = `require('node:test').test('in a network without a way out', { skip: ${JSON.stringify(reason)} })`

@@ -75,9 +75,9 @@ export class Session {
 
   /** @throws Error if the response is not successful */
   async must(path: string, send?: Send): Promise<Answer> {
-    const answer = await this.send(path, send)
-    if (answer.status >= 300) throw new Error(`${send?.method ?? 'GET'} ${path}: ${answer.status} ${answer.text}`)
-    return answer
+    const response = await this.send(path, send)
+    if (response.status >= 300) throw new Error(`${send?.method ?? 'GET'} ${path}: ${response.status} ${response.text}`)
+    return response
   }
 
   /** Opens a long-running stream, such as a watch. */

@@ -60,7 +60,7 @@ export class Tenantry implements Disposable {
 }
 
 /** Returns a command's output without its slow-request notices. */
-export const withoutWaits = (said: string): string => said.replaceAll(/^waiting for .*\n/gm, '')
+export const withoutWaits = (output: string): string => output.replaceAll(/^waiting for .*\n/gm, '')
 
 /** Signals a child process and returns its exit status once its output is complete. */
 export async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<number | NodeJS.Signals> {

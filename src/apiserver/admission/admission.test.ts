@@ -7,12 +7,12 @@ import { createChain } from './chain.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { Reinvocation } from './reinvocation.ts'
 
-const make = (cluster: TestCluster, extra: object = {}, name = 'a') =>
+const create = (cluster: TestCluster, extra: object = {}, name = 'a') =>
   cluster.create('v1/pods', pod(name, 'default', extra))
 
 test('a pod gets its service account, token, tolerations and priority', async () => {
   const cluster = await testCluster()
-  const { spec } = (await make(cluster)) as unknown as { spec: Record<string, unknown[]> }
+  const { spec } = (await create(cluster)) as unknown as { spec: Record<string, unknown[]> }
   assert.equal(spec['serviceAccountName'], 'default')
   const [volume] = spec['volumes'] as [{ name: string; projected: { sources: object[] } }]
   assert.match(volume.name, /^kube-api-access-[a-z0-9]{5}$/)
@@ -31,7 +31,7 @@ test('a pod gets its service account, token, tolerations and priority', async ()
 test('service accounts: missing ones, no token, pull secrets, the race after a new namespace', async () => {
   const cluster = await testCluster()
   assert.equal(
-    await captureStatusError(make(cluster, { serviceAccountName: 'x' })),
+    await captureStatusError(create(cluster, { serviceAccountName: 'x' })),
     '403 Forbidden: pods "a" is forbidden: error looking up service account default/x: serviceaccount "x" not found',
   )
   await cluster.create('v1/serviceaccounts', {
@@ -39,7 +39,7 @@ test('service accounts: missing ones, no token, pull secrets, the race after a n
     automountServiceAccountToken: false,
     imagePullSecrets: [{ name: 'pull' }],
   })
-  const { spec } = (await make(cluster, { serviceAccountName: 'x' })) as unknown as { spec: Record<string, unknown> }
+  const { spec } = (await create(cluster, { serviceAccountName: 'x' })) as unknown as { spec: Record<string, unknown> }
   assert.deepEqual(spec['imagePullSecrets'], [{ name: 'pull' }])
   assert.equal(spec['volumes'], undefined)
   // The requests are not awaited one by one: in-flight writes must count.
@@ -57,17 +57,17 @@ test('priority classes are resolved, unknown ones are rejected, and only one is 
   const cluster = await testCluster()
   const group = 'scheduling.k8s.io/v1/priorityclasses'
   await cluster.create(group, { metadata: { name: 'high' }, value: 1000, globalDefault: true })
-  assert.equal((await make(cluster))['spec'].priority, 1000)
+  assert.equal((await create(cluster))['spec'].priority, 1000)
   assert.equal(
-    (await make(cluster, { priorityClassName: 'system-node-critical' }, 'b'))['spec'].priority,
+    (await create(cluster, { priorityClassName: 'system-node-critical' }, 'b'))['spec'].priority,
     2_000_001_000,
   )
   assert.match(
-    await captureStatusError(make(cluster, { priorityClassName: 'nope' }, 'c')),
+    await captureStatusError(create(cluster, { priorityClassName: 'nope' }, 'c')),
     /^403 Forbidden: pods "c" is forbidden: no PriorityClass with name nope was found/,
   )
   assert.match(
-    await captureStatusError(make(cluster, { priority: 7 }, 'c')),
+    await captureStatusError(create(cluster, { priority: 7 }, 'c')),
     /the integer value of priority \(7\) must not be provided/,
   )
   const second = cluster.create(group, { metadata: { name: 'other' }, value: 1, globalDefault: true })
@@ -88,30 +88,30 @@ test('limit ranges: defaults, minima, maxima, ratios', async () => {
     { type: 'Pod', max: { cpu: '3' } },
   ]
   await cluster.create('v1/limitranges', { metadata: { name: 'l', namespace: 'default' }, spec: { limits } })
-  const made = await make(cluster)
-  assert.deepEqual(made['spec'].containers[0].resources, { limits: { cpu: '1' }, requests: { cpu: '500m' } })
+  const created = await create(cluster)
+  assert.deepEqual(created['spec'].containers[0].resources, { limits: { cpu: '1' }, requests: { cpu: '500m' } })
   assert.equal(
-    made.metadata.annotations!['kubernetes.io/limit-ranger'],
+    created.metadata.annotations!['kubernetes.io/limit-ranger'],
     'LimitRanger plugin set: cpu request for container main; cpu limit for container main',
   )
-  const said = (resources: object, count = 1) => {
+  const resultOf = (resources: object, count = 1) => {
     const containers = Array.from({ length: count }, (_, i) => ({ name: `c${i}`, image: 'x', resources }))
-    return captureStatusError(make(cluster, { containers }, 'b'))
+    return captureStatusError(create(cluster, { containers }, 'b'))
   }
   assert.equal(
-    await said({ requests: { cpu: '50m' }, limits: { cpu: '150m' } }),
+    await resultOf({ requests: { cpu: '50m' }, limits: { cpu: '150m' } }),
     '403 Forbidden: pods "b" is forbidden: minimum cpu usage per Container is 100m, but request is 50m',
   )
   assert.match(
-    await said({ requests: { cpu: '1' }, limits: { cpu: '2500m' } }),
+    await resultOf({ requests: { cpu: '1' }, limits: { cpu: '2500m' } }),
     /maximum cpu usage per Container is 2, but limit is 2500m/,
   )
   assert.match(
-    await said({ requests: { cpu: '100m' }, limits: { cpu: '1' } }),
+    await resultOf({ requests: { cpu: '100m' }, limits: { cpu: '1' } }),
     /cpu max limit to request ratio per Container is 4, but provided ratio is 10.000000/,
   )
   assert.match(
-    await said({ requests: { cpu: '1' }, limits: { cpu: '1' } }, 4),
+    await resultOf({ requests: { cpu: '1' }, limits: { cpu: '1' } }, 4),
     /maximum cpu usage per Pod is 3, but limit is 4/,
   )
 })
@@ -119,11 +119,11 @@ test('limit ranges: defaults, minima, maxima, ratios', async () => {
 test('runtime classes: overhead and placement', async () => {
   const cluster = await testCluster()
   assert.match(
-    await captureStatusError(make(cluster, { runtimeClassName: 'kata' })),
+    await captureStatusError(create(cluster, { runtimeClassName: 'kata' })),
     /pod rejected: RuntimeClass "kata" not found/,
   )
   assert.equal(
-    await captureStatusError(make(cluster, { runtimeClassName: '' })),
+    await captureStatusError(create(cluster, { runtimeClassName: '' })),
     '500 : resource name may not be empty',
   )
   await cluster.create('node.k8s.io/v1/runtimeclasses', {
@@ -132,11 +132,11 @@ test('runtime classes: overhead and placement', async () => {
     overhead: { podFixed: { cpu: '250m' } },
     scheduling: { nodeSelector: { sandbox: 'yes' }, tolerations: [{ key: 'kata', operator: 'Exists' }] },
   })
-  const { spec } = (await make(cluster, { runtimeClassName: 'kata' })) as unknown as { spec: Record<string, unknown> }
+  const { spec } = (await create(cluster, { runtimeClassName: 'kata' })) as unknown as { spec: Record<string, unknown> }
   assert.deepEqual(spec['overhead'], { cpu: '250m' })
   assert.deepEqual(spec['nodeSelector'], { sandbox: 'yes' })
   assert.equal((spec['tolerations'] as object[]).length, 3)
-  const conflict = make(cluster, { runtimeClassName: 'kata', nodeSelector: { sandbox: 'no' } }, 'b')
+  const conflict = create(cluster, { runtimeClassName: 'kata', nodeSelector: { sandbox: 'no' } }, 'b')
   assert.match(
     await captureStatusError(conflict),
     /conflict: runtimeClass.scheduling.nodeSelector\[sandbox\] = yes; pod.spec.nodeSelector\[sandbox\] = no/,
@@ -147,8 +147,8 @@ test('new nodes wait; claims get the default class', async () => {
   const cluster = await testCluster()
   const node = await cluster.create('v1/nodes', { metadata: { name: 'n' } })
   assert.deepEqual(node['spec'].taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
-  const shown = await cluster.create('v1/nodes', { metadata: { name: 'shown' } }, { user: SYNCER_USER })
-  assert.equal(shown['spec'].taints, undefined)
+  const mirrored = await cluster.create('v1/nodes', { metadata: { name: 'shown' } }, { user: SYNCER_USER })
+  assert.equal(mirrored['spec'].taints, undefined)
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
   await cluster.create('storage.k8s.io/v1/storageclasses', {
     metadata: { name: 'fast', annotations },

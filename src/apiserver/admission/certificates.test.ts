@@ -8,7 +8,7 @@ import type { AdmissionRequest } from './contract.ts'
 test('changing the status of a PodCertificateRequest requires the sign permission', () => {
   const info = { group: 'certificates.k8s.io', resource: 'podcertificaterequests', kind: 'PodCertificateRequest' }
   const old = { metadata: { name: 'r' }, spec: { signerName: 'example.com/pods' }, status: {} }
-  const refused = (status: object, ...allowed: string[]): string | undefined => {
+  const rejectionOf = (status: object, ...allowed: string[]): string | undefined => {
     const authorize = ({ verb, resource, name }: Attributes) => ({
       allowed: allowed.includes(`${verb} ${resource} ${name}`),
       reason: '',
@@ -24,11 +24,11 @@ test('changing the status of a PodCertificateRequest requires the sign permissio
     }
   }
   const issued = { certificateChain: 'x' }
-  assert.equal(refused({}), undefined)
-  assert.equal(refused(issued, 'sign signers example.com/pods'), undefined)
-  assert.equal(refused(issued, 'sign signers example.com/*'), undefined)
+  assert.equal(rejectionOf({}), undefined)
+  assert.equal(rejectionOf(issued, 'sign signers example.com/pods'), undefined)
+  assert.equal(rejectionOf(issued, 'sign signers example.com/*'), undefined)
   assert.equal(
-    refused(issued, 'approve signers example.com/pods', 'sign signers example.com/other'),
+    rejectionOf(issued, 'approve signers example.com/pods', 'sign signers example.com/other'),
     '422 spec.signerName: PodCertificateRequest.certificates.k8s.io "r" is invalid: spec.signerName: Forbidden: User "node" is not permitted to "sign" for signer "example.com/pods"',
   )
 })

@@ -119,7 +119,7 @@ const failed = (status: { conditions?: { type?: string }[] }): object[] =>
 
 /** The verb on the signer itself, or on all of its domain. */
 function mayActFor({ call, state }: AdmissionRequest, verb: string, signer: string): boolean {
-  const ask = (name: string): boolean =>
+  const isAllowed = (name: string): boolean =>
     state.authorizer.authorize({ user: call.user, verb, group: GROUP, version: '*', resource: 'signers', name }).allowed
-  return ask(signer) || ask(`${signer.split('/')[0]}/*`)
+  return isAllowed(signer) || isAllowed(`${signer.split('/')[0]}/*`)
 }

@@ -81,7 +81,7 @@ export function createChain(
   const pass = (timed: Timed, request: AdmissionRequest, work: typeof run): void | Promise<void> => {
     const measured = sampler.isDue()
     const { timer, steps } = timed
-    const from = timer.begin(measured)
+    const from = timer.start(measured)
     let waiting: void | Promise<void>
     try {
       waiting = work(steps, request, 0, measured)
@@ -123,15 +123,15 @@ function twice(
 function run(steps: readonly Step[], request: AdmissionRequest, from: number, measured: boolean): void | Promise<void> {
   for (let i = from; i < steps.length; i++) {
     const { work, timer } = steps[i]!
-    const began = timer.begin(measured)
+    const startedAt = timer.start(measured)
     let waiting: void | Promise<void>
     try {
       waiting = work(request)
     } catch (error) {
-      timer.rejected(began)
+      timer.rejected(startedAt)
       throw error
     }
-    if (waiting !== undefined) return timer.waits(waiting, began).then(() => run(steps, request, i + 1, measured))
-    timer.passed(began)
+    if (waiting !== undefined) return timer.waits(waiting, startedAt).then(() => run(steps, request, i + 1, measured))
+    timer.passed(startedAt)
   }
 }

@@ -20,7 +20,7 @@ export const deviceAdminAccess: AdmissionPlugin = {
     return operation === 'UPDATE' && subresource === 'status' && info.resource === CLAIMS
   },
   validate(request) {
-    const path = request.operation === 'CREATE' ? asked(request.object) : granted(request)
+    const path = request.operation === 'CREATE' ? adminAccessPath(request.object) : granted(request)
     if (path === undefined || isLabelled(request)) return
     const { info } = request.resource
     const why = `admin access to devices requires the \`${LABEL}: true\` label on the containing namespace`
@@ -29,7 +29,7 @@ export const deviceAdminAccess: AdmissionPlugin = {
 }
 
 /** Upstream names the same path in claims and their templates. */
-function asked(object: KubeObject): string | undefined {
+function adminAccessPath(object: KubeObject): string | undefined {
   const spec = object.kind === 'ResourceClaim' ? object['spec'] : object['spec']?.spec
   const list = (spec?.devices?.requests ?? []) as readonly { exactly?: { adminAccess?: boolean } }[]
   const i = list.findIndex((one) => one?.exactly?.adminAccess === true)

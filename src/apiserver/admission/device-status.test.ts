@@ -16,10 +16,10 @@ const account = {
 
 /** Returns the causes of the rejection and the authorizer's queries. `may` lists the allowed verbs and resources. */
 function write(old: object, now: object, may: readonly string[], user: object = { name: 'u' }, verb = 'update') {
-  const asked: string[] = []
+  const checked: string[] = []
   const authorize = ({ verb: v, subresource, namespace = '', name = '' }: Attributes) => {
     const text = `${v} ${subresource} ${namespace}/${name}`
-    asked.push(text)
+    checked.push(text)
     return { allowed: may.includes(text), reason: '' }
   }
   const request = {
@@ -34,11 +34,11 @@ function write(old: object, now: object, may: readonly string[], user: object = 
   } as unknown as AdmissionRequest
   try {
     void deviceStatus.validate!(request)
-    return { asked, causes: [] }
+    return { asked: checked, causes: [] }
   } catch (error) {
     assert.ok(error instanceof StatusError)
     const causes = error.status.details?.causes ?? []
-    return { asked, causes: causes.map(({ field, message }) => `${field}: ${message}`) }
+    return { asked: checked, causes: causes.map(({ field, message }) => `${field}: ${message}`) }
   }
 }
 
@@ -57,20 +57,20 @@ test('device status writes are authorized for each driver', () => {
   const old = { allocation, devices: [device('a'), device('b'), device('c')] }
   const now = { allocation, devices: [device('a'), device('b', { data: { x: 1 } }), device('d')] }
   const may = ['arbitrary-node:update driver n/b', 'arbitrary-node:update driver n/c']
-  const { asked, causes } = write(old, now, may)
-  assert.deepEqual(asked, [...may, 'arbitrary-node:update driver n/d'])
+  const { asked: checked, causes } = write(old, now, may)
+  assert.deepEqual(checked, [...may, 'arbitrary-node:update driver n/d'])
   assert.deepEqual(causes, [
     'status.devices: Forbidden: changing status.devices requires resource="resourceclaims/driver", verb="[arbitrary-node:update]" permission: resourceclaims.resource.k8s.io "d" is forbidden: User "u" cannot arbitrary-node:update resource "resourceclaims/driver" in API group "resource.k8s.io" in the namespace "n"',
   ])
 })
 
 test('a driver on the node of a claim may report the status of its devices', () => {
-  const told = (at: string, user: object) =>
+  const statusFor = (at: string, user: object) =>
     write({ allocation: node(at) }, { allocation: node(at), devices: [device('a')] }, [], user).asked
   const everywhere = 'arbitrary-node:update driver n/a'
-  assert.deepEqual(told('here', account), ['associated-node:update driver n/a', everywhere])
-  assert.deepEqual(told('there', account), [everywhere])
-  assert.deepEqual(told('here', { ...account, name: 'somebody' }), [everywhere])
+  assert.deepEqual(statusFor('here', account), ['associated-node:update driver n/a', everywhere])
+  assert.deepEqual(statusFor('there', account), [everywhere])
+  assert.deepEqual(statusFor('here', { ...account, name: 'somebody' }), [everywhere])
 })
 
 test('unchanged device status and deallocated claims need no authorization', () => {

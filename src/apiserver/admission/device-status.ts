@@ -55,7 +55,7 @@ export const deviceStatus: AdmissionPlugin = {
 const statusOf = (object: KubeObject | undefined): Status => object?.['status'] ?? {}
 
 /** Undefined when the user may; else why not. */
-function refused({ call, state, requested }: AdmissionRequest, what: Partial<Attributes>): string | undefined {
+function denialOf({ call, state, requested }: AdmissionRequest, what: Partial<Attributes>): string | undefined {
   const { version } = requested.info
   const attributes: Attributes = { user: call.user, verb: '', group: GROUP, version, resource: CLAIMS, ...what }
   const { allowed, reason } = state.authorizer.authorize(attributes)
@@ -68,21 +68,21 @@ function binding(request: AdmissionRequest, now: Status, old: Status): FieldErro
   const kept = (is === undefined) === (was === undefined) && sameAs(allocation, is, was)
   if (kept && same(now.reservedFor, old.reservedFor)) return []
   const { verb = 'update' } = request
-  const why = refused(request, { verb, subresource: 'binding' })
+  const why = denialOf(request, { verb, subresource: 'binding' })
   if (why === undefined) return []
   const what = `changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="${verb}" permission`
   return [forbidden('status.allocation', `${what}: ${why}`)]
 }
 
 function drivers(request: AdmissionRequest, now: Status, old: Status): FieldError[] {
-  const { verb: asks = 'update' } = request
-  const own = isAtNode(request, nodeOf(now)) ? [`associated-node:${asks}`] : []
-  const verbs = [...own, `arbitrary-node:${asks}`]
+  const { verb: requestVerb = 'update' } = request
+  const own = isAtNode(request, nodeOf(now)) ? [`associated-node:${requestVerb}`] : []
+  const verbs = [...own, `arbitrary-node:${requestVerb}`]
   return changedDrivers(now, old).flatMap((name) => {
-    const asked = { subresource: 'driver', namespace: request.namespace, name }
+    const attributes = { subresource: 'driver', namespace: request.namespace, name }
     let first: string | undefined
     for (const verb of verbs) {
-      const why = refused(request, { ...asked, verb })
+      const why = denialOf(request, { ...attributes, verb })
       if (why === undefined) return []
       first ??= why
     }

@@ -72,7 +72,7 @@ function setDefaults(pod: KubeObject, limits: readonly Limit[]): void {
     maxima.push(...Object.entries(limit.default ?? {}))
   }
   if (requests.length === 0 && maxima.length === 0) return
-  const notes: string[] = []
+  const descriptions: string[] = []
   const apply = (list: Container[] | undefined, what: string): void => {
     for (const container of list ?? []) {
       const resources = (container.resources ??= {})
@@ -80,14 +80,15 @@ function setDefaults(pod: KubeObject, limits: readonly Limit[]): void {
       const requested = fill(requests, resources.requests)
       if (limited.set.length > 0) resources.limits = limited.amounts
       if (requested.set.length > 0) resources.requests = requested.amounts
-      if (requested.set.length > 0) notes.push(`${requested.set.join(', ')} request for ${what} ${container.name}`)
-      if (limited.set.length > 0) notes.push(`${limited.set.join(', ')} limit for ${what} ${container.name}`)
+      if (requested.set.length > 0)
+        descriptions.push(`${requested.set.join(', ')} request for ${what} ${container.name}`)
+      if (limited.set.length > 0) descriptions.push(`${limited.set.join(', ')} limit for ${what} ${container.name}`)
     }
   }
   apply(pod['spec']?.containers, 'container')
   apply(pod['spec']?.initContainers, 'init container')
-  if (notes.length === 0) return
-  const text = `LimitRanger plugin set: ${notes.join('; ')}`
+  if (descriptions.length === 0) return
+  const text = `LimitRanger plugin set: ${descriptions.join('; ')}`
   pod.metadata.annotations = { ...pod.metadata.annotations, [ANNOTATION]: text }
 }
 

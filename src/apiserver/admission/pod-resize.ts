@@ -38,10 +38,10 @@ const UNITS = [
 
 /** The resources for which the pod's requests exceed the node's allocatable amount. */
 function beyond(pod: KubeObject, node: KubeObject): string[] {
-  const asked = podRequests(pod)
+  const requests = podRequests(pod)
   const there = quantities(node['status']?.allocatable as Record<string, string> | undefined)
   return UNITS.flatMap(([name, unit]) => {
-    const [requested, allocatable] = [asked.get(name) ?? quantityOf(0), there.get(name) ?? quantityOf(0)]
+    const [requested, allocatable] = [requests.get(name) ?? quantityOf(0), there.get(name) ?? quantityOf(0)]
     if (compareQuantities(requested, allocatable) <= 0) return []
     return [`${name}, requested: ${unit(requested)}, allocatable: ${unit(allocatable)}`]
   })

@@ -21,10 +21,10 @@ test('an enforced level rejects pods and warns about workloads that would create
   )
   await cluster.create('v1/pods', pod('fine'))
   const warnings: string[] = []
-  const asked: Call = { ...call, warnings }
+  const callOptions: Call = { ...call, warnings }
   const template = { metadata: { labels: { a: 'b' } }, spec: { ...pod('x')['spec'], hostPID: true } }
   const spec = { selector: { matchLabels: { a: 'b' } }, template }
-  await cluster.create('apps/v1/deployments', { metadata: { name: 'd', namespace: 'default' }, spec }, asked)
+  await cluster.create('apps/v1/deployments', { metadata: { name: 'd', namespace: 'default' }, spec }, callOptions)
   assert.deepEqual(warnings, ['would violate PodSecurity "baseline:latest": host namespaces (hostPID=true)'])
 })
 

@@ -117,14 +117,14 @@ function noteViolations(request: AdmissionRequest, audit: Standard, pod: KubeObj
 function warnAbout(request: AdmissionRequest, warn: Standard, pod: KubeObject): void {
   const violations = evaluate(warn, pod)
   evaluated(request, 'warn', warn, violations.length === 0)
-  if (violations.length > 0) say(request, wouldViolate(warn, violations))
+  if (violations.length > 0) addWarning(request, wouldViolate(warn, violations))
 }
 
 function wouldViolate(standard: Standard, violations: ReturnType<typeof evaluate>): string {
   return `would violate PodSecurity ${JSON.stringify(standardText(standard))}: ${violationText(violations)}`
 }
 
-function say({ call: { warnings } }: AdmissionRequest, text: string): void {
+function addWarning({ call: { warnings } }: AdmissionRequest, text: string): void {
   if (warnings !== undefined && !warnings.includes(text)) warnings.push(text)
 }
 
@@ -153,7 +153,7 @@ function validateNamespace(request: AdmissionRequest): void {
   const was = before.policy.enforce
   const looser = enforce.minor === was.minor && compareLevels(enforce.level, was.level) <= 0
   if (enforce.level === 'privileged' || looser) return
-  for (const text of podWarnings(request, enforce)) say(request, text)
+  for (const text of podWarnings(request, enforce)) addWarning(request, text)
 }
 
 /** The violations of the namespace's pods. Pods with identical violations are reported together. */

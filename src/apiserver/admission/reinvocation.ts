@@ -10,9 +10,9 @@ export class Reinvocation {
   readonly #memories = new Map<string, unknown>()
 
   /** Returns the state that a plug-in keeps between its first invocation and the reinvocation. */
-  memory<T>(plugin: string, make: () => T): T {
+  memory<T>(plugin: string, build: () => T): T {
     let memory = this.#memories.get(plugin) as T | undefined
-    if (memory === undefined) this.#memories.set(plugin, (memory = make()))
+    if (memory === undefined) this.#memories.set(plugin, (memory = build()))
     return memory
   }
 }

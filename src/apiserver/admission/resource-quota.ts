@@ -27,10 +27,10 @@ export function resourceQuota(now: () => number): AdmissionPlugin {
       const evaluator = evaluatorFor(info.group, info.resource)!
       if (!evaluator.charges(request.subresource, request.object, request.old)) return NOTHING
       const result = charge(quotas, evaluator, request.object, request.old, now())
-      if ('refused' in result) {
+      if ('rejected' in result) {
         // A status update reports what has already happened, so it is counted but never rejected.
         if (request.subresource === 'status') return NOTHING
-        throw admissionDenied(request, result.refused)
+        throw admissionDenied(request, result.rejected)
       }
       return result.quotas.map((object) => ({ group: '', resource: 'resourcequotas', object }))
     },

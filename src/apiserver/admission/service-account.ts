@@ -53,7 +53,7 @@ export const serviceAccount: AdmissionPlugin = {
     const spec = specOf(request)
     // As upstream, an invalid pod is rejected before any other plug-in sees it.
     if (isMirror(request.object)) {
-      refuseMirror(request, spec)
+      rejectMirrorPod(request, spec)
       return
     }
     if (spec.serviceAccountName === undefined || spec.serviceAccountName === '') {
@@ -73,7 +73,7 @@ export const serviceAccount: AdmissionPlugin = {
   validate(request) {
     const spec = specOf(request)
     if (isMirror(request.object)) {
-      refuseMirror(request, spec)
+      rejectMirrorPod(request, spec)
       return
     }
     const { name, namespace } = request.object.metadata
@@ -154,7 +154,7 @@ function tokenVolume(name: string): Volume & { projected: object } {
   } as Volume & { projected: object }
 }
 
-function refuseMirror(request: AdmissionRequest, spec: PodSpec): void {
+function rejectMirrorPod(request: AdmissionRequest, spec: PodSpec): void {
   if ((spec.serviceAccountName ?? '') !== '')
     throw admissionDenied(request, 'a mirror pod may not reference service accounts')
   const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])]
@@ -185,10 +185,10 @@ const namesOf = (list: unknown): ReadonlySet<string> =>
 
 function forbiddenSecret(spec: PodSpec, account: KubeObject): string | undefined {
   const allowed = namesOf(account['secrets'])
-  const who = account.metadata.name
+  const accountName = account.metadata.name
   for (const { secret } of spec.volumes ?? []) {
     if (secret === undefined || allowed.has(secret.secretName ?? '')) continue
-    return `volume with secret.secretName="${secret.secretName}" is not allowed because service account ${who} does not reference that secret`
+    return `volume with secret.secretName="${secret.secretName}" is not allowed because service account ${accountName} does not reference that secret`
   }
   const inContainer =
     containerSecret(spec.initContainers, 'init container', account) ??
@@ -197,7 +197,7 @@ function forbiddenSecret(spec: PodSpec, account: KubeObject): string | undefined
   const pulls = namesOf(account['imagePullSecrets'])
   const i = (spec.imagePullSecrets ?? []).findIndex(({ name }) => !pulls.has(name))
   if (i < 0) return undefined
-  return `imagePullSecrets[${i}].name="${spec.imagePullSecrets![i]!.name}" is not allowed because service account ${who} does not reference that imagePullSecret`
+  return `imagePullSecrets[${i}].name="${spec.imagePullSecrets![i]!.name}" is not allowed because service account ${accountName} does not reference that imagePullSecret`
 }
 
 function containerSecret(
@@ -206,16 +206,16 @@ function containerSecret(
   account: KubeObject,
 ): string | undefined {
   const allowed = namesOf(account['secrets'])
-  const who = account.metadata.name
+  const accountName = account.metadata.name
   for (const { name, env, envFrom } of list ?? []) {
     for (const variable of env ?? []) {
       const secret = variable.valueFrom?.secretKeyRef?.name
       if (secret === undefined || allowed.has(secret)) continue
-      return `${what} ${name} with envVar ${variable.name} referencing secret.secretName="${secret}" is not allowed because service account ${who} does not reference that secret`
+      return `${what} ${name} with envVar ${variable.name} referencing secret.secretName="${secret}" is not allowed because service account ${accountName} does not reference that secret`
     }
     for (const { secretRef } of envFrom ?? []) {
       if (secretRef === undefined || allowed.has(secretRef.name)) continue
-      return `${what} ${name} with envFrom referencing secret.secretName="${secretRef.name}" is not allowed because service account ${who} does not reference that secret`
+      return `${what} ${name} with envFrom referencing secret.secretName="${secretRef.name}" is not allowed because service account ${accountName} does not reference that secret`
     }
   }
   return undefined

@@ -14,7 +14,7 @@ export class Timer {
   }
 
   /** Returns the start time, or undefined if this run is not measured. */
-  begin(measured: boolean): number | undefined {
+  start(measured: boolean): number | undefined {
     return measured ? performance.now() : undefined
   }
 

@@ -39,8 +39,8 @@ test('an APIService is parsed into a remote service', () => {
 test('what is wrong with its Service', () => {
   const service = (spec: object) => ({ metadata: { name: 'api' }, spec }) as unknown as KubeObject
   const slice = (more: object) => ({ metadata: { name: 'x' }, ...more }) as unknown as KubeObject
-  const asked = remote('a', 'v1')
-  const reason = (...args: [KubeObject | undefined, KubeObject[]]) => checkService(asked, ...args)?.reason
+  const remoteApi = remote('a', 'v1')
+  const reason = (...args: [KubeObject | undefined, KubeObject[]]) => checkService(remoteApi, ...args)?.reason
   const ports = [{ name: 'https', port: 443 }]
   const good = slice({ endpoints: [{ addresses: ['10.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })
   assert.equal(reason(undefined, []), 'ServiceNotFound')

@@ -62,7 +62,7 @@ export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOpti
   let data = buildAuthenticationData(options)
   let stopped = false
   let working: Promise<void> | undefined
-  const look = (): void => {
+  const check = (): void => {
     if (stopped || working !== undefined || isRight(range, data)) return
     working = put(options, data)
       .catch((error: unknown) => {
@@ -75,18 +75,18 @@ export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOpti
         working = undefined
       })
   }
-  const stop = range.watch(KEY, range.revision, () => setImmediate(look))
+  const stop = range.watch(KEY, range.revision, () => setImmediate(check))
   const { promise: ready, resolve } = Promise.withResolvers<void>()
   // The ConfigMap is not needed before the cluster serves requests.
   setImmediate(() => {
-    look()
+    check()
     resolve(working)
   })
   return {
     ready,
     change(authorities) {
       data = buildAuthenticationData({ ...options, ...authorities })
-      setImmediate(look)
+      setImmediate(check)
     },
     stop() {
       stopped = true

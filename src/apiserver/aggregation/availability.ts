@@ -10,7 +10,7 @@ const TIMEOUT = 5000
 /** Number of attempts before the server counts as failing, because a Service may have many endpoints. */
 const ATTEMPTS = 5
 /** Maximum bytes read from a response; only its status matters. */
-const MAX_ANSWER = 4 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 
 /** A condition without its time. */
 export type Availability = Pick<Condition, 'status' | 'reason' | 'message'>
@@ -95,7 +95,7 @@ async function probe(backends: Backends, remote: RemoteService, path: string): P
   const url = `https://${name}.${namespace}.svc:${port}${path}`
   let status: number
   try {
-    const options = { headers: { accept: 'application/json' }, timeout: TIMEOUT, maxAnswer: MAX_ANSWER }
+    const options = { headers: { accept: 'application/json' }, timeout: TIMEOUT, maxAnswer: MAX_RESPONSE_BYTES }
     ;({ status } = await backends.call(remote, path, options))
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)

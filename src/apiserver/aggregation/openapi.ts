@@ -73,7 +73,7 @@ export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Do
     return (spec = { generation: remotes.generation, own, hash, body, protobuf })
   }
 
-  function answer(merged: Merged, own: Document, headers: Readonly<Record<string, string>>): Document {
+  function respond(merged: Merged, own: Document, headers: Readonly<Record<string, string>>): Document {
     const common = { etag: `"${merged.hash}"`, vary: 'Accept' }
     if (headers['if-none-match'] === common.etag) return { status: 304, headers: common, body: '' }
     const type = own.headers['content-type'] ?? JSON_ONLY.accept
@@ -93,7 +93,7 @@ export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Do
       // The client's ETag must be compared with the merged document, not with the local one.
       const own = inner.find(path, query, merged ? { ...headers, 'if-none-match': '' } : headers)
       if (!merged || own === undefined) return own
-      return answer(v3 ? indexNow() : specNow(), own, headers)
+      return respond(v3 ? indexNow() : specNow(), own, headers)
     },
   }
 }
@@ -136,14 +136,14 @@ export function mergeSpecs(specs: readonly SpecV2[], isOwn: (name: string) => bo
       taken.set(`${name}_v${next}`, text)
       kept.push([`${name}_v${next}`, text])
     }
-    const led = (text: string): string =>
+    const rewriteRefs = (text: string): string =>
       renamed.size === 0
         ? text
         : text.replaceAll(/"\$ref":"#\/definitions\/([^"]+)"/g, (whole, name: string) =>
             renamed.has(name) ? `"$ref":"#/definitions/${renamed.get(name)}"` : whole,
           )
-    for (const [name, text] of kept) definitions.push(`${JSON.stringify(name)}:${led(text)}`)
-    for (const [path, text] of spec.paths) paths.push(`${JSON.stringify(path)}:${led(text)}`)
+    for (const [name, text] of kept) definitions.push(`${JSON.stringify(name)}:${rewriteRefs(text)}`)
+    for (const [path, text] of spec.paths) paths.push(`${JSON.stringify(path)}:${rewriteRefs(text)}`)
   }
   return { paths: paths.join(','), definitions: definitions.join(',') }
 }

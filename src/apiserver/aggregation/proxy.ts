@@ -54,10 +54,10 @@ export async function proxyRequest(
 function requestHeaders(exchange: Exchange, remote: RemoteService, user: UserInfo): OutgoingHttpHeaders {
   const headers = forwardedHeaders(exchange)
   const { name, namespace } = remote.service
-  const asked = requestedHost(exchange)
+  const clientHost = requestedHost(exchange)
   headers['host'] = `${name}.${namespace}.svc`
   headers['x-forwarded-uri'] = exchange.path
   headers['x-forwarded-proto'] = 'https'
-  if (asked !== undefined) headers['x-forwarded-host'] = asked
+  if (clientHost !== undefined) headers['x-forwarded-host'] = clientHost
   return Object.assign(headers, identityHeaders(user))
 }

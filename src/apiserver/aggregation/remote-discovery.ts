@@ -5,7 +5,7 @@ import type { Backends } from './backend.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 5000
-const MAX_ANSWER = 2 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
 /** Services whose documents are kept. */
 const MAX_SERVICES = 16
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
@@ -98,12 +98,16 @@ export class RemoteDiscovery {
     const before = this.#fetched.get(key)
     const headers: Record<string, string> = { accept: AGGREGATED }
     if (before?.etag !== undefined) headers['if-none-match'] = before.etag
-    const answer = await this.#backends.call(remote, '/apis', { headers, timeout: TIMEOUT, maxAnswer: MAX_ANSWER })
+    const response = await this.#backends.call(remote, '/apis', {
+      headers,
+      timeout: TIMEOUT,
+      maxAnswer: MAX_RESPONSE_BYTES,
+    })
     const version = `${remote.group}/${remote.version}`
-    if (answer.status === 304 && before !== undefined) return before.versions.get(version) ?? []
-    if (answer.status === 503) throw new Error(`service ${key} returned non-success response code: 503`)
-    if (answer.status === 200 && /as=APIGroupDiscoveryList/.test(answer.headers['content-type'] ?? '')) {
-      const fetched = { etag: answer.headers['etag'], versions: versionsOf(answer.body) }
+    if (response.status === 304 && before !== undefined) return before.versions.get(version) ?? []
+    if (response.status === 503) throw new Error(`service ${key} returned non-success response code: 503`)
+    if (response.status === 200 && /as=APIGroupDiscoveryList/.test(response.headers['content-type'] ?? '')) {
+      const fetched = { etag: response.headers['etag'], versions: versionsOf(response.body) }
       if (before !== undefined || this.#fetched.size < MAX_SERVICES) this.#fetched.set(key, fetched)
       return fetched.versions.get(version) ?? []
     }
@@ -114,9 +118,13 @@ export class RemoteDiscovery {
   async #legacy(remote: RemoteService): Promise<readonly object[]> {
     const path = remote.group === '' ? `/api/${remote.version}` : `/apis/${remote.group}/${remote.version}`
     const headers = { accept: 'application/json' }
-    const answer = await this.#backends.call(remote, path, { headers, timeout: TIMEOUT, maxAnswer: MAX_ANSWER })
-    if (answer.status !== 200) throw new Error(`failed to download legacy discovery for ${path}: ${answer.status}`)
-    const { resources = [] } = parseJson(answer.body.toString('utf8')) as { resources?: readonly LegacyResource[] }
+    const response = await this.#backends.call(remote, path, {
+      headers,
+      timeout: TIMEOUT,
+      maxAnswer: MAX_RESPONSE_BYTES,
+    })
+    if (response.status !== 200) throw new Error(`failed to download legacy discovery for ${path}: ${response.status}`)
+    const { resources = [] } = parseJson(response.body.toString('utf8')) as { resources?: readonly LegacyResource[] }
     return fromLegacy(resources, remote)
   }
 }

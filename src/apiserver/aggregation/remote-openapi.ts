@@ -13,9 +13,9 @@ import { parseJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 10_000
 /** Bytes of one document. */
-const MAX_ANSWER = 2 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
 /** Maximum bytes of a converted v3 document. */
-const MAX_CONVERTED = 4 * MAX_ANSWER
+const MAX_CONVERTED = 4 * MAX_RESPONSE_BYTES
 /** Bytes of documents that one cluster keeps. */
 const MAX_KEPT = 16 * 1024 * 1024
 
@@ -36,7 +36,7 @@ interface Kept {
   spec: SpecV2 | undefined
   converted: ConvertedSpec | undefined
   /** Belongs to the response from which `spec` was extracted. */
-  answered: string
+  responseHash: string
   /** The group versions that `spec` was filtered for, and whether conversion was requested. */
   wanted: string
   size: number
@@ -95,31 +95,31 @@ export class RemoteOpenApi {
   }
 
   async #index(remote: RemoteService, kept: Kept): Promise<void> {
-    const answer = await this.#get(remote, '/openapi/v3', kept.indexTag)
+    const response = await this.#get(remote, '/openapi/v3', kept.indexTag)
     // The last documents are kept while the service returns errors.
-    if (answer.status !== 200 && answer.status !== 404) return
-    kept.indexTag = answer.status === 200 ? answer.headers['etag'] : undefined
-    kept.index = answer.status === 200 ? indexOf(answer.body) : NONE
-    kept.legacy = answer.status === 404
+    if (response.status !== 200 && response.status !== 404) return
+    kept.indexTag = response.status === 200 ? response.headers['etag'] : undefined
+    kept.index = response.status === 200 ? indexOf(response.body) : NONE
+    kept.legacy = response.status === 404
   }
 
   async #spec(remote: RemoteService, remotes: readonly RemoteService[], kept: Kept): Promise<void> {
     const names = remotes.map((one) => `${one.group}/${one.version}`).toSorted()
     const wanted = [...names, ...(kept.legacy ? ['converted'] : [])].join(',')
     if (!kept.legacy) kept.converted = undefined
-    const answer = await this.#get(remote, '/openapi/v2', kept.wanted === wanted ? kept.specTag : undefined)
-    if (answer.status === 304) return
-    const found = answer.status === 200
+    const response = await this.#get(remote, '/openapi/v2', kept.wanted === wanted ? kept.specTag : undefined)
+    if (response.status === 304) return
+    const found = response.status === 200
     // Servers without ETags return the same document repeatedly, once for each of their group versions.
-    const answered = found ? createHash('sha256').update(answer.body).digest('hex') : ''
-    kept.specTag = found ? answer.headers['etag'] : undefined
-    if (found && answered === kept.answered && kept.wanted === wanted) return
-    const document = found ? (parseJson(answer.body.toString('utf8')) as DocumentV2) : undefined
+    const responseHash = found ? createHash('sha256').update(response.body).digest('hex') : ''
+    kept.specTag = found ? response.headers['etag'] : undefined
+    if (found && responseHash === kept.responseHash && kept.wanted === wanted) return
+    const document = found ? (parseJson(response.body.toString('utf8')) as DocumentV2) : undefined
     kept.spec = document && cutOut(document, remotes)
-    kept.answered = answered
+    kept.responseHash = responseHash
     kept.wanted = wanted
     kept.converted = undefined
-    kept.size = found ? answer.body.length : 0
+    kept.size = found ? response.body.length : 0
     if (document === undefined || !kept.legacy) return
     kept.converted = await runSteps(convertSpec(document, MAX_CONVERTED))
     kept.size += kept.converted.size
@@ -127,7 +127,7 @@ export class RemoteOpenApi {
 
   #get(remote: RemoteService, path: string, etag: string | undefined) {
     const headers = { accept: 'application/json', ...(etag !== undefined && { 'if-none-match': etag }) }
-    return this.#backends.call(remote, path, { headers, timeout: TIMEOUT, maxAnswer: MAX_ANSWER })
+    return this.#backends.call(remote, path, { headers, timeout: TIMEOUT, maxAnswer: MAX_RESPONSE_BYTES })
   }
 }
 
@@ -148,7 +148,7 @@ const empty = (): Kept => ({
   specTag: undefined,
   spec: undefined,
   converted: undefined,
-  answered: '',
+  responseHash: '',
   wanted: '',
   size: 0,
 })

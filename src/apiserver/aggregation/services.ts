@@ -144,7 +144,8 @@ export class ApiServices {
       if (entry === undefined) continue
       const object = objectOf(entry)
       if (!wanted.delete(key) && object.metadata.labels?.[AUTOMANAGED_LABEL] === 'true') await this.#remove(entry)
-      else if (remoteServiceOf(object) === undefined && conditionsOf(object).length === 0) await this.#tell(entry)
+      else if (remoteServiceOf(object) === undefined && conditionsOf(object).length === 0)
+        await this.#writeStatus(entry)
     }
     for (const [key, info] of wanted) {
       // A group version may be custom and built in: it is registered already.
@@ -160,7 +161,7 @@ export class ApiServices {
     await this.#write(key, 0, { ...object, metadata })
   }
 
-  async #tell(entry: Entry): Promise<void> {
+  async #writeStatus(entry: Entry): Promise<void> {
     const object = objectOf(entry)
     const conditions = [localCondition(this.#time())]
     await this.#write(entry.key, entry.revision, {

@@ -93,7 +93,7 @@ export class AuditLog implements AuditOutput {
     if (path === '-') return written(process.stdout, bytes)
     if (this.#file === undefined) await this.#open()
     const file = this.#file!
-    if (maxSize > 0 && file.size > 0 && file.size + bytes.length > maxSize * MIB) await this.#turnOver()
+    if (maxSize > 0 && file.size > 0 && file.size + bytes.length > maxSize * MIB) await this.#rotate()
     await this.#file!.handle.appendFile(bytes)
     this.#file!.size += bytes.length
   }
@@ -106,7 +106,7 @@ export class AuditLog implements AuditOutput {
   }
 
   /** The full file is named after the time, as upstream's is: `audit-2026-01-02T15-04-05.000.log`. */
-  async #turnOver(): Promise<void> {
+  async #rotate(): Promise<void> {
     const { path } = this.#options
     await this.#file!.handle.close()
     this.#file = undefined

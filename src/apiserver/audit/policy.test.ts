@@ -6,7 +6,11 @@ import { policyEvaluator, readAuditPolicy, unknownIn } from './policy.ts'
 const policy = (rules: string) =>
   `apiVersion: audit.k8s.io/v1\nkind: Policy\nomitStages: [RequestReceived]\nrules:\n${rules}`
 
-const asks = (more: Partial<Attributes>): Attributes => ({ user: { name: 'u', groups: ['g'] }, verb: 'get', ...more })
+const attributesOf = (more: Partial<Attributes>): Attributes => ({
+  user: { name: 'u', groups: ['g'] },
+  verb: 'get',
+  ...more,
+})
 
 test('the first rule that matches counts', () => {
   const level = policyEvaluator(
@@ -33,9 +37,9 @@ test('the first rule that matches counts', () => {
     [{ path: '/versions' }, 'None'],
   ]
   for (const [attributes, expected] of cases)
-    assert.equal(level(asks(attributes)).level, expected, JSON.stringify(attributes))
-  assert.deepEqual([...level(asks({ group: 'apps', resource: 'x' })).omitStages], ['RequestReceived', 'Panic'])
-  assert.equal(level(asks({ resource: 'secrets', name: 'one' })).omitManagedFields, true)
+    assert.equal(level(attributesOf(attributes)).level, expected, JSON.stringify(attributes))
+  assert.deepEqual([...level(attributesOf({ group: 'apps', resource: 'x' })).omitStages], ['RequestReceived', 'Panic'])
+  assert.equal(level(attributesOf({ resource: 'secrets', name: 'one' })).omitManagedFields, true)
 })
 
 test('broken policies are rejected in upstream’s words', () => {

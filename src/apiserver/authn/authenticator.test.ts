@@ -48,7 +48,7 @@ const authenticate = (request: Partial<Credentials>): UserInfo | undefined => {
 const account = { namespace: 'web', name: 'app', uid: 'u1' }
 const issue = (more: object = {}, from = tokens): string =>
   from.issue({ audiences: ['https://a'], account, lifetime: 3600, id: 'j1', ...more })
-const ask = (token: string) =>
+const authenticateToken = (token: string) =>
   authenticate({ headers: { authorization: `Bearer ${token}` }, clientCertificate: undefined })
 
 beforeEach(() => {
@@ -59,7 +59,7 @@ beforeEach(() => {
 
 describe('tokens', () => {
   test('stand for their service account', () => {
-    assert.deepEqual(ask(issue()), {
+    assert.deepEqual(authenticateToken(issue()), {
       name: 'system:serviceaccount:web:app',
       uid: 'u1',
       groups: ['system:serviceaccounts', 'system:serviceaccounts:web', 'system:authenticated'],
@@ -69,7 +69,7 @@ describe('tokens', () => {
 
   test('of a pod name it and its node', () => {
     pods.set('web/p', { metadata: { name: 'p', uid: 'p1' }, serviceAccountName: 'app', nodeName: 'n' })
-    const user = ask(issue({ pod: { name: 'p', uid: 'p1' }, node: { name: 'n', uid: 'n1' } }))
+    const user = authenticateToken(issue({ pod: { name: 'p', uid: 'p1' }, node: { name: 'n', uid: 'n1' } }))
     assert.deepEqual(user?.extra, {
       'authentication.kubernetes.io/credential-id': ['JTI=j1'],
       'authentication.kubernetes.io/node-name': ['n'],
@@ -81,13 +81,13 @@ describe('tokens', () => {
 
   test('end', () => {
     const token = issue()
-    assert.ok(ask(token))
+    assert.ok(authenticateToken(token))
     now += HOUR + 59_000
-    assert.ok(ask(token), 'clocks may differ by a minute')
+    assert.ok(authenticateToken(token), 'clocks may differ by a minute')
     now += 2000
-    assert.equal(ask(token), undefined)
+    assert.equal(authenticateToken(token), undefined)
     now -= 2 * HOUR
-    assert.equal(ask(token), undefined, 'not valid yet')
+    assert.equal(authenticateToken(token), undefined, 'not valid yet')
   })
 
   test('die with what they are bound to', () => {
@@ -123,18 +123,18 @@ describe('tokens', () => {
       accounts.set('web/app', { name: 'app', namespace: 'web', uid: 'u1' })
       before()
       const token = issue({ ...bound, id: randomUUID() })
-      assert.ok(ask(token), what)
+      assert.ok(authenticateToken(token), what)
       after()
-      assert.equal(ask(token), undefined, what)
+      assert.equal(authenticateToken(token), undefined, what)
     }
   })
 
   test('of another cluster, key or audience are rejected', () => {
-    assert.equal(ask(issue({}, tokensOf('https://b'))), undefined)
+    assert.equal(authenticateToken(issue({}, tokensOf('https://b'))), undefined)
     const stranger = tokenKey(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey)
-    assert.equal(ask(issue({}, tokensOf('https://a', stranger))), undefined)
-    assert.equal(ask(issue({ audiences: ['vault'] })), undefined)
-    assert.equal(ask('abc'), undefined)
+    assert.equal(authenticateToken(issue({}, tokensOf('https://a', stranger))), undefined)
+    assert.equal(authenticateToken(issue({ audiences: ['vault'] })), undefined)
+    assert.equal(authenticateToken('abc'), undefined)
     assert.deepEqual(tokens.check(issue({ audiences: ['vault'] })), {
       problem: 'token audiences ["vault"] is invalid for the target audiences ["https://a"]',
     })
@@ -188,24 +188,24 @@ test('a token counts as a protocol of a WebSocket, also behind a wrong one', () 
 })
 
 test('a request without credentials is anonymous, if that is allowed', () => {
-  const nobody = { headers: {}, clientCertificate: undefined }
-  assert.deepEqual(authenticate(nobody), { name: 'system:anonymous', groups: ['system:unauthenticated'] })
+  const noCredentials = { headers: {}, clientCertificate: undefined }
+  assert.deepEqual(authenticate(noCredentials), { name: 'system:anonymous', groups: ['system:unauthenticated'] })
   assert.equal(
-    authenticator({ tokens, clock, mayBeAnonymous: (path) => path !== '/' })({ path: '/', ...nobody }),
+    authenticator({ tokens, clock, mayBeAnonymous: (path) => path !== '/' })({ path: '/', ...noCredentials }),
     undefined,
   )
 })
 
 test('token rejections are reported at most once a second', async () => {
-  const told: string[] = []
+  const reasons: string[] = []
   const problem = 'oidc: verify token: token is expired'
   const check = async (token: string) => ({ problem: token === 'foreign' ? '' : `${problem}${' '.repeat(1000)}` })
-  const decide = authenticator({ tokens: { check }, onRefused: (reason) => told.push(reason), clock })
+  const decide = authenticator({ tokens: { check }, onRefused: (reason) => reasons.push(reason), clock })
   const show = async (token: string) =>
     decide({ path: '/', headers: { authorization: `Bearer ${token}` }, clientCertificate: undefined })
   for (const token of ['foreign', 'old', 'old']) assert.equal(await show(token), undefined)
-  assert.deepEqual(told, [problem.padEnd(500)])
+  assert.deepEqual(reasons, [problem.padEnd(500)])
   now += 1000
   await show('old')
-  assert.equal(told.length, 2)
+  assert.equal(reasons.length, 2)
 })

@@ -56,7 +56,7 @@ interface CertificateUser {
 /** Undefined: 401. */
 export type Authenticate = (
   request: Credentials,
-  notes?: TokenObserver,
+  observer?: TokenObserver,
 ) => UserInfo | undefined | Promise<UserInfo | undefined>
 
 export function authenticator(options: AuthenticatorOptions): Authenticate {
@@ -64,7 +64,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
   const certificates = new WeakMap<Buffer, CertificateUser | 'nobody' | 'wrong'>()
   const { clock } = options
   let lastLoggedAt = -Infinity
-  const refused = ({ problem }: { readonly problem: string }): void => {
+  const onRejected = ({ problem }: { readonly problem: string }): void => {
     const now = clock.steady()
     if (problem === '' || now - lastLoggedAt < QUIET) return
     lastLoggedAt = now
@@ -85,7 +85,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
     return now < known.from || now > known.to ? 'wrong' : known.user
   }
 
-  return (request, notes) => {
+  return (request, observer) => {
     if (request.proxyCertificate !== undefined && options.frontProxy !== undefined) {
       const user = frontProxyUser(request.proxyCertificate, request.headers, options.frontProxy)
       if (user !== undefined) return user
@@ -101,12 +101,12 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
     const bearer = bearerToken(request.headers['authorization'])
     const protocol = webSocketToken(request.headers)
     if (bearer !== undefined || protocol !== undefined) {
-      const shown = [bearer, typeof protocol === 'object' ? protocol.token : undefined]
+      const presented = [bearer, typeof protocol === 'object' ? protocol.token : undefined]
       return firstUser(
         options.tokens,
-        shown.filter((token) => token !== undefined),
-        notes,
-        refused,
+        presented.filter((token) => token !== undefined),
+        observer,
+        onRejected,
       )
     }
     return wrong || options.mayBeAnonymous?.(request.path) === false ? undefined : anonymous
@@ -117,16 +117,16 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
 function firstUser(
   source: TokenSource,
   tokens: readonly string[],
-  notes: TokenObserver | undefined,
-  refused: (result: { readonly problem: string }) => void,
+  observer: TokenObserver | undefined,
+  onRejected: (result: { readonly problem: string }) => void,
 ): ReturnType<Authenticate> {
   const [token, ...rest] = tokens
   if (token === undefined) return undefined
-  const result = source.check(token, undefined, notes)
+  const result = source.check(token, undefined, observer)
   const next = (known: TokenResult): ReturnType<Authenticate> => {
     if (known.user !== undefined) return known.user
-    refused(known)
-    return firstUser(source, rest, notes, refused)
+    onRejected(known)
+    return firstUser(source, rest, observer, onRejected)
   }
   return result instanceof Promise ? result.then(next) : next(result)
 }

@@ -18,28 +18,30 @@ export interface TokenObserver {
 /** One kind of tokens. */
 export interface TokenSource {
   /** @param audiences of which the token must be for one. @default the API server's */
-  check(token: string, audiences?: readonly string[], notes?: TokenObserver): TokenResult | Promise<TokenResult>
+  check(token: string, audiences?: readonly string[], observer?: TokenObserver): TokenResult | Promise<TokenResult>
 }
 
 /** Tokens that know nothing of audiences: they are for the API server. */
 export interface PlainTokenSource {
-  check(token: string, notes?: TokenObserver): PlainResult | Promise<PlainResult>
+  check(token: string, observer?: TokenObserver): PlainResult | Promise<PlainResult>
 }
 
 export type PlainResult = { readonly user: UserInfo } | { readonly user?: undefined; readonly problem: string }
 
 /** The same as a source that knows the API server's audiences. */
 export function forAudiences(source: PlainTokenSource, own: readonly string[]): TokenSource {
-  const answer = (result: PlainResult, wanted: readonly string[]): TokenResult => {
+  const toTokenResult = (result: PlainResult, wanted: readonly string[]): TokenResult => {
     if (result.user === undefined) return result
     const audiences = wanted.filter((audience) => own.includes(audience))
     if (audiences.length > 0) return { user: authenticated(result.user), audiences }
     return { problem: '' }
   }
   return {
-    check(token, wanted = own, notes?) {
-      const result = source.check(token, notes)
-      return result instanceof Promise ? result.then((found) => answer(found, wanted)) : answer(result, wanted)
+    check(token, wanted = own, observer?) {
+      const result = source.check(token, observer)
+      return result instanceof Promise
+        ? result.then((found) => toTokenResult(found, wanted))
+        : toTokenResult(result, wanted)
     },
   }
 }
@@ -51,29 +53,29 @@ function authenticated(user: UserInfo): UserInfo {
 
 /** Tries all sources in order; the first that recognizes the token wins. Synchronous unless a source calls out. */
 export function tokenUnion(sources: readonly TokenSource[]): TokenSource {
-  return { check: (token, audiences, notes) => ask(sources, 0, [], { token, audiences, notes }) }
+  return { check: (token, audiences, observer) => verifyToken(sources, 0, [], { token, audiences, observer }) }
 }
 
-interface Asked {
+interface TokenRequest {
   readonly token: string
   readonly audiences: readonly string[] | undefined
-  readonly notes: TokenObserver | undefined
+  readonly observer: TokenObserver | undefined
 }
 
-function ask(
+function verifyToken(
   sources: readonly TokenSource[],
   from: number,
   problems: readonly string[],
-  asked: Asked,
+  request: TokenRequest,
 ): TokenResult | Promise<TokenResult> {
-  const { token, audiences, notes } = asked
+  const { token, audiences, observer } = request
   let found = problems
   for (let i = from; i < sources.length; i++) {
-    const result = sources[i]!.check(token, audiences, notes)
+    const result = sources[i]!.check(token, audiences, observer)
     if (result instanceof Promise) {
       return result.then((known) => {
         if (known.user !== undefined) return known
-        return ask(sources, i + 1, known.problem === '' ? found : [...found, known.problem], asked)
+        return verifyToken(sources, i + 1, known.problem === '' ? found : [...found, known.problem], request)
       })
     }
     if (result.user !== undefined) return result

@@ -7,16 +7,16 @@ import type { PlainResult, PlainTokenSource } from './bearer.ts'
 const TOKEN = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
 const GROUP = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/
 const DEFAULT_GROUP = 'system:bootstrappers'
-const nobody: PlainResult = { problem: '' }
+const unrecognised: PlainResult = { problem: '' }
 
 /** @param now milliseconds since the epoch */
 export function bootstrapTokens(range: Range, now: () => number): PlainTokenSource {
   return {
     check(token) {
       const [, id, secret] = TOKEN.exec(token) ?? []
-      if (id === undefined || secret === undefined) return nobody
+      if (id === undefined || secret === undefined) return unrecognised
       const entry = range.get(`core/secrets/kube-system/bootstrap-token-${id}`)
-      if (entry === undefined) return nobody
+      if (entry === undefined) return unrecognised
       const {
         type,
         data = {},
@@ -26,15 +26,15 @@ export function bootstrapTokens(range: Range, now: () => number): PlainTokenSour
         data?: Readonly<Record<string, string>>
         metadata: { deletionTimestamp?: string }
       }
-      if (metadata.deletionTimestamp !== undefined || type !== 'bootstrap.kubernetes.io/token') return nobody
+      if (metadata.deletionTimestamp !== undefined || type !== 'bootstrap.kubernetes.io/token') return unrecognised
       const value = (key: string): string =>
         Object.hasOwn(data, key) ? Buffer.from(data[key]!, 'base64').toString('utf8') : ''
-      if (!equal(value('token-secret'), secret) || value('token-id') !== id) return nobody
-      if (isExpired(value('expiration'), now())) return nobody
-      if (value('usage-bootstrap-authentication') !== 'true') return nobody
+      if (!equal(value('token-secret'), secret) || value('token-id') !== id) return unrecognised
+      if (isExpired(value('expiration'), now())) return unrecognised
+      if (value('usage-bootstrap-authentication') !== 'true') return unrecognised
       const extra = value('auth-extra-groups')
       const groups = extra === '' ? [] : extra.split(',')
-      if (!groups.every((group) => GROUP.test(group))) return nobody
+      if (!groups.every((group) => GROUP.test(group))) return unrecognised
       return { user: { name: `system:bootstrap:${id}`, groups: [...new Set([DEFAULT_GROUP, ...groups])].toSorted() } }
     },
   }

@@ -3,22 +3,22 @@ import { describe, test } from 'node:test'
 import type { Attributes, Authorizer, UserInfo } from '../contract.ts'
 import { impersonate } from './impersonation.ts'
 
-const asking: UserInfo = { name: 'admin', groups: ['system:authenticated'] }
+const requester: UserInfo = { name: 'admin', groups: ['system:authenticated'] }
 
 /** Allows the requests given as lines of `verb resource[/subresource] name`; `*` matches everything. */
 function allowing(...lines: string[]): Authorizer {
   return {
     authorize({ verb, resource, subresource, name, namespace, group }: Attributes) {
       const what = subresource === undefined ? resource : `${resource}/${subresource}`
-      const who = namespace !== undefined && resource === 'serviceaccounts' ? `${namespace}/${name}` : name
-      const line = `${verb} ${what}${group === '' || group === undefined ? '' : `.${group}`} ${who}`
+      const subject = namespace !== undefined && resource === 'serviceaccounts' ? `${namespace}/${name}` : name
+      const line = `${verb} ${what}${group === '' || group === undefined ? '' : `.${group}`} ${subject}`
       return { allowed: lines.includes('*') || lines.includes(line), reason: '' }
     },
     rulesFor: () => ({ resourceRules: [], nonResourceRules: [], incomplete: false }),
   }
 }
 
-function as(headers: Record<string, string>, authorizer: Authorizer, user = asking): UserInfo | string {
+function as(headers: Record<string, string>, authorizer: Authorizer, user = requester): UserInfo | string {
   try {
     const request = { user, verb: 'list', group: '', version: 'v1', resource: 'pods', namespace: '', name: '' }
     return impersonate(headers, request, authorizer)?.user ?? request.user
@@ -28,14 +28,14 @@ function as(headers: Record<string, string>, authorizer: Authorizer, user = aski
 }
 
 /** The message of a rejection. */
-function refusal(...asked: Parameters<typeof as>): string {
-  const answer = as(...asked)
-  return typeof answer === 'string' ? answer : `acts as ${answer.name}`
+function denialOf(...args: Parameters<typeof as>): string {
+  const result = as(...args)
+  return typeof result === 'string' ? result : `acts as ${result.name}`
 }
 
 describe('impersonation', () => {
   test('a request without impersonation headers is not impersonated', () => {
-    assert.equal(as({ accept: '*/*' }, allowing()), asking)
+    assert.equal(as({ accept: '*/*' }, allowing()), requester)
   })
 
   test('a user, with the groups that belong to it', () => {
@@ -74,8 +74,8 @@ describe('impersonation', () => {
       { name: 'bob', uid: '5', groups: ['devs', 'ops', 'system:authenticated'], extra: { 'acme.com/Scope': ['x'] } },
     )
     for (const missing of lines) {
-      const answer = refusal(headers, allowing(...lines.filter((line) => line !== missing)))
-      assert.match(answer, /^pods is forbidden: /, missing)
+      const result = denialOf(headers, allowing(...lines.filter((line) => line !== missing)))
+      assert.match(result, /^pods is forbidden: /, missing)
     }
   })
 
@@ -85,7 +85,7 @@ describe('impersonation', () => {
       as({ 'impersonate-user': 'bob' }, allowing()),
       'pods is forbidden: User "admin" cannot impersonate-on:user-info:list resource "pods" in API group "" at the cluster scope',
     )
-    assert.match(refusal({ 'impersonate-user': 'system:node:n1' }, allowing()), /impersonate-on:arbitrary-node:list/)
+    assert.match(denialOf({ 'impersonate-user': 'system:node:n1' }, allowing()), /impersonate-on:arbitrary-node:list/)
   })
 
   test('constrained modes: what may be done, and as whom', () => {
@@ -99,7 +99,7 @@ describe('impersonation', () => {
       'impersonate-on:user-info:list pods ',
       'impersonate:user-info users.authentication.k8s.io bob',
     )
-    assert.match(refusal(group, most), /impersonating the system:masters group is not allowed$/)
+    assert.match(denialOf(group, most), /impersonating the system:masters group is not allowed$/)
     const nodes = allowing(
       'impersonate-on:associated-node:list pods ',
       'impersonate:associated-node nodes.authentication.k8s.io *',
@@ -117,6 +117,6 @@ describe('impersonation', () => {
   })
 
   test('parts without a user are an error', () => {
-    assert.match(refusal({ 'impersonate-group': 'devs' }, allowing('*')), /without impersonating a user name$/)
+    assert.match(denialOf({ 'impersonate-group': 'devs' }, allowing('*')), /without impersonating a user name$/)
   })
 })

@@ -61,10 +61,10 @@ export function impersonate(
   if (wanted === undefined) return undefined
   const since = performance.now()
   let trying: Mode | undefined
-  const allow = (asked: Attributes): void => {
-    const decision = authorizer.authorize(asked)
+  const allow = (attributes: Attributes): void => {
+    const decision = authorizer.authorize(attributes)
     metrics?.impersonationChecked(decision.allowed, trying ?? 'legacy')
-    if (!decision.allowed) throw forbidden(asked, decision.reason)
+    if (!decision.allowed) throw forbidden(attributes, decision.reason)
   }
   let first: StatusError | undefined
   for (const mode of [...modes, undefined]) {
@@ -74,7 +74,7 @@ export function impersonate(
       if (mode !== undefined) allow({ ...attributes, verb: `impersonate-on:${mode}:${attributes.verb}` })
       checkIdentity(mode, wanted, attributes.user, allow)
       metrics?.impersonated(true, mode ?? 'legacy', performance.now() - since)
-      return { user: madeUser(mode, wanted), constraint: mode === undefined ? '' : `impersonate:${mode}` }
+      return { user: buildUser(mode, wanted), constraint: mode === undefined ? '' : `impersonate:${mode}` }
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       first ??= error
@@ -119,7 +119,7 @@ function extraKey(encoded: string): string {
   }
 }
 
-function applies(mode: Mode, wanted: Wanted, asking: UserInfo): boolean {
+function applies(mode: Mode, wanted: Wanted, requester: UserInfo): boolean {
   const node = nodeOf(wanted.name)
   const account = accountOf(wanted.name)
   if (mode === 'user-info') return node === undefined && account === undefined
@@ -127,15 +127,15 @@ function applies(mode: Mode, wanted: Wanted, asking: UserInfo): boolean {
   if (mode === 'serviceaccount') return account !== undefined
   if (node === undefined) return false
   if (mode === 'arbitrary-node') return true
-  const own = asking.extra?.[NODE_NAME_EXTRA]
-  return accountOf(asking.name) !== undefined && own?.length === 1 && own[0] === node
+  const own = requester.extra?.[NODE_NAME_EXTRA]
+  return accountOf(requester.name) !== undefined && own?.length === 1 && own[0] === node
 }
 
 function checkIdentity(
   mode: Mode | undefined,
   wanted: Wanted,
   user: UserInfo,
-  allow: (asked: Attributes) => void,
+  allow: (attributes: Attributes) => void,
 ): void {
   const verb = mode === undefined ? 'impersonate' : `impersonate:${mode}`
   const group = mode === undefined ? '' : AUTHENTICATION
@@ -171,7 +171,7 @@ function each(
   mode: Mode | undefined,
   attributes: Attributes,
   names: readonly string[],
-  allow: (asked: Attributes) => void,
+  allow: (attributes: Attributes) => void,
 ): void {
   if (mode !== undefined && names.length >= MANY) {
     try {
@@ -192,7 +192,7 @@ function extraProblem(key: string, list: readonly string[]): string | undefined 
   return undefined
 }
 
-function madeUser(mode: Mode | undefined, wanted: Wanted): UserInfo {
+function buildUser(mode: Mode | undefined, wanted: Wanted): UserInfo {
   const account = accountOf(wanted.name)
   let groups = [...wanted.groups]
   if (mode !== undefined && nodeOf(wanted.name) !== undefined) groups = [NODES]

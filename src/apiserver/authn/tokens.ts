@@ -51,7 +51,7 @@ export class ServiceAccountTokens implements TokenSource {
   }
 
   /** @param wanted audiences of which the token must be for one. @default the API server's */
-  check(token: string, wanted: readonly string[] = this.audiences, notes?: TokenObserver): TokenResult {
+  check(token: string, wanted: readonly string[] = this.audiences, observer?: TokenObserver): TokenResult {
     const claims = this.#verified(token)
     if (typeof claims === 'string') return { problem: claims }
     const audiences = wanted.filter((audience) => claims.aud.includes(audience))
@@ -62,7 +62,7 @@ export class ServiceAccountTokens implements TokenSource {
     const now = this.#now() / 1000
     const problem = validateClaims(claims, this.objects, now)
     if (problem !== undefined) return { problem }
-    this.#track(claims, now, notes)
+    this.#track(claims, now, observer)
     return { user: userOf(claims), audiences }
   }
 
@@ -70,14 +70,14 @@ export class ServiceAccountTokens implements TokenSource {
   #track(
     { sub, 'kubernetes.io': { warnafter = 0 } }: TokenClaims,
     now: number,
-    notes: TokenObserver | undefined,
+    observer: TokenObserver | undefined,
   ): void {
     if (warnafter === 0) return
     const stale = now > warnafter
     this.#used?.(stale ? 'stale' : 'valid')
     if (!stale) return
     const late = Math.floor(now) - warnafter
-    notes?.annotate('authentication.k8s.io/stale-token', `subject: ${sub}, seconds after warning threshold: ${late}`)
+    observer?.annotate('authentication.k8s.io/stale-token', `subject: ${sub}, seconds after warning threshold: ${late}`)
   }
 
   /** Claims of a token that one of our keys signed; else why not. Everything that changes with time is checked by the caller. */

@@ -19,10 +19,10 @@ export function offeredProtocols(headers: Headers): readonly string[] {
 export function webSocketToken(headers: Headers): { readonly token: string } | 'wrong' | undefined {
   if (headers['upgrade']?.toLowerCase() !== 'websocket') return undefined
   const protocols = offered(headers)
-  const shown = protocols.filter((protocol) => protocol.startsWith(PREFIX))
-  if (shown.length === 0) return undefined
-  if (shown.length > 1) return 'wrong'
-  const encoded = shown[0]!.slice(PREFIX.length)
+  const presented = protocols.filter((protocol) => protocol.startsWith(PREFIX))
+  if (presented.length === 0) return undefined
+  if (presented.length > 1) return 'wrong'
+  const encoded = presented[0]!.slice(PREFIX.length)
   if (!/^[\w-]*$/.test(encoded) || encoded.length % 4 === 1) return 'wrong'
   const bytes = Buffer.from(encoded, 'base64url')
   if (bytes.length === 0) return undefined

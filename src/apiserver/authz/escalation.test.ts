@@ -106,8 +106,8 @@ describe('escalation', () => {
   })
 
   test('a missing role is named under the binding, as upstream does', async () => {
-    const asked = { resource: 'rolebindings', namespace: 'default', object: binding('Role', 'nosuch') } as const
-    assert.equal(await check(asked), '404 rolebindings.rbac.authorization.k8s.io "nosuch" not found')
+    const attributes = { resource: 'rolebindings', namespace: 'default', object: binding('Role', 'nosuch') } as const
+    assert.equal(await check(attributes), '404 rolebindings.rbac.authorization.k8s.io "nosuch" not found')
   })
 
   test('only finalizers and owners: nothing is granted', async () => {

@@ -46,7 +46,7 @@ function* checkRole(check: EscalationCheck): Steps<void> {
   if (resource === 'clusterroles' && (aggregates(object) || (old !== undefined && aggregates(old)))) {
     const held = check.source.rules(user, namespace).rules
     if ((yield* missingPermissions(held, everything)).length > 0) {
-      throw refused(check, 'must have cluster-admin privileges to use the aggregationRule')
+      throw forbiddenError(check, 'must have cluster-admin privileges to use the aggregationRule')
     }
   }
 }
@@ -85,15 +85,15 @@ function* confirm(check: EscalationCheck, wanted: readonly PolicyRule[]): Steps<
     lines.add(describeRule(rule))
   }
   yield undefined
-  const who = `user ${JSON.stringify(user.name)} (groups=${quotedList(user.groups)})`
+  const subject = `user ${JSON.stringify(user.name)} (groups=${quotedList(user.groups)})`
   const tail = problems.length === 0 ? '' : `; resolution errors: [${problems.join(' ')}]`
-  throw refused(
+  throw forbiddenError(
     check,
-    `${who} is attempting to grant RBAC permissions not currently held:\n${[...lines].sort().join('\n')}${tail}`,
+    `${subject} is attempting to grant RBAC permissions not currently held:\n${[...lines].sort().join('\n')}${tail}`,
   )
 }
 
-function refused(check: EscalationCheck, why: string): Error {
+function forbiddenError(check: EscalationCheck, why: string): Error {
   return errors.forbidden({ group: RBAC_GROUP, resource: check.resource }, check.object.metadata.name ?? '', why)
 }
 

@@ -18,13 +18,13 @@ export function forbiddenMessage(attributes: Attributes): string {
 }
 
 function rawMessage(attributes: Attributes): string {
-  const who = `User ${JSON.stringify(attributes.user.name)} cannot ${attributes.verb}`
-  if (attributes.resource === undefined) return `${who} path ${JSON.stringify(attributes.path ?? '')}`
+  const subject = `User ${JSON.stringify(attributes.user.name)} cannot ${attributes.verb}`
+  if (attributes.resource === undefined) return `${subject} path ${JSON.stringify(attributes.path ?? '')}`
   const subresource = attributes.subresource ?? ''
   const resource = subresource === '' ? attributes.resource : `${attributes.resource}/${subresource}`
   const namespace = attributes.namespace ?? ''
   const where = namespace === '' ? 'at the cluster scope' : `in the namespace ${JSON.stringify(namespace)}`
-  return `${who} resource ${JSON.stringify(resource)} in API group ${JSON.stringify(attributes.group ?? '')} ${where}`
+  return `${subject} resource ${JSON.stringify(resource)} in API group ${JSON.stringify(attributes.group ?? '')} ${where}`
 }
 
 function escaped(text: string): string {

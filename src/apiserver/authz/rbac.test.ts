@@ -11,8 +11,8 @@ import { rbacAuthorizer } from './rbac.ts'
 const user = (name: string, ...groups: string[]): UserInfo => ({ name, groups: [...groups, 'system:authenticated'] })
 const bob = user('bob', 'devs')
 const account = user('system:serviceaccount:web:app', 'system:serviceaccounts', 'system:serviceaccounts:web')
-const pods = (who: UserInfo, verb: string, rest: Partial<Attributes> = {}): Attributes => ({
-  user: who,
+const pods = (subject: UserInfo, verb: string, rest: Partial<Attributes> = {}): Attributes => ({
+  user: subject,
   verb,
   group: '',
   version: 'v1',
@@ -60,9 +60,9 @@ describe('RBAC', () => {
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:discovery" of ClusterRole "system:discovery" to Group "system:authenticated"',
     })
-    const nobody: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] }
-    assert.equal(authorizer.authorize({ user: nobody, verb: 'get', path: '/livez' }).allowed, true)
-    assert.equal(authorizer.authorize({ user: nobody, verb: 'get', path: '/api' }).allowed, false)
+    const anonymous: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] }
+    assert.equal(authorizer.authorize({ user: anonymous, verb: 'get', path: '/livez' }).allowed, true)
+    assert.equal(authorizer.authorize({ user: anonymous, verb: 'get', path: '/api' }).allowed, false)
     assert.deepEqual(authorizer.authorize(pods(bob, 'get')), { allowed: false, reason: '' })
     const scheduler = user('system:kube-scheduler')
     assert.equal(authorizer.authorize(pods(scheduler, 'create', { subresource: 'binding' })).allowed, true)

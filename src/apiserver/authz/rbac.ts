@@ -138,8 +138,8 @@ function describe(binding: Binding, at: number): string {
   const { name, namespace, roleRef } = binding
   const which = namespace === '' ? `ClusterRoleBinding ${quote(name)}` : `RoleBinding ${quote(`${name}/${namespace}`)}`
   const subject = binding.subjects[at]!
-  const home = subject.namespace === undefined || subject.namespace === '' ? namespace : subject.namespace
-  const whom = subject.kind === 'ServiceAccount' ? `${subject.name}/${home}` : subject.name
+  const subjectNamespace = subject.namespace === undefined || subject.namespace === '' ? namespace : subject.namespace
+  const whom = subject.kind === 'ServiceAccount' ? `${subject.name}/${subjectNamespace}` : subject.name
   return `${which} of ${roleRef.kind} ${quote(roleRef.name)} to ${subject.kind} ${quote(whom)}`
 }
 

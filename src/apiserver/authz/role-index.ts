@@ -132,8 +132,8 @@ function subjectKey(subject: Subject, namespace: string): string | undefined {
   if (subject.kind === 'User') return `u:${subject.name}`
   if (subject.kind === 'Group') return `g:${subject.name}`
   if (subject.kind !== 'ServiceAccount') return undefined
-  const home = subject.namespace === undefined || subject.namespace === '' ? namespace : subject.namespace
-  return home === '' ? undefined : `u:system:serviceaccount:${home}:${subject.name}`
+  const subjectNamespace = subject.namespace === undefined || subject.namespace === '' ? namespace : subject.namespace
+  return subjectNamespace === '' ? undefined : `u:system:serviceaccount:${subjectNamespace}:${subject.name}`
 }
 
 /** Position of the first subject of the binding that is the user, -1 if none is. */

@@ -36,7 +36,7 @@ export function bootstrapEntries(options: BootstrapOptions = {}): readonly BaseE
   let entries = cache.get(cidr)
   if (entries === undefined) {
     if (cache.size >= CACHED_CIDRS) cache.clear()
-    cache.set(cidr, (entries = make(cidr)))
+    cache.set(cidr, (entries = build(cidr)))
   }
   return entries
 }
@@ -53,7 +53,7 @@ export function bootstrapUid(seed: string, key: string): string {
 let shared: readonly BaseEntry[] | undefined
 
 /** All but the service CIDR is the same in every cluster. */
-function make(cidr: string): readonly BaseEntry[] {
+function build(cidr: string): readonly BaseEntry[] {
   shared ??= [
     ...keyed('core/namespaces/', namespaces()),
     ...keyed('core/configmaps/kube-system', [tokenTracking()]),

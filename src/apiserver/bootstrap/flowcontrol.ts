@@ -8,15 +8,15 @@ const everything = { resourceRules: [everyResource], nonResourceRules: [{ verbs:
 const group = (name: string): object => ({ kind: 'Group', group: { name } })
 const user = (name: string): object => ({ kind: 'User', user: { name } })
 const systemAccounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } }
-const everybody = [group('system:unauthenticated'), group('system:authenticated')]
+const allUsers = [group('system:unauthenticated'), group('system:authenticated')]
 
 /** name, priority level, precedence, distinguisher ('' for none), subjects, rules */
 type SchemaFacts = readonly [string, string, number, '' | 'ByUser' | 'ByNamespace', readonly object[], object]
 
 const schemas: readonly SchemaFacts[] = [
-  ['catch-all', 'catch-all', 10000, 'ByUser', everybody, everything],
+  ['catch-all', 'catch-all', 10000, 'ByUser', allUsers, everything],
   ['exempt', 'exempt', 1, '', [group('system:masters')], everything],
-  ['global-default', 'global-default', 9900, 'ByUser', everybody, everything],
+  ['global-default', 'global-default', 9900, 'ByUser', allUsers, everything],
   [
     'kube-controller-manager',
     'workload-high',
@@ -32,7 +32,7 @@ const schemas: readonly SchemaFacts[] = [
     'exempt',
     2,
     '',
-    everybody,
+    allUsers,
     { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] },
   ],
   ['service-accounts', 'workload-low', 9000, 'ByUser', [group('system:serviceaccounts')], everything],
@@ -87,7 +87,7 @@ const metadata = (name: string): KubeObject['metadata'] => ({
 
 /** @param time the value to use for the cluster's creation time */
 export function flowSchemas(time: string): KubeObject[] {
-  return schemas.map(([name, level, matchingPrecedence, by, subjects, asked]) => ({
+  return schemas.map(([name, level, matchingPrecedence, by, subjects, permissions]) => ({
     kind: 'FlowSchema',
     apiVersion,
     metadata: metadata(name),
@@ -95,7 +95,7 @@ export function flowSchemas(time: string): KubeObject[] {
       priorityLevelConfiguration: { name: level },
       matchingPrecedence,
       ...(by !== '' && { distinguisherMethod: { type: by } }),
-      rules: [{ subjects, ...asked }],
+      rules: [{ subjects, ...permissions }],
     },
     status: {
       conditions: [

@@ -10,14 +10,14 @@ const AGGREGATE = 'rbac.authorization.k8s.io/aggregate-to-'
 const CONTROLLER = 'system:controller:'
 const apiVersion = `${RBAC_GROUP}/v1`
 
-let made: readonly KeyedObject[] | undefined
+let cached: readonly KeyedObject[] | undefined
 
 /** Shared: never mutate. Aggregated roles hold their rules already. */
 export function rbacObjects(): readonly KeyedObject[] {
-  return (made ??= make())
+  return (cached ??= build())
 }
 
-function make(): readonly KeyedObject[] {
+function build(): readonly KeyedObject[] {
   const cluster = clusterRoles.map(roleObject)
   fillAggregates(cluster)
   const controllers = clusterRoles

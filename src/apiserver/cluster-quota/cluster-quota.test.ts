@@ -8,7 +8,7 @@ import type { ClusterQuota } from './contract.ts'
 import { QuotaLedger } from './ledger.ts'
 import { QuotaView } from './view.ts'
 
-async function limited(allowance: ClusterQuota): Promise<{ cluster: TestCluster; ledger: QuotaLedger }> {
+async function limited(quota: ClusterQuota): Promise<{ cluster: TestCluster; ledger: QuotaLedger }> {
   const range = await memoryStore().open('test')
   const ledger = new QuotaLedger(range)
   const cluster = await testCluster({ range, plugins: defaultPlugins({ ledger }) })
@@ -16,11 +16,11 @@ async function limited(allowance: ClusterQuota): Promise<{ cluster: TestCluster;
     await cluster.create('v1/namespaces', { metadata: { name } })
     await cluster.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: name } })
   }
-  ledger.set(allowance)
+  ledger.set(quota)
   return { cluster, ledger }
 }
 
-const asking = (cpu: string, more: object = {}): object => ({
+const requesting = (cpu: string, more: object = {}): object => ({
   containers: [{ name: 'main', image: 'nginx', resources: { requests: { cpu } } }],
   ...more,
 })
@@ -28,12 +28,12 @@ const asking = (cpu: string, more: object = {}): object => ({
 test('writers of several namespaces together get what is allowed, and not one more', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '20', 'requests.cpu': '1' } })
   const all = Array.from({ length: 150 }, (_, i) =>
-    captureStatusError(cluster.create('v1/pods', pod(`p${i}`, ['a', 'b', 'c'][i % 3]!, asking('100m')))),
+    captureStatusError(cluster.create('v1/pods', pod(`p${i}`, ['a', 'b', 'c'][i % 3]!, requesting('100m')))),
   )
-  const answers = await Promise.all(all)
-  assert.equal(answers.filter((one) => one === 'no error').length, 10)
+  const results = await Promise.all(all)
+  assert.equal(results.filter((one) => one === 'no error').length, 10)
   assert.deepEqual(ledger.used, { pods: '10', 'requests.cpu': '1' })
-  const why = answers.find((one) => one !== 'no error')!
+  const why = results.find((one) => one !== 'no error')!
   assert.match(
     why,
     /^403 Forbidden: pods "p\d+" is forbidden: exceeded quota: tenantry, requested: requests.cpu=100m, used: requests.cpu=1, limited: requests.cpu=1$/,
@@ -68,13 +68,13 @@ test('the overhead of a runtime class comes from the host, also for pods without
   const overheads = { kata: { cpu: '250m' }, gvisor: { cpu: '50m' } }
   const { cluster, ledger } = await limited({ quota: { 'requests.cpu': '10' }, runtimeClass: 'gvisor', overheads })
   await cluster.create('node.k8s.io/v1/runtimeclasses', { metadata: { name: 'kata' }, handler: 'cheap' })
-  await cluster.create('v1/pods', pod('one', 'a', asking('1')))
+  await cluster.create('v1/pods', pod('one', 'a', requesting('1')))
   assert.equal(ledger.used['requests.cpu'], '1050m')
-  await cluster.create('v1/pods', pod('two', 'a', asking('1', { runtimeClassName: 'kata' })))
+  await cluster.create('v1/pods', pod('two', 'a', requesting('1', { runtimeClassName: 'kata' })))
   assert.equal(ledger.used['requests.cpu'], '2300m')
   // The host decides which runtime the pod gets.
   await cluster.create('node.k8s.io/v1/runtimeclasses', { metadata: { name: 'own' }, handler: 'cheap' })
-  await cluster.create('v1/pods', pod('three', 'a', asking('1', { runtimeClassName: 'own' })))
+  await cluster.create('v1/pods', pod('three', 'a', requesting('1', { runtimeClassName: 'own' })))
   assert.equal(ledger.used['requests.cpu'], '3550m')
 })
 
@@ -132,7 +132,7 @@ test('what is used is shown as a quota, which is put right and decides nothing',
   const fail = (error: unknown): void => assert.fail(String(error))
   const view = new QuotaView({ range, ledger, clock, uuid: () => 'a-uid', onError: fail })
   const target = cluster.target('v1/resourcequotas', 'default', 'tenantry')
-  const shown = async () => {
+  const readQuota = async () => {
     for (let run = due; run !== undefined; run = due) {
       due = undefined
       run()
@@ -141,26 +141,29 @@ test('what is used is shown as a quota, which is put right and decides nothing',
     const entry = range.get('core/resourcequotas/default/tenantry')
     return entry && objectOf(entry)
   }
-  assert.equal(await shown(), undefined)
+  assert.equal(await readQuota(), undefined)
   ledger.set({ quota: { pods: '1' } })
   await cluster.create('v1/pods', pod('one', 'kube-system'))
-  assert.deepEqual((await shown())!['status'], { hard: { pods: '1' }, used: { pods: '1' } })
+  assert.deepEqual((await readQuota())!['status'], { hard: { pods: '1' }, used: { pods: '1' } })
   await cluster.api.patch(call, target, 'merge', { spec: { hard: { pods: '100', secrets: '0' } } })
   await cluster.create('v1/secrets', { metadata: { name: 's', namespace: 'default' } })
-  assert.deepEqual((await shown())!['spec'], { hard: { pods: '1' } })
+  assert.deepEqual((await readQuota())!['spec'], { hard: { pods: '1' } })
   ledger.set({})
-  assert.equal(await shown(), undefined)
+  assert.equal(await readQuota(), undefined)
   await cluster.create('v1/resourcequotas', { metadata: { name: 'tenantry', namespace: 'default' }, spec: { hard: { pods: '7' } } }) // prettier-ignore
   ledger.set({ quota: { pods: '1' } })
-  assert.deepEqual((await shown())!['spec'], { hard: { pods: '7' } }, "the users' own")
+  assert.deepEqual((await readQuota())!['spec'], { hard: { pods: '7' } }, "the users' own")
   view.stop()
 })
 
 test('limits hold in every namespace, and fill in what pods leave out', async () => {
   const limits = [{ type: 'Container', default: { memory: '64Mi' }, defaultRequest: { memory: '32Mi' }, max: { memory: '1Gi' } }] // prettier-ignore
   const { cluster } = await limited({ quota: { 'limits.memory': '1Gi' }, limits })
-  const made = await cluster.create('v1/pods', pod('one', 'b'))
-  assert.deepEqual(made['spec'].containers[0].resources, { limits: { memory: '64Mi' }, requests: { memory: '32Mi' } })
+  const created = await cluster.create('v1/pods', pod('one', 'b'))
+  assert.deepEqual(created['spec'].containers[0].resources, {
+    limits: { memory: '64Mi' },
+    requests: { memory: '32Mi' },
+  })
   const containers = [{ name: 'main', image: 'nginx', resources: { limits: { memory: '2Gi' } } }]
   assert.match(
     await captureStatusError(cluster.create('v1/pods', pod('two', 'c', { containers }))),

@@ -19,7 +19,7 @@ export class QuotaLedger {
   readonly #tallies = new Map<string, UsageCounter>()
   /** Stop the watches on volumes and contents, whose retention changes the usage. */
   readonly #unwatch: (() => void)[] = []
-  #allowance: ClusterQuota = {}
+  #quota: ClusterQuota = {}
   #changed: () => void = () => undefined
 
   readonly #mixed: boolean
@@ -36,22 +36,22 @@ export class QuotaLedger {
   }
 
   get quota(): Amounts | undefined {
-    return this.#tallies.size === 0 ? undefined : this.#allowance.quota
+    return this.#tallies.size === 0 ? undefined : this.#quota.quota
   }
 
   get limits(): ClusterQuota['limits'] {
-    return this.#allowance.limits
+    return this.#quota.limits
   }
 
   /** Replaces the quota. */
-  set(allowance: ClusterQuota = {}): void {
-    const { limits: _, ...before } = this.#allowance
-    const { limits: __, ...after } = allowance
-    this.#allowance = allowance
+  set(quota: ClusterQuota = {}): void {
+    const { limits: _, ...before } = this.#quota
+    const { limits: __, ...after } = quota
+    this.#quota = quota
     if (equalJson(before, after)) return
     const open = new Map([...this.#tallies].map(([prefix, tally]) => [prefix, [...tally.inFlight]]))
     this.close()
-    const names = Object.keys(allowance.quota ?? {})
+    const names = Object.keys(quota.quota ?? {})
     const counted = names.flatMap((name) => countedBy(name) ?? [])
     for (const { group, resource } of [...MEASURED, ...counted]) {
       const prefix = prefixOf(group, resource)
@@ -75,7 +75,7 @@ export class QuotaLedger {
   #evaluatorOf(group: string, resource: string): Evaluator | undefined {
     const evaluator = evaluatorFor(group, resource)
     if (evaluator === undefined || group !== '' || resource !== 'pods') return evaluator
-    const { runtimeClass, overheads = {} } = this.#allowance
+    const { runtimeClass, overheads = {} } = this.#quota
     const most = mostOf(Object.values(overheads))
     return {
       ...evaluator,
@@ -95,7 +95,7 @@ export class QuotaLedger {
   }
 
   /** Returns the quota error message if the write must be rejected. */
-  refusal({ resource, subresource, object, old }: AdmissionRequest): string | undefined {
+  rejectionOf({ resource, subresource, object, old }: AdmissionRequest): string | undefined {
     const tally = this.#tallies.get(resource.prefix)
     if (tally?.evaluator.charges(subresource, object, old) !== true) return undefined
     const { evaluator } = tally
@@ -104,10 +104,10 @@ export class QuotaLedger {
       if (equalJson(written(evaluator.usage(object, ANY_TIME)), written(evaluator.usage(old, ANY_TIME))))
         return undefined
     const judge = (used: Quantities): string | undefined => {
-      const status = { hard: this.#allowance.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
+      const status = { hard: this.#quota.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
       const quota: KubeObject = { metadata: { name: CLUSTER_QUOTA_NAME }, status }
       const result = charge([quota], tally.evaluator, object, old, ANY_TIME)
-      return 'refused' in result ? result.refused : undefined
+      return 'rejected' in result ? result.rejected : undefined
     }
     return judge(tally.most) && judge(tally.exact)
   }

@@ -9,7 +9,7 @@ const SUBRESOURCES = new Set(['', 'resize', 'status'])
 
 export function clusterQuotaPlugin(ledger: QuotaLedger): AdmissionPlugin {
   const judge = (request: AdmissionRequest): void => {
-    const why = ledger.refusal(request)
+    const why = ledger.rejectionOf(request)
     if (why !== undefined) throw admissionDenied(request, why)
   }
   return {

@@ -8,7 +8,7 @@ import { objectOf } from '../contract.ts'
 
 /** Number of objects that are counted per event-loop tick. */
 const SLICE = 100
-const NOBODY: KubeObject = { metadata: {} }
+const EMPTY_OBJECT: KubeObject = { metadata: {} }
 const ZERO = quantityOf(0)
 const NOTHING: Quantities = new Map()
 /** A terminating pod counts until it is gone, so usage is evaluated at a time before any deletion deadline. */
@@ -77,7 +77,7 @@ export class UsageCounter {
   }
 
   #usage(entry: Entry): Quantities {
-    return this.evaluator.usage(this.evaluator.alike === true ? NOBODY : objectOf(entry), ANY_TIME)
+    return this.evaluator.usage(this.evaluator.alike === true ? EMPTY_OBJECT : objectOf(entry), ANY_TIME)
   }
 
   /** Records that a write of this object was admitted and starts in this tick. */

@@ -40,9 +40,9 @@ test('messages go to their channels, in pieces as they come', async () => {
     const { there, heard, sent } = started()
     for (let at = 0; at < frames.length; at += size) there.write(Buffer.from(frames.subarray(at, at + size)))
     await settle()
-    const said = (channel: number) =>
+    const textOn = (channel: number) =>
       heard.flatMap((each) => (each.startsWith(`${channel}: `) ? [each.slice(3)] : [])).join('')
-    assert.deepEqual([said(0), said(4), heard.at(-1)], ['abc', 'de', '0 ended'], `pieces of ${size}`)
+    assert.deepEqual([textOn(0), textOn(4), heard.at(-1)], ['abc', 'de', '0 ended'], `pieces of ${size}`)
     assert.equal(sent().toString('latin1'), 'head\n\x8a\x04ping')
   }
 })

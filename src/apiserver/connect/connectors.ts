@@ -44,7 +44,7 @@ export interface ConnectorOptions extends ProxyContext {
  * pods, because those could point anywhere in the host's network. Only pod endpoints of kubelets are requested.
  */
 export function createConnectors(options: ConnectorOptions): Readonly<Record<string, Connector>> {
-  const { objects, random, elsewhere } = options
+  const { objects, random, elsewhere: hostPods } = options
   const command = (verb: 'exec' | 'attach') => (connection: Connection) => stream(options, connection, verb)
   return {
     'pods/log': ({ reply, target: { namespace, name }, query }) =>
@@ -56,37 +56,41 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
       const { namespace, name: id } = connection.target
       const { scheme, name, port } = split(id, 'pod')
       const pod = podOf(objects, namespace, name)
-      if (elsewhere !== undefined && !isHere(options, pod)) {
-        const there = { ...pod, status: { podIPs: [{ ip: await elsewhere.address(pod) }] } }
+      if (hostPods !== undefined && !isHere(options, pod)) {
+        const there = { ...pod, status: { podIPs: [{ ip: await hostPods.address(pod) }] } }
         return proxy(options, connection, { place: resolvePodLocation(there, scheme || 'http', port), node: '' })
       }
       const there = { place: resolvePodLocation(pod, scheme || 'http', port), node: nodeNameOf(pod) }
       const { place, node } = ofPod(objects, there)
-      return proxy(options, connection, { place: { ...place, tunnelled: elsewhere !== undefined }, node })
+      return proxy(options, connection, { place: { ...place, tunnelled: hostPods !== undefined }, node })
     },
     'services/proxy': async (connection) => {
       const { namespace, name: id } = connection.target
       const { scheme, name, port } = split(id, 'service')
-      if (elsewhere !== undefined) {
-        const asked = { scheme: scheme || 'http', name, port } as const
+      if (hostPods !== undefined) {
+        const requested = { scheme: scheme || 'http', name, port } as const
         return proxy(options, connection, {
-          place: await resolveServiceOnHost(elsewhere, objects, namespace, asked),
+          place: await resolveServiceOnHost(hostPods, objects, namespace, requested),
           node: '',
         })
       }
-      const asked = { scheme: scheme || 'http', name, port } as const
-      return proxy(options, connection, ofPod(objects, resolveServiceLocation(objects, namespace, asked, random)))
+      const requestedValue = { scheme: scheme || 'http', name, port } as const
+      return proxy(
+        options,
+        connection,
+        ofPod(objects, resolveServiceLocation(objects, namespace, requestedValue, random)),
+      )
     },
     'nodes/proxy': async (connection) => {
       const { scheme, name, port } = split(connection.target.name, 'node')
       const node = nodeOf(objects, name)
       // They are another cluster's, whose kubelets would do more than its pods may.
-      if (elsewhere !== undefined && (options.mixed !== true || isMirroredNode(node)))
+      if (hostPods !== undefined && (options.mixed !== true || isMirroredNode(node)))
         throw errors.serviceUnavailable(`error trying to reach service: ${NOT_HERE}`)
       const kubelet = resolveKubeletLocation(node)
       const own = port === '' || port === kubelet.port
       const other: ConnectLocation = { ...kubelet, scheme: scheme || 'http', port, kubelet: false, on: undefined }
-      const place = { ...(own ? kubelet : other), vetted: true, tunnelled: elsewhere !== undefined }
+      const place = { ...(own ? kubelet : other), vetted: true, tunnelled: hostPods !== undefined }
       return proxy(options, connection, { place, node: name })
     },
   }
@@ -124,35 +128,41 @@ function nodeOf(objects: ObjectLookup, name: string): KubeObject {
 
 function proxy(
   options: ConnectorOptions,
-  { reply, options: asked, path }: Connection,
+  { reply, options: requested, path }: Connection,
   { place, node }: OnNode,
 ): Promise<void> {
   const absent = options.absent?.(options.objects.node(node))
   if (absent !== undefined) throw errors.serviceUnavailable(`error trying to reach service: ${absent}`)
-  return forwardRequest(options, { reply, place, path: joinPath(String(asked['path'] ?? '')), query: '', asked: path })
+  return forwardRequest(options, {
+    reply,
+    place,
+    path: joinPath(String(requested['path'] ?? '')),
+    query: '',
+    asked: path,
+  })
 }
 
 async function stream(
   options: ConnectorOptions,
-  { reply, target: { namespace, name }, options: asked }: Connection,
+  { reply, target: { namespace, name }, options: requested }: Connection,
   verb: 'exec' | 'attach' | 'portForward',
 ): Promise<void> {
   const { objects } = options
   const { exchange } = reply
   const pod = podOf(objects, namespace, name)
-  const container = verb === 'portForward' ? undefined : containerOf(pod, asked['container'] as string | undefined)
+  const container = verb === 'portForward' ? undefined : containerOf(pod, requested['container'] as string | undefined)
   const nodeName = nodeNameOf(pod)
   if (nodeName === '') throw errors.badRequest(`pod ${name} does not have a host assigned`)
   if (options.elsewhere !== undefined && !isHere(options, pod)) {
     if (!isUpgradeRequest(exchange)) throw errors.badRequest('Upgrade request required')
-    return options.elsewhere.stream(pod, buildStreamPath(asked, verb.toLowerCase(), container), reply)
+    return options.elsewhere.stream(pod, buildStreamPath(requested, verb.toLowerCase(), container), reply)
   }
   const node = objects.node(nodeName)
   // Upstream names the resource of the request.
   if (node === undefined) throw errors.notFound({ group: '', resource: 'pods' }, nodeName)
   const place = resolveKubeletLocation(node)
   const path = `/${[verb, namespace, name, ...(container === undefined ? [] : [container])].join('/')}`
-  const query = streamQuery(asked, verb)
+  const query = streamQuery(requested, verb)
   if (!isUpgradeRequest(exchange)) throw errors.badRequest('Upgrade request required')
   const dial = (signal: AbortSignal) => async () => {
     const absent = options.absent?.(node)
@@ -164,7 +174,7 @@ async function stream(
   if (translated && verb === 'portForward' && offersTunnel(reply))
     return withConnection(exchange, (signal) => tunnelSpdy(reply, target, dial(signal), signal))
   if (translated && verb !== 'portForward' && offeredProtocols(exchange.headers).includes(PROTOCOL)) {
-    const streams = asked as StreamOptions
+    const streams = requested as StreamOptions
     const origin = `https://${hostOf(place)}`
     return withConnection(exchange, (signal) =>
       translateToSpdy({ reply, target, origin, streams, signal, dial: dial(signal) }),
@@ -176,17 +186,17 @@ async function stream(
 }
 
 /** Encodes the kubelet request as Go's encoder does. */
-function streamQuery(asked: KubeObject, verb: 'exec' | 'attach' | 'portForward'): string {
+function streamQuery(requested: KubeObject, verb: 'exec' | 'attach' | 'portForward'): string {
   const pairs: [string, string][] = []
   if (verb === 'portForward') {
-    const ports = (asked['ports'] ?? []) as number[]
+    const ports = (requested['ports'] ?? []) as number[]
     if (ports.length > 0) pairs.push(['port', ports.join(',')])
   } else {
-    for (const word of (verb === 'exec' ? (asked['command'] ?? []) : []) as string[]) pairs.push(['command', word])
-    if (asked['stderr'] === true) pairs.push(['error', '1'])
-    if (asked['stdin'] === true) pairs.push(['input', '1'])
-    if (asked['stdout'] === true) pairs.push(['output', '1'])
-    if (asked['tty'] === true) pairs.push(['tty', '1'])
+    for (const word of (verb === 'exec' ? (requested['command'] ?? []) : []) as string[]) pairs.push(['command', word])
+    if (requested['stderr'] === true) pairs.push(['error', '1'])
+    if (requested['stdin'] === true) pairs.push(['input', '1'])
+    if (requested['stdout'] === true) pairs.push(['output', '1'])
+    if (requested['tty'] === true) pairs.push(['tty', '1'])
   }
   return new URLSearchParams(pairs).toString()
 }

@@ -52,9 +52,9 @@ export async function resolveServiceOnHost(
 }
 
 /** The path and query for the host's API server that correspond to this request. */
-export function buildStreamPath(asked: KubeObject, subresource: string, container: string | undefined): string {
+export function buildStreamPath(requested: KubeObject, subresource: string, container: string | undefined): string {
   const pairs: [string, string][] = container === undefined ? [] : [['container', container]]
-  for (const [name, value] of Object.entries(asked)) {
+  for (const [name, value] of Object.entries(requested)) {
     if (['kind', 'apiVersion', 'metadata', 'container'].includes(name)) continue
     for (const each of Array.isArray(value) ? value : [value]) pairs.push([name, String(each)])
   }

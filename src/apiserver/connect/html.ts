@@ -87,9 +87,9 @@ export class HtmlRewriter {
         at += tag[0].length
         continue
       }
-      const begins = /^<(?:$|!-?$|[A-Za-z])/.test(window)
-      if (begins && window.length < LONGEST) break
-      const passed = begins ? window : '<'
+      const startsTag = /^<(?:$|!-?$|[A-Za-z])/.test(window)
+      if (startsTag && window.length < LONGEST) break
+      const passed = startsTag ? window : '<'
       out += passed
       at += passed.length
     }

@@ -85,13 +85,13 @@ export const nodeNameOf = (pod: KubeObject): string => (pod['spec'] as PodSpec |
  * The container that is meant: the only one when none is named.
  * @throws StatusError 400
  */
-export function containerOf(pod: KubeObject, asked: string | undefined): string {
+export function containerOf(pod: KubeObject, requested: string | undefined): string {
   const { containers = [], initContainers = [], ephemeralContainers = [] } = (pod['spec'] ?? {}) as PodSpec
   const names = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name)
   const pod_ = pod.metadata.name!
-  if (asked !== undefined && asked !== '') {
-    if (names.includes(asked)) return asked
-    throw errors.badRequest(`container ${asked} is not valid for pod ${pod_}`)
+  if (requested !== undefined && requested !== '') {
+    if (names.includes(requested)) return requested
+    throw errors.badRequest(`container ${requested} is not valid for pod ${pod_}`)
   }
   if (containers.length === 1) return containers[0]!.name
   const choice = containers.length === 0 ? '' : `, choose one of: [${names.join(' ')}]`

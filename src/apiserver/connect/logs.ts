@@ -50,7 +50,7 @@ export async function serveLog(
   source: LogSource,
   { reply, namespace, name, query }: { reply: Reply; namespace: string; name: string; query: Query },
 ): Promise<void> {
-  const asked = logOptions(query, name)
+  const requested = logOptions(query, name)
   const pod = objects.pod(namespace, name)
   if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, name)
   const container = containerOf(pod, query.get('container'))
@@ -58,12 +58,12 @@ export async function serveLog(
   if (nodeName === '') return reply.bare(204)
   const node = objects.node(nodeName)
   await withConnection(reply.exchange, async (signal) => {
-    const log = await source(pod, { container, ...asked }, node, signal)
+    const log = await source(pod, { container, ...requested }, node, signal)
     if (log !== undefined) return sendLog(log, reply)
     // Upstream names the resource of the request.
     if (node === undefined) throw errors.notFound({ group: '', resource: 'pods' }, nodeName)
     const path = escapePath(`/containerLogs/${namespace}/${name}/${container}`)
-    const text = kubeletQuery(asked)
+    const text = kubeletQuery(requested)
     await stream(proxying, reply, {
       place: resolveKubeletLocation(node),
       target: text === '' ? path : `${path}?${text}`,
@@ -122,11 +122,11 @@ async function stream(proxying: ProxyContext, reply: Reply, { place, target, nam
   if (statusCode >= 200 && statusCode <= 206) {
     return sendLog(response, reply)
   }
-  throw refusal(statusCode, await readTextUpTo(response, MAX_REFUSAL), name)
+  throw toStatusError(statusCode, await readTextUpTo(response, MAX_ERROR_BODY_BYTES), name)
 }
 
 /** Maximum bytes of a kubelet's error body that are reported. */
-const MAX_REFUSAL = 50_000
+const MAX_ERROR_BODY_BYTES = 50_000
 
 /** By status code: the reason, and the message that replaces the kubelet's. */
 const REFUSALS: Readonly<Record<number, readonly [string, string]>> = {
@@ -144,16 +144,16 @@ const REFUSALS: Readonly<Record<number, readonly [string, string]>> = {
 }
 
 /** Converts a kubelet's error response as upstream does. */
-function refusal(code: number, text: string, name: string): StatusError {
+function toStatusError(code: number, text: string, name: string): StatusError {
   if (code === 500) return errors.internal(text)
   if (code === 400) return errors.badRequest(text)
-  const [reason, told] = refusalOf(code, text)
+  const [reason, detail] = describeError(code, text)
   const status: Status = {
     kind: 'Status',
     apiVersion: 'v1',
     metadata: {},
     status: 'Failure',
-    message: `${told} ( pods/log ${name})`,
+    message: `${detail} ( pods/log ${name})`,
     ...(reason !== '' && { reason }),
     details: { name, kind: 'pods/log' },
     code,
@@ -161,7 +161,7 @@ function refusal(code: number, text: string, name: string): StatusError {
   return new StatusError(status)
 }
 
-function refusalOf(code: number, text: string): readonly [string, string] {
+function describeError(code: number, text: string): readonly [string, string] {
   if (code === 403) return ['Forbidden', text]
   const known = REFUSALS[code]
   if (known !== undefined) return known
@@ -213,10 +213,10 @@ function timeOf(text: string | undefined): string | undefined {
 }
 
 /** In the order of Go's encoder: by name. */
-function kubeletQuery(asked: Omit<LogQuery, 'container'>): string {
+function kubeletQuery(requested: Omit<LogQuery, 'container'>): string {
   const out = new URLSearchParams()
-  for (const name of Object.keys(asked).sort() as (keyof typeof asked)[]) {
-    const value = asked[name]
+  for (const name of Object.keys(requested).sort() as (keyof typeof requested)[]) {
+    const value = requested[name]
     if (value !== undefined && value !== false) out.set(name, String(value))
   }
   return out.toString()

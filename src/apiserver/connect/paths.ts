@@ -35,10 +35,10 @@ export interface Mount {
 const URL_PARTS = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(.*)$/s
 
 /** Rewrites a URL in a response to go through the proxy. Other hosts and relative paths are unchanged. */
-export function throughProxy(reference: string, { prefix, source, asked }: Mount): string {
+export function throughProxy(reference: string, { prefix, source, asked: requested }: Mount): string {
   const [, scheme, host = '', path = '', rest = ''] = URL_PARTS.exec(reference) ?? []
-  const elsewhere = host !== '' && host !== source && host !== asked
-  if (elsewhere || !path.startsWith('/')) return reference
-  const start = host !== '' && host === asked ? `${scheme === undefined ? '' : `${scheme}:`}//${host}` : ''
+  const isExternal = host !== '' && host !== source && host !== requested
+  if (isExternal || !path.startsWith('/')) return reference
+  const start = host !== '' && host === requested ? `${scheme === undefined ? '' : `${scheme}:`}//${host}` : ''
   return `${start}${path.startsWith(prefix) ? path : joinPath(prefix, path)}${rest}`
 }

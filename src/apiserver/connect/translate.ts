@@ -89,14 +89,14 @@ async function connect(dial: () => Promise<Duplex>, target: string, origin: stri
     if (text.length > MAX_STATUS) break
   }
   response.destroy()
-  throw new Error(`unable to upgrade connection: ${refusal(text)}`)
+  throw new Error(`unable to upgrade connection: ${errorMessageOf(text)}`)
 }
 
-function refusal(text: string): string {
+function errorMessageOf(text: string): string {
   try {
     const { message = '', error = '' } = parseJson(text) as { message?: unknown; error?: unknown }
-    const told = [message, error].find((each) => typeof each === 'string' && each.trim() !== '')
-    if (typeof told === 'string') return told.trim()
+    const detail = [message, error].find((each) => typeof each === 'string' && each.trim() !== '')
+    if (typeof detail === 'string') return detail.trim()
   } catch {
     // The body is reported verbatim.
   }
@@ -115,7 +115,7 @@ class Session {
   /** Channels by stream. */
   readonly #output = new Map<number, number>()
   readonly #open = new Set<number>()
-  readonly #told: Buffer[] = []
+  readonly #errorChunks: Buffer[] = []
   #size = 0
   #resolve: (status: Partial<Status>) => void
 
@@ -159,34 +159,34 @@ class Session {
     if (channel !== undefined) {
       if (!this.#channels.write(channel, piece)) this.#spdy.pause()
     } else if (stream === this.#error && this.#size < MAX_STATUS) {
-      this.#told.push(Buffer.from(piece))
+      this.#errorChunks.push(Buffer.from(piece))
       this.#size += piece.length
     }
   }
 
   #serverEnded(stream: number): void {
     if (this.#open.delete(stream) && this.#open.size === 0)
-      this.#resolve(resultOf(Buffer.concat(this.#told).toString()))
+      this.#resolve(resultOf(Buffer.concat(this.#errorChunks).toString()))
   }
 
   #broken(): void {
     if (this.#open.size === 0) return
     // A received status is more informative than the connection closing after it.
-    const told = Buffer.concat(this.#told).toString()
+    const detail = Buffer.concat(this.#errorChunks).toString()
     this.#resolve(
-      told === '' ? errors.internal('error reading from error stream: unexpected EOF').status : resultOf(told),
+      detail === '' ? errors.internal('error reading from error stream: unexpected EOF').status : resultOf(detail),
     )
   }
 }
 
 /** Converts the content of a command's error stream into the status for the client. */
-function resultOf(told: string): Partial<Status> {
-  if (told === '') return { metadata: {}, status: 'Success' }
+function resultOf(detail: string): Partial<Status> {
+  if (detail === '') return { metadata: {}, status: 'Success' }
   let status: Partial<Status>
   try {
-    status = parseJson(told) as Partial<Status>
+    status = parseJson(detail) as Partial<Status>
   } catch (error) {
-    return failed(`error stream protocol error: ${(error as Error).message} in ${JSON.stringify(told)}`)
+    return failed(`error stream protocol error: ${(error as Error).message} in ${JSON.stringify(detail)}`)
   }
   if (status.status === 'Success') return { metadata: {}, status: 'Success' }
   if (status.status !== 'Failure') return failed('error stream protocol error: unknown error')

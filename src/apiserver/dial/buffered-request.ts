@@ -24,7 +24,7 @@ export function requestBuffered(
 export class ResponseTooLargeError extends Error {}
 
 class Gatherer implements Dispatcher.DispatchHandler {
-  readonly #resolve: (answer: CallResponse) => void
+  readonly #resolve: (response: CallResponse) => void
   readonly #reject: (reason: unknown) => void
   readonly #options: BufferedRequestOptions
   readonly #abort: () => void
@@ -34,7 +34,7 @@ class Gatherer implements Dispatcher.DispatchHandler {
   readonly #chunks: Buffer[] = []
 
   constructor(
-    resolve: (answer: CallResponse) => void,
+    resolve: (response: CallResponse) => void,
     reject: (reason: unknown) => void,
     options: BufferedRequestOptions,
   ) {

@@ -62,20 +62,20 @@ export class CallLimiter {
     let cluster = this.#clusters.get(id)
     if (cluster === undefined) this.#clusters.set(id, (cluster = { running: 0, waiting: new Set() }))
     let state: 'waiting' | 'running' | 'over' = 'waiting'
-    const begin = () => {
+    const startCall = () => {
       state = 'running'
       start()
     }
     if (this.#fits(cluster)) {
       this.#take(cluster)
-      begin()
+      startCall()
     } else {
       if (cluster.waiting.size >= this.#queue) return undefined
-      cluster.waiting.add(begin)
+      cluster.waiting.add(startCall)
     }
     return () => {
       if (state === 'over') return
-      if (state === 'waiting') cluster.waiting.delete(begin)
+      if (state === 'waiting') cluster.waiting.delete(startCall)
       else this.#give(cluster)
       state = 'over'
       if (cluster.running === 0 && cluster.waiting.size === 0) this.#clusters.delete(id)
@@ -103,10 +103,10 @@ export class CallLimiter {
   }
 
   #next(cluster: Cluster): void {
-    const [begin] = cluster.waiting
-    if (begin === undefined || !this.#fits(cluster)) return
-    cluster.waiting.delete(begin)
+    const [start] = cluster.waiting
+    if (start === undefined || !this.#fits(cluster)) return
+    cluster.waiting.delete(start)
     this.#take(cluster)
-    begin()
+    start()
   }
 }

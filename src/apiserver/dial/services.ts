@@ -37,12 +37,12 @@ const SERVICE_NAME = 'kubernetes.io/service-name'
  * Resolves to a random ready endpoint of the Service's port (k8s.io/apiserver/pkg/util/proxy, ResolveEndpoint), or for
  * ExternalName to that name and the requested port.
  * @param random a number in [0, 1)
- * @param wayTo returns the tunnel to an endpoint that is not dialed directly
+ * @param tunnelTo returns the tunnel to an endpoint that is not dialed directly
  */
 export function endpointResolver(
   source: ServiceSource,
   random: () => number,
-  wayTo?: (namespace: string, endpoint: ReadyEndpoint) => TunnelDialer | undefined,
+  tunnelTo?: (namespace: string, endpoint: ReadyEndpoint) => TunnelDialer | undefined,
 ): ServiceResolver {
   return {
     resolve(namespace, name, port) {
@@ -60,7 +60,7 @@ export function endpointResolver(
         throw errors.serviceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`)
       }
       const one = ready[Math.floor(random() * ready.length)]!
-      const through = wayTo?.(namespace, one)
+      const through = tunnelTo?.(namespace, one)
       return { host: one.host, port: one.port, ...(through !== undefined && { through }) }
     },
   }

@@ -23,7 +23,7 @@ function documentsOf(catalog: Catalog): DiscoveryDocuments {
 const AGGREGATED = { g: 'apidiscovery.k8s.io', v: 'v2', as: 'APIGroupDiscoveryList' }
 const AGGREGATED_TYPE = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
-function answer(document: ETaggedDocument, type: string, headers: Readonly<Record<string, string>>): Document {
+function respond(document: ETaggedDocument, type: string, headers: Readonly<Record<string, string>>): Document {
   const cache = { etag: document.etag, vary: 'Accept', 'cache-control': 'public' }
   if (headers['if-none-match'] === document.etag) return { status: 304, headers: cache, body: '' }
   return { status: 200, headers: { ...cache, 'content-type': type }, body: document.body }
@@ -49,7 +49,7 @@ export function createDiscovery(catalog: Catalog): Documents {
       if (clean !== '/api' && clean !== '/apis' && !/^\/apis?\//.test(clean)) return undefined
       const documents = documentsOf(catalog)
       if ((clean === '/api' || clean === '/apis') && accepts(headers['accept'], 'application/json', AGGREGATED)) {
-        return answer(documents.aggregated(clean === '/api' ? 'api' : 'apis'), AGGREGATED_TYPE, headers)
+        return respond(documents.aggregated(clean === '/api' ? 'api' : 'apis'), AGGREGATED_TYPE, headers)
       }
       const { encoding } = negotiate(headers['accept'], UNROUTED)
       if (clean === '/api') {

@@ -116,12 +116,12 @@ function* legacyResources(resource: ServedResource): Generator<object> {
     ...storageHash(resource),
   }
   for (const s of subresourcesOf(resource)) {
-    const elsewhere = s.group !== info.group || s.version !== info.version
+    const isOtherVersion = s.group !== info.group || s.version !== info.version
     yield {
       name: `${info.resource}/${s.name}`,
       singularName: '',
       namespaced: info.namespaced,
-      ...(elsewhere ? { ...(s.group === '' ? {} : { group: s.group }), version: s.version } : {}),
+      ...(isOtherVersion ? { ...(s.group === '' ? {} : { group: s.group }), version: s.version } : {}),
       kind: s.kind,
       verbs: s.verbs,
     }

@@ -6,28 +6,36 @@ import { memoryStore } from '../../store/memory.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import { FlowClassifier, isUrgent } from './classifier.ts'
 
-const asks = (name: string, groups: readonly string[], more: Partial<Attributes>): Attributes => ({
+const attributesOf = (name: string, groups: readonly string[], more: Partial<Attributes>): Attributes => ({
   user: { name, groups },
   verb: 'get',
   ...more,
 })
-const everybody = ['system:authenticated']
+const allUsers = ['system:authenticated']
 
 test('the bootstrap schemas, as upstream matches them', async () => {
   const range = await memoryStore().open('a', { base: bootstrapEntries() })
   const flows = new FlowClassifier(range)
-  const account = ['system:serviceaccounts', ...everybody]
+  const account = ['system:serviceaccounts', ...allUsers]
   const cases: [Attributes, string, boolean][] = [
-    [asks('admin', ['system:masters'], { resource: 'pods', verb: 'list' }), 'exempt', true],
-    [asks('jane', everybody, { resource: 'pods', namespace: 'a' }), 'global-default', false],
-    [asks('jane', everybody, { path: '/healthz' }), 'probes', true],
-    [asks('jane', everybody, { path: '/version' }), 'global-default', false],
-    [asks('nobody', [], { path: '/version' }), 'catch-all', false],
-    [asks('system:serviceaccount:web:app', account, { resource: 'pods', namespace: 'web' }), 'service-accounts', false],
-    [asks('system:serviceaccount:kube-system:x', account, { resource: 'pods' }), 'kube-system-service-accounts', false],
-    [asks('system:serviceaccount:kube-systems:x', account, { resource: 'pods' }), 'service-accounts', false],
+    [attributesOf('admin', ['system:masters'], { resource: 'pods', verb: 'list' }), 'exempt', true],
+    [attributesOf('jane', allUsers, { resource: 'pods', namespace: 'a' }), 'global-default', false],
+    [attributesOf('jane', allUsers, { path: '/healthz' }), 'probes', true],
+    [attributesOf('jane', allUsers, { path: '/version' }), 'global-default', false],
+    [attributesOf('nobody', [], { path: '/version' }), 'catch-all', false],
     [
-      asks('system:kube-scheduler', everybody, {
+      attributesOf('system:serviceaccount:web:app', account, { resource: 'pods', namespace: 'web' }),
+      'service-accounts',
+      false,
+    ],
+    [
+      attributesOf('system:serviceaccount:kube-system:x', account, { resource: 'pods' }),
+      'kube-system-service-accounts',
+      false,
+    ],
+    [attributesOf('system:serviceaccount:kube-systems:x', account, { resource: 'pods' }), 'service-accounts', false],
+    [
+      attributesOf('system:kube-scheduler', allUsers, {
         group: 'coordination.k8s.io',
         resource: 'leases',
         namespace: 'a',
@@ -36,9 +44,9 @@ test('the bootstrap schemas, as upstream matches them', async () => {
       'system-leader-election',
       true,
     ],
-    [asks('system:kube-scheduler', everybody, { resource: 'pods', verb: 'watch' }), 'kube-scheduler', false],
+    [attributesOf('system:kube-scheduler', allUsers, { resource: 'pods', verb: 'watch' }), 'kube-scheduler', false],
     [
-      asks('system:node:n', ['system:nodes', ...everybody], {
+      attributesOf('system:node:n', ['system:nodes', ...allUsers], {
         resource: 'nodes',
         subresource: 'status',
         name: 'n',
@@ -47,7 +55,11 @@ test('the bootstrap schemas, as upstream matches them', async () => {
       'system-node-high',
       true,
     ],
-    [asks('system:node:n', ['system:nodes', ...everybody], { resource: 'pods', namespace: 'a' }), 'system-nodes', true],
+    [
+      attributesOf('system:node:n', ['system:nodes', ...allUsers], { resource: 'pods', namespace: 'a' }),
+      'system-nodes',
+      true,
+    ],
   ]
   for (const [attributes, schema, urgent] of cases) {
     const flow = flows.classify(attributes)
@@ -60,8 +72,8 @@ test('the bootstrap schemas, as upstream matches them', async () => {
 test('a cluster’s own schemas count at once, unless their level is missing', async () => {
   const range = await memoryStore().open('a', { base: bootstrapEntries() })
   const flows = new FlowClassifier(range)
-  const asked = asks('jane', everybody, { resource: 'pods', namespace: 'a' })
-  assert.equal(flows.classify(asked).schema, 'global-default')
+  const attributes = attributesOf('jane', allUsers, { resource: 'pods', namespace: 'a' })
+  assert.equal(flows.classify(attributes).schema, 'global-default')
   const put = (name: string, level: string, matchingPrecedence: number) => {
     const rules = [
       {
@@ -80,10 +92,10 @@ test('a cluster’s own schemas count at once, unless their level is missing', a
   }
   await put('dangling', 'nowhere', 1)
   await put('own', 'system', 500)
-  assert.deepEqual([flows.classify(asked).schema, flows.classify(asked).schemaUid], ['own', 'uid-own'])
+  assert.deepEqual([flows.classify(attributes).schema, flows.classify(attributes).schemaUid], ['own', 'uid-own'])
   await range.write([
     { type: 'delete', key: 'flowcontrol.apiserver.k8s.io/flowschemas//own', encode: () => ({ bytes: ownBytes('{}') }) },
   ])
-  assert.equal(flows.classify(asked).schema, 'global-default')
+  assert.equal(flows.classify(attributes).schema, 'global-default')
   flows.close()
 })

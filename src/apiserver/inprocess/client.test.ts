@@ -19,12 +19,12 @@ const map = (name: string, namespace = 'default', labels: Record<string, string>
 test('objects in are not kept, objects out are the stored ones', async () => {
   const { cluster, client } = await connected()
   const mine = map('a')
-  const made = await client.create(resources.configmaps, mine)
+  const created = await client.create(resources.configmaps, mine)
   assert.deepEqual(mine, map('a'))
   mine['data'].k = 'changed'
   const got = await client.get(resources.configmaps, 'a', { namespace: 'default' })
   assert.equal(got['data'].k, 'v')
-  assert.equal(got, made)
+  assert.equal(got, created)
   const entry = cluster.api.range.get('core/configmaps/default/a')!
   assert.equal(entry.object, got)
   const next = await client.update(resources.configmaps, { ...got, data: { k: '2' } })

@@ -85,14 +85,14 @@ export class InProcessClient implements Client {
   }
 
   async get<T extends KubeObject = KubeObject>(resource: Resource, name: string, where: Where = {}): Promise<T> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.get<T>(resource, name, where)
     const { object } = await this.#api.get(this.#call(where), this.#target(resource, name, where))
     return object as T
   }
 
   async list<T extends KubeObject = KubeObject>(resource: Resource, query: ListQuery = {}): Promise<KubeList<T>> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.list<T>(resource, query)
     const listed = await this.#api.list(this.#call(query), this.#target(resource, '', query), query)
     return {
@@ -108,7 +108,7 @@ export class InProcessClient implements Client {
   }
 
   watch<T extends KubeObject = KubeObject>(resource: Resource, query: WatchQuery = {}): AsyncIterable<WatchEvent<T>> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.watch<T>(resource, query)
     const options: WatchQuery & { resourceVersionMatch?: string } =
       query.sendInitialEvents === undefined ? query : { ...query, resourceVersionMatch: 'NotOlderThan' }
@@ -126,7 +126,7 @@ export class InProcessClient implements Client {
     object: KubeObject,
     query: WriteQuery & { readonly name?: string } = {},
   ): Promise<T> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.create<T>(resource, object, query)
     const namespace = query.namespace ?? object.metadata.namespace ?? ''
     const name = query.name ?? (query.subresource === undefined ? '' : (object.metadata.name ?? ''))
@@ -140,7 +140,7 @@ export class InProcessClient implements Client {
     object: KubeObject,
     query: WriteQuery = {},
   ): Promise<T> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.update<T>(resource, object, query)
     const namespace = query.namespace ?? object.metadata.namespace ?? ''
     const target = this.#target(resource, object.metadata.name ?? '', { ...query, namespace })
@@ -154,7 +154,7 @@ export class InProcessClient implements Client {
     patch: Patch,
     query: WriteQuery = {},
   ): Promise<T> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.patch<T>(resource, name, patch, query)
     const force = patch.type === 'apply' ? patch.force : undefined
     const target = this.#target(resource, name, query)
@@ -163,7 +163,7 @@ export class InProcessClient implements Client {
   }
 
   async delete(resource: Resource, name: string, query: DeleteQuery = {}): Promise<KubeObject | undefined> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.delete(resource, name, query)
     const result = await this.#api.delete(this.#call(query), this.#target(resource, name, query), query)
     return result.pending?.object
@@ -173,7 +173,7 @@ export class InProcessClient implements Client {
     resource: Resource,
     query: DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string } = {},
   ): Promise<void> {
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.deleteCollection(resource, query)
     await this.#api.deleteCollection(this.#call(query), this.#target(resource, '', query), query, query)
   }
@@ -191,7 +191,7 @@ export class InProcessClient implements Client {
   /** @throws StatusError 403 when this identity may not list or watch the resource; 404 when it is not served */
   informer<T extends KubeObject = KubeObject>(resource: Resource, options: InformerOptions = {}): Informer<T> {
     if (this.#closed) throw new Error('the client is closed')
-    const other = this.#elsewhere(resource)
+    const other = this.#remoteClient(resource)
     if (other !== undefined) return other.informer<T>(resource, options)
     const { group, version, resource: plural } = resource
     const { namespace = '', labelSelector = '', fieldSelector = '' } = options
@@ -222,7 +222,7 @@ export class InProcessClient implements Client {
   }
 
   /** A client for what this server does not serve itself. */
-  #elsewhere({ group, version, resource }: Resource): Client | undefined {
+  #remoteClient({ group, version, resource }: Resource): Client | undefined {
     if (this.#remote === undefined || this.#api.catalog.find(group, version, resource) !== undefined) return undefined
     return this.#remote.has(group, version) ? this.#remote.client() : undefined
   }

@@ -39,7 +39,7 @@ export async function* watchIterator<T extends KubeObject>(
           end()
           return
         }
-        waiting.push(shown<T>(event, resource))
+        waiting.push(convertEvent<T>(event, resource))
         wake?.()
       },
       (error) => {
@@ -68,7 +68,7 @@ export async function* watchIterator<T extends KubeObject>(
 /** Checked after every event, because the reader may abort in between. */
 const isAborted = ({ signal }: WatchQuery): boolean => signal?.aborted === true
 
-function shown<T extends KubeObject>(event: ApiWatchEvent, resource: Resource): WatchEvent<T> {
+function convertEvent<T extends KubeObject>(event: ApiWatchEvent, resource: Resource): WatchEvent<T> {
   if (event.type !== 'BOOKMARK') return { type: event.type, object: objectOf(event.entry) as T }
   const { resourceVersion, initialEventsEnd } = event
   const annotations = initialEventsEnd ? { 'k8s.io/initial-events-end': 'true' } : undefined

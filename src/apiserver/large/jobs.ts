@@ -124,10 +124,10 @@ export const jobs: Work = {
     const list = await trackWrite({ catalog, now: () => now }, call, target, objectOf(text), given(old), named)
     return list === named.stored ? stored : listText(list)
   },
-  async check({ place, text, old, ...looked }) {
+  async check({ place, text, old, ...scope }) {
     const { catalog, target } = find(place)
     const call = caller({})
-    const errors = await validateObject({ catalog }, call, target, objectOf(text), given(old), looked)
+    const errors = await validateObject({ catalog }, call, target, objectOf(text), given(old), scope)
     return { errors, warnings: call.warnings }
   },
   render({ text, form, item }) {

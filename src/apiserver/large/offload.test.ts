@@ -100,41 +100,41 @@ const STEPS: readonly Step[] = [
 ]
 
 async function server(): Promise<Server> {
-  const made = await testServer()
-  await made.ask('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', DEFINITION)
-  await made.custom.idle()
-  return made
+  const created = await testServer()
+  await created.ask('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', DEFINITION)
+  await created.custom.idle()
+  return created
 }
 
-async function answers(many: boolean): Promise<string[]> {
+async function collectResponses(many: boolean): Promise<string[]> {
   const { api, target } = await server()
   const out: string[] = []
   for (const [verb, path, name, body, more, subresource] of STEPS) {
-    const asked: Call = { ...call, many, ...more, ...(more?.warnings !== undefined && { warnings: [] }) }
+    const callOptions: Call = { ...call, many, ...more, ...(more?.warnings !== undefined && { warnings: [] }) }
     const at = target(path, 'default', name, subresource)
     const sent = structuredClone(body)
-    let said: unknown
+    let result: unknown
     try {
       const done =
         verb === 'create'
-          ? await api.create(asked, at, sent as KubeObject)
+          ? await api.create(callOptions, at, sent as KubeObject)
           : verb === 'update'
-            ? await api.update(asked, at, sent as KubeObject)
-            : await api.patch(asked, at, verb, sent)
+            ? await api.update(callOptions, at, sent as KubeObject)
+            : await api.patch(callOptions, at, verb, sent)
       assert.deepEqual(JSON.parse(done.entry!.bytes.toString()), JSON.parse(JSON.stringify(done.object)))
-      said = done.entry!.bytes.toString()
+      result = done.entry!.bytes.toString()
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
-      said = JSON.stringify(error.status)
+      result = JSON.stringify(error.status)
     }
-    out.push(`${verb} ${path} ${name}: ${String(said)} ${asked.warnings?.join('; ') ?? ''}`)
+    out.push(`${verb} ${path} ${name}: ${String(result)} ${callOptions.warnings?.join('; ') ?? ''}`)
   }
   return out.map((line) => line.replaceAll(/[0-9a-f]{8}-[0-9a-f-]{27}/g, 'uid'))
 }
 
 describe('objects of many members', () => {
   it('fare on the helper thread as others do', async () => {
-    const [plain, many] = [await answers(false), await answers(true)]
+    const [plain, many] = [await collectResponses(false), await collectResponses(true)]
     for (const [i, line] of plain.entries()) assert.equal(many[i], line)
   })
 
@@ -147,7 +147,7 @@ describe('objects of many members', () => {
   })
 
   it('are read from every format, with strict decoding errors', async () => {
-    const { ask } = await testServer()
+    const { ask: send } = await testServer()
     const data = Object.fromEntries(Array.from({ length: 9000 }, (_, i) => [`key-${i}`, 'v']))
     const type = typeTable.kind('', 'v1', 'ConfigMap')!
     const bodies: readonly (readonly [string, Buffer])[] = [
@@ -156,7 +156,7 @@ describe('objects of many members', () => {
       ['application/vnd.kubernetes.protobuf', encodeBody(map(data, { name: 'protobuf' }), type)],
     ]
     for (const [mediaType, body] of bodies) {
-      const { status, json } = await ask('POST', '/api/v1/namespaces/default/configmaps', body, {
+      const { status, json } = await send('POST', '/api/v1/namespaces/default/configmaps', body, {
         'content-type': mediaType,
       })
       assert.equal(status, 201, mediaType)
@@ -164,36 +164,36 @@ describe('objects of many members', () => {
       assert.equal(Object.keys(json.metadata.managedFields[0].fieldsV1['f:data']).length, 9001)
     }
     const twice = JSON.stringify({ ...map(data, { name: 'x' }), odd: 1 }).replace('"key-1"', '"key-0"')
-    const refused = await ask(
+    const rejected = await send(
       'POST',
       '/api/v1/namespaces/default/configmaps?fieldValidation=Strict',
       Buffer.from(twice),
     )
-    assert.equal(refused.status, 400)
-    assert.match(refused.json.message, /strict decoding error: duplicate field "data.key-0", unknown field "odd"$/)
-    const broken = await ask('POST', '/api/v1/namespaces/default/configmaps', Buffer.from(twice.slice(0, -1)))
+    assert.equal(rejected.status, 400)
+    assert.match(rejected.json.message, /strict decoding error: duplicate field "data.key-0", unknown field "odd"$/)
+    const broken = await send('POST', '/api/v1/namespaces/default/configmaps', Buffer.from(twice.slice(0, -1)))
     assert.match(broken.json.message, /unexpected end of JSON input/)
   })
 
   it('are returned and rejected alike in every format', async () => {
-    const { ask } = await testServer()
+    const { ask: send } = await testServer()
     const path = '/api/v1/namespaces/default/configmaps'
     const data = Object.fromEntries(Array.from({ length: 9000 }, (_, i) => [`key-${i}`, '"v"']))
-    await ask('POST', path, map(data))
+    await send('POST', path, map(data))
     const merge = { 'content-type': 'application/merge-patch+json' }
     for (const kind of ['Table', 'PartialObjectMetadata', 'PartialObjectMetadataList', ''])
       for (const url of kind === 'PartialObjectMetadata' ? [`${path}/m`] : kind === '' ? [''] : [path, `${path}/m`]) {
         if (kind.endsWith('List') && url !== path) continue
         const form = kind === '' ? '' : `;as=${kind};v=v1;g=meta.k8s.io`
-        const shown = (type: string, query = '') =>
+        const fetchAs = (type: string, query = '') =>
           kind === ''
-            ? ask('PATCH', `${path}/m${query}`, { data: { z: 4 } }, { ...merge, accept: type })
-            : ask('GET', `${url}${query}`, undefined, { accept: `${type}${form}` })
-        const { json, status } = await shown('application/json')
+            ? send('PATCH', `${path}/m${query}`, { data: { z: 4 } }, { ...merge, accept: type })
+            : send('GET', `${url}${query}`, undefined, { accept: `${type}${form}` })
+        const { json, status } = await fetchAs('application/json')
         assert.equal(status, kind === '' ? 422 : 200)
-        const pretty = await shown('application/json', '?pretty=true')
+        const pretty = await fetchAs('application/json', '?pretty=true')
         assert.equal(pretty.body.toString().trimEnd(), JSON.stringify(json, null, 2))
-        const yaml = await shown('application/yaml')
+        const yaml = await fetchAs('application/yaml')
         assert.deepEqual(load(yaml.body.toString()), load(writeYaml(json)))
         if (kind === 'Table') assert.equal(json.rows[0].cells[1], 9000)
         const meta = kind === 'Table' ? json.rows[0].object.metadata : (json.items?.[0] ?? json).metadata
@@ -203,7 +203,7 @@ describe('objects of many members', () => {
   })
 
   it('get more members by patches of policies, and by new defaults', async () => {
-    const { ask, custom } = await server()
+    const { ask: send, custom } = await server()
     const policies = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolic'
     const mutations = [
       {
@@ -215,12 +215,12 @@ describe('objects of many members', () => {
     const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }]
     const spec = { matchConstraints: { resourceRules }, reinvocationPolicy: 'Never', mutations }
     const [apiVersion, metadata] = ['admissionregistration.k8s.io/v1', { name: 'p' }]
-    await ask('POST', `${policies}ies`, { apiVersion, kind: 'MutatingAdmissionPolicy', metadata, spec })
+    await send('POST', `${policies}ies`, { apiVersion, kind: 'MutatingAdmissionPolicy', metadata, spec })
     const binding = { apiVersion, kind: 'MutatingAdmissionPolicyBinding', metadata, spec: { policyName: 'p' } }
-    await ask('POST', `${policies}ybindings`, binding)
+    await send('POST', `${policies}ybindings`, binding)
     const members = Object.fromEntries(Array.from({ length: 9000 }, (_, i) => [`key-${i}`, 'v']))
-    const made = await ask('POST', '/api/v1/namespaces/default/configmaps', map(members))
-    assert.deepEqual(made.json.data, { ...members, patched: 'x', applied: 'y' })
+    const created = await send('POST', '/api/v1/namespaces/default/configmaps', map(members))
+    assert.deepEqual(created.json.data, { ...members, patched: 'x', applied: 'y' })
 
     const definition = structuredClone(DEFINITION) as Any
     definition.metadata.name = 'wides.example.com'
@@ -228,17 +228,17 @@ describe('objects of many members', () => {
     const schemas = definition.spec.versions.map((version: Any) => version.schema.openAPIV3Schema.properties.spec)
     for (const schema of schemas) schema['x-kubernetes-preserve-unknown-fields'] = true
     const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
-    await ask('POST', definitions, definition)
+    await send('POST', definitions, definition)
     await custom.idle()
     const wide = { ...thing(members), kind: 'Wide' }
-    const stored = await ask('POST', '/apis/example.com/v1/namespaces/default/wides', wide)
+    const stored = await send('POST', '/apis/example.com/v1/namespaces/default/wides', wide)
     assert.deepEqual(stored.json.spec, { ...members, size: 3 })
-    const now = (await ask('GET', `${definitions}/wides.example.com`)).json
+    const now = (await send('GET', `${definitions}/wides.example.com`)).json
     for (const { schema } of now.spec.versions)
       schema.openAPIV3Schema.properties.spec.properties.later = { type: 'string', default: 'z' }
-    assert.equal((await ask('PUT', `${definitions}/wides.example.com`, now)).status, 200)
+    assert.equal((await send('PUT', `${definitions}/wides.example.com`, now)).status, 200)
     await custom.idle()
-    const shown = (await ask('GET', '/apis/example.com/v1/namespaces/default/wides/t')).json
-    assert.deepEqual(shown.spec, { ...members, size: 3, later: 'z' })
+    const fetchAs = (await send('GET', '/apis/example.com/v1/namespaces/default/wides/t')).json
+    assert.deepEqual(fetchAs.spec, { ...members, size: 3, later: 'z' })
   })
 })

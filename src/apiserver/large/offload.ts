@@ -75,10 +75,10 @@ export async function copyLarge<T>(value: T, seat: Seat | undefined): Promise<T>
 export async function loadLarge(entry: Entry, seat: Seat | undefined): Promise<void> {
   let object = entry.object as KubeObject | undefined
   if (object === undefined) {
-    const made = await parseLarge<KubeObject>(entry.bytes.toString('utf8'), seat)
+    const parsed = await parseLarge<KubeObject>(entry.bytes.toString('utf8'), seat)
     object = entry.object as KubeObject | undefined
     if (object === undefined) {
-      entry.object = object = made
+      entry.object = object = parsed
       keepDecoded(entry)
     }
   }

@@ -65,10 +65,10 @@ export function runOnWorker<N extends JobName>(
 ): Promise<Jobs[N]['output']> {
   const work = (): Promise<Jobs[N]['output']> => {
     if (thread === undefined) {
-      const made = new LargeThread(() => {
-        if (thread === made) thread = undefined
+      const created = new LargeThread(() => {
+        if (thread === created) thread = undefined
       })
-      thread = made
+      thread = created
     }
     return thread.run(job, input)
   }

@@ -4,7 +4,7 @@ import { StatusError } from '../../machinery/status.ts'
 import type { JobName, Jobs, Reply, Request } from './contract.ts'
 import { jobs } from './jobs.ts'
 
-async function answer({ id, job, input }: Request): Promise<Reply> {
+async function runJob({ id, job, input }: Request): Promise<Reply> {
   try {
     const work = jobs[job] as (given: typeof input) => Jobs[JobName]['output'] | Promise<Jobs[JobName]['output']>
     return { id, output: await work(input) }
@@ -14,4 +14,4 @@ async function answer({ id, job, input }: Request): Promise<Reply> {
   }
 }
 
-parentPort!.on('message', (request: Request) => void answer(request).then((reply) => parentPort!.postMessage(reply)))
+parentPort!.on('message', (request: Request) => void runJob(request).then((reply) => parentPort!.postMessage(reply)))

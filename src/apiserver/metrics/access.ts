@@ -10,7 +10,7 @@ const EXPIRATIONS = [
 ] as const
 
 /** Names that upstream shows as they are. */
-const SHOWN: ReadonlySet<string> = new Set([
+const EXPOSED: ReadonlySet<string> = new Set([
   'admin',
   'client',
   'kube_proxy',
@@ -110,7 +110,7 @@ export class AccessMetrics {
   authenticated(result: Known, user: string, milliseconds: number | undefined): void {
     this.#authentications.count(milliseconds, result)
     if (result !== 'success') return
-    if (SHOWN.has(user)) this.#users.add([user])
+    if (EXPOSED.has(user)) this.#users.add([user])
     else if (user.includes('@')) this.#users.add(['email_id'])
     else this.#others.value++
   }

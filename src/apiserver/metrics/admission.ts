@@ -184,8 +184,8 @@ export class AdmissionMetrics {
   called({ name, type, operation, code, rejected, seconds }: WebhookCallResult): void {
     this.#webhooks.observe(seconds, [name, operation, String(rejected), type])
     // Upstream's: codes beyond are nonsense of the webhook.
-    const shown = String(code > 600 ? 600 : code)
-    this.#requests.add([shown, name, operation, String(rejected), type])
+    const codeLabel = String(code > 600 ? 600 : code)
+    this.#requests.add([codeLabel, name, operation, String(rejected), type])
   }
 
   /** Records that a webhook denied a request or failed closed. */

@@ -47,7 +47,7 @@ abstract class Family<C> {
     const other = full ? others.join('\0') : key
     const found = this.#cells.get(other)
     if (found !== undefined) return found.cell
-    const cell = this.make()
+    const cell = this.create()
     this.#cells.set(other, { labels: others, cell })
     return cell
   }
@@ -71,7 +71,7 @@ abstract class Family<C> {
   }
 
   protected abstract readonly type: string
-  protected abstract make(): C
+  protected abstract create(): C
   protected abstract clear(cell: C): void
   protected abstract show(labels: string, cell: C): string
 }
@@ -96,7 +96,7 @@ abstract class Numbers extends Family<Cell> {
     return super.render()
   }
 
-  protected override make(): Cell {
+  protected override create(): Cell {
     return { value: 0 }
   }
 
@@ -205,7 +205,7 @@ export class Histogram extends Family<Distribution> {
     this.at(labels).observe(value)
   }
 
-  protected override make(): Distribution {
+  protected override create(): Distribution {
     return new Distribution((this.options as HistogramOptions).buckets)
   }
 

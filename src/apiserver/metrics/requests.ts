@@ -238,9 +238,9 @@ export class RouteMetrics {
   /**
    * Records a completed request.
    * @param seconds from its arrival to its response
-   * @param elsewhere the seconds of these that it spent queued or waiting for webhooks
+   * @param externalSeconds the seconds of these that it spent queued or waiting for webhooks
    */
-  done(code: number, seconds: number, elsewhere: number): void {
+  done(code: number, seconds: number, externalSeconds: number): void {
     let cell = this.#codes.get(code)
     if (cell === undefined) {
       cell = this.#metrics.total.at([String(code), ...this.detailed])
@@ -249,7 +249,7 @@ export class RouteMetrics {
     cell.value++
     ;(this.#durations ??= this.#metrics.durationsAt(this.detailed)).observe(seconds)
     if (!this.#timed) return
-    ;(this.#sli ??= this.#metrics.sliAt(this.where)).observe(Math.max(0, seconds - elsewhere))
+    ;(this.#sli ??= this.#metrics.sliAt(this.where)).observe(Math.max(0, seconds - externalSeconds))
   }
 
   /** Records the size in bytes of a response to a read. */

@@ -76,15 +76,15 @@ const protobufTypes = (version: 2 | 3): readonly [string, string] => [
 /** The response media type: protobuf if the client lists it first or exclusively. @throws StatusError 406 */
 function typeOf(headers: Headers, version: 2 | 3): string {
   const types = protobufTypes(version)
-  const asked = (headers['accept'] ?? '')
+  const requested = (headers['accept'] ?? '')
     .toLowerCase()
     .split(',', 32)
     .map((clause) => clause.split(';', 1)[0]!.trim())
-  if (types.includes(asked[0]!)) return types[0]
+  if (types.includes(requested[0]!)) return types[0]
   try {
     if (negotiate(headers['accept']).encoding === 'json') return JSON_TYPE
   } catch {
-    if (asked.some((type) => types.includes(type))) return types[0]
+    if (requested.some((type) => types.includes(type))) return types[0]
   }
   throw errors.notAcceptable([JSON_TYPE, ...types])
 }
@@ -96,9 +96,9 @@ export function serveV3(path: string, query: Query, headers: Headers, document: 
   const type = typeOf(headers, 3)
   const { hash } = document
   const forms = { hash, json: () => document.body(), protobuf: () => document.protobuf() }
-  const asked = query.get('hash')
-  if (asked === undefined || asked === '') return cached(headers, type, forms)
-  if (asked !== hash) return { status: 301, headers: { location: urlOf(path, hash), vary: 'Accept' }, body: '' }
+  const requested = query.get('hash')
+  if (requested === undefined || requested === '') return cached(headers, type, forms)
+  if (requested !== hash) return { status: 301, headers: { location: urlOf(path, hash), vary: 'Accept' }, body: '' }
   return cached(headers, type, forms, { 'cache-control': FOREVER })
 }
 

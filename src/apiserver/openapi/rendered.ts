@@ -127,12 +127,12 @@ function pieces(resources: readonly ServedResource[]): PiecesV2 {
     // The objects are not kept for it: the text has all.
     *protobuf() {
       if (protobuf !== undefined) return yield* protobuf
-      const made: Buffer[] = []
+      const rendered: Buffer[] = []
       for (const message of messagesV2(routes, definitions)) {
-        made.push(message)
+        rendered.push(message)
         yield message
       }
-      protobuf = made
+      protobuf = rendered
     },
   }
 }

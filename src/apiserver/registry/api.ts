@@ -124,9 +124,9 @@ export function createApi(options: ApiOptions): Registry {
       enter(call, 'get', target)
       // Upstream reads events from its store, everything else from a cache, which words what it refuses in its own way.
       const events = target.resource.prefix === 'core/events/'
-      const asked = parseResourceVersion(at, events ? undefined : errors.unknown)
-      if (asked !== undefined && asked > range.revision)
-        throw errors.tooLargeResourceVersion(asked, range.revision, events ? undefined : 1)
+      const requested = parseResourceVersion(at, events ? undefined : errors.unknown)
+      if (requested !== undefined && requested > range.revision)
+        throw errors.tooLargeResourceVersion(requested, range.revision, events ? undefined : 1)
       const part = find(target)
       const got = getObject(core, call, target)
       const found = got instanceof Promise ? await got : got
@@ -164,7 +164,7 @@ export function createApi(options: ApiOptions): Registry {
       enter(call, 'delete', target)
       return deleteObject(core, call, target, deletion)
     },
-    admitConnection: (call, target, asked) => admitConnection(core, call, target, asked),
+    admitConnection: (call, target, requested) => admitConnection(core, call, target, requested),
     async deleteCollection(call, target, deletion, query) {
       enter(call, 'deletecollection', target)
       return deleteObjects(core, call, target, deletion, query)
@@ -202,5 +202,5 @@ function createVirtual(
   if (review === undefined) throw errors.notFoundPath()
   return prepareReview(core, call, target, object)
     .then(() => review(call, object, target.namespace))
-    .then((answer) => ({ object: answer, created: true }))
+    .then((result) => ({ object: result, created: true }))
 }

@@ -24,11 +24,11 @@ class Lists {
     this.#range = range
   }
 
-  get(kind: string, prefix: string, make: () => readonly KubeObject[]): readonly KubeObject[] {
+  get(kind: string, prefix: string, build: () => readonly KubeObject[]): readonly KubeObject[] {
     const changed = this.#range.changed(kind)
     const known = this.#known.get(prefix)
     if (known?.changed === changed) return known.objects
-    const objects = make()
+    const objects = build()
     if (objects.length > MAX_LENGTH) return objects
     if (this.#known.size >= MAX_LISTS) this.#known.clear()
     this.#known.set(prefix, { changed, objects })

@@ -19,7 +19,7 @@ export interface TestCluster {
   /** Moves the clock, in seconds. */
   advance(seconds: number): void
   target(path: string, namespace?: string, name?: string, subresource?: string): Target
-  create(path: string, object: KubeObject, asked?: Call): Promise<KubeObject>
+  create(path: string, object: KubeObject, callOptions?: Call): Promise<KubeObject>
 }
 
 /** A numbered, therefore repeatable, random source. */
@@ -47,8 +47,12 @@ export async function testCluster(options: Partial<ApiOptions> = {}): Promise<Te
       if (resource === undefined) throw new Error(`no resource ${path}`)
       return { resource, namespace, name, ...(subresource === undefined ? {} : { subresource }) }
     },
-    async create(path, object, asked = call) {
-      const created = await api.create(asked, cluster.target(path, object.metadata.namespace), structuredClone(object))
+    async create(path, object, callOptions = call) {
+      const created = await api.create(
+        callOptions,
+        cluster.target(path, object.metadata.namespace),
+        structuredClone(object),
+      )
       return created.object
     },
   }

@@ -80,7 +80,7 @@ const GENERATION: ReadonlySet<string> = new Set([
 ])
 
 /** A delete returns the object, not with a Status. */
-const ANSWERED: ReadonlySet<string> = new Set([
+const NOT_STORED: ReadonlySet<string> = new Set([
   '/namespaces',
   '/persistentvolumeclaims',
   '/persistentvolumes',
@@ -114,7 +114,7 @@ export function allowsUnconditionalUpdate(served: ServedResource): boolean {
 
 /** Whether a completed delete returns the object. */
 export function returnsDeletedObject(served: ServedResource): boolean {
-  return served.custom === undefined && ANSWERED.has(nameOf(served))
+  return served.custom === undefined && NOT_STORED.has(nameOf(served))
 }
 
 /**

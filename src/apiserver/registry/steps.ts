@@ -15,7 +15,7 @@ import type { Steps } from '../../machinery/schema/index.ts'
 import type { Seat } from '../contract.ts'
 
 /** Milliseconds of one time slice. */
-const TURN = 8
+const TIME_SLICE_MS = 8
 /** Milliseconds of work that is done at once. */
 const SHORT = 2
 
@@ -44,15 +44,15 @@ export async function runStepsForTenant<T>(seat: Pick<Seat, 'turn'> | undefined,
       const step = steps.next()
       if (step.done === true) return step.value
     } while (performance.now() < end)
-    const turn = seat.turn()
-    if (turn !== undefined) await turn
+    const pause = seat.turn()
+    if (pause !== undefined) await pause
   }
 }
 
 async function goOn<T>(steps: Steps<T>): Promise<T> {
   for (;;) {
     await nextTurn()
-    const end = performance.now() + TURN
+    const end = performance.now() + TIME_SLICE_MS
     while (performance.now() < end) {
       const step = steps.next()
       if (step.done === true) return step.value

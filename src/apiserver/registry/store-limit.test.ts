@@ -15,8 +15,8 @@ const buildMap = (name: string, bytes: number, metadata: object = {}) => ({
 async function limitedCluster(limitBytes: number) {
   const limits = { limitBytes, maxMemoryBytes: Infinity, budgetBytes: 300 * MIB }
   const cluster = await testCluster({ storeLimits: limits })
-  const patch = (path: string, name: string, body: object, subresource = '', asked: Call = call) =>
-    cluster.api.patch(asked, cluster.target(path, 'default', name, subresource), 'merge', body)
+  const patch = (path: string, name: string, body: object, subresource = '', callOptions: Call = call) =>
+    cluster.api.patch(callOptions, cluster.target(path, 'default', name, subresource), 'merge', body)
   return { ...cluster, limits, patch }
 }
 

@@ -29,28 +29,28 @@ export function orderFields(object: KubeObject, kind: string, apiVersion: string
 type Texts = Map<string, { readonly of: unknown; readonly text: string }>
 
 /** The JSON of members of objects that are about to be written, each with the value that it encodes. */
-const made = new WeakMap<KubeObject, Texts>()
+const textCache = new WeakMap<KubeObject, Texts>()
 
 /**
  * Serializes an object with many members. The parts are cached for the write, so their values must no longer change.
  */
 export async function prepareJson(object: KubeObject, seat: Seat | undefined): Promise<string> {
-  let texts = made.get(object)
-  if (texts === undefined) made.set(object, (texts = new Map() as Texts))
-  const make = async (name: string, of: unknown): Promise<void> => {
+  let texts = textCache.get(object)
+  if (texts === undefined) textCache.set(object, (texts = new Map() as Texts))
+  const render = async (name: string, of: unknown): Promise<void> => {
     if (typeof of !== 'object' || texts.get(name)?.of === of) return
     const known = name === 'metadata.managedFields' ? managersText(of as unknown[]) : undefined
     texts.set(name, { of, text: known ?? (await stepwise(of, seat)) })
   }
-  for (const key of Object.keys(object)) if (key !== 'metadata') await make(key, object[key])
+  for (const key of Object.keys(object)) if (key !== 'metadata') await render(key, object[key])
   const metadata = object.metadata as Record<string, unknown>
-  for (const key of Object.keys(metadata)) await make(`metadata.${key}`, metadata[key])
+  for (const key of Object.keys(metadata)) await render(`metadata.${key}`, metadata[key])
   return textOf(object)
 }
 
 /** `JSON.stringify` of an object in stored order, whose managed fields have a text already. */
 function textOf(object: KubeObject): string {
-  const texts = made.get(object)
+  const texts = textCache.get(object)
   if (texts !== undefined) return joined(object, texts)
   const { managedFields } = object.metadata
   const managers = managedFields === undefined ? undefined : managersText(managedFields)
@@ -93,7 +93,7 @@ export function createEncoder(object: KubeObject): (revision: number) => Encoded
   return (revision) => {
     object.metadata.resourceVersion = String(revision)
     const bytes = ownBytes(textOf(object))
-    made.delete(object)
+    textCache.delete(object)
     return { bytes, object }
   }
 }
@@ -102,8 +102,8 @@ export function createEncoder(object: KubeObject): (revision: number) => Encoded
 export function createReencoder(object: KubeObject): (revision: number) => Encoded {
   return (revision) => {
     const again = { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } }
-    const texts = made.get(object)
-    made.delete(object)
+    const texts = textCache.get(object)
+    textCache.delete(object)
     return { bytes: ownBytes(texts === undefined ? textOf(again) : joined(again, texts)), object: again }
   }
 }
@@ -120,8 +120,8 @@ export function sideWrites(writes: readonly SideWrite[]): Write[] {
 
 /** A result that is not in the store: a dry run, a Scale, a view in another version. */
 export function synthetic(object: KubeObject, key: string, revision: number, created: number): StoredObject {
-  const bytes = ownBytes(made.has(object) ? textOf(object) : JSON.stringify(object))
-  made.delete(object)
+  const bytes = ownBytes(textCache.has(object) ? textOf(object) : JSON.stringify(object))
+  textCache.delete(object)
   const entry: Entry = { key, bytes, revision, created, object }
   return { entry, object }
 }

@@ -6,7 +6,7 @@ import { accessProblems, attributesOf, evaluationError, invalidReview, type Acce
 
 /** @throws StatusError 422 */
 export function reviewSubjectAccess(object: KubeObject, authorizer: Authorizer): KubeObject {
-  return answered(object, checked(object, false, false), undefined, authorizer)
+  return withDecision(object, checked(object, false, false), undefined, authorizer)
 }
 
 /** @param namespace of the URL. @throws StatusError 400, 422 */
@@ -15,12 +15,12 @@ export function reviewLocalSubjectAccess(object: KubeObject, namespace: string, 
   if ((object.metadata.namespace ?? '') !== namespace) {
     throw errors.badRequest(`spec.resourceAttributes.namespace must match namespace: ${namespace}`)
   }
-  return answered(object, spec, undefined, authorizer)
+  return withDecision(object, spec, undefined, authorizer)
 }
 
 /** @throws StatusError 422 */
 export function reviewSelfSubjectAccess(object: KubeObject, user: UserInfo, authorizer: Authorizer): KubeObject {
-  return answered(object, checked(object, false, true), user, authorizer)
+  return withDecision(object, checked(object, false, true), user, authorizer)
 }
 
 /** @throws StatusError 400 without a namespace */
@@ -45,7 +45,7 @@ function checked(object: KubeObject, local: boolean, self: boolean): AccessSpec 
   return spec
 }
 
-function answered(
+function withDecision(
   object: KubeObject,
   spec: AccessSpec,
   self: UserInfo | undefined,

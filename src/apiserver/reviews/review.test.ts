@@ -30,7 +30,7 @@ const tokens = new ServiceAccountTokens({
 const authorizer = rbacAuthorizer(range, rbacObjects())
 const user = { name: 'bob', groups: ['system:authenticated'], extra: { k: ['v'] } }
 
-function ask(resource: string, object: object, namespace = ''): KubeObject | string {
+function submitReview(resource: string, object: object, namespace = ''): KubeObject | string {
   const [name, ...group] = resource.split('.')
   assert.ok(isReview(group.join('.'), name!))
   try {
@@ -42,7 +42,7 @@ function ask(resource: string, object: object, namespace = ''): KubeObject | str
   }
 }
 
-const status = (answer: KubeObject | string): unknown => (typeof answer === 'string' ? answer : answer['status'])
+const status = (result: KubeObject | string): unknown => (typeof result === 'string' ? result : result['status'])
 const SAR = 'subjectaccessreviews.authorization.k8s.io'
 const LSAR = 'localsubjectaccessreviews.authorization.k8s.io'
 const SSAR = 'selfsubjectaccessreviews.authorization.k8s.io'
@@ -50,52 +50,61 @@ const SSAR = 'selfsubjectaccessreviews.authorization.k8s.io'
 describe('access reviews match a real server', () => {
   const pods = { verb: 'get', resource: 'pods', namespace: 'default' }
   test('about another user', () => {
-    assert.deepEqual(status(ask(SAR, { spec: { user: 'bob', resourceAttributes: pods } })), { allowed: false })
+    assert.deepEqual(status(submitReview(SAR, { spec: { user: 'bob', resourceAttributes: pods } })), { allowed: false })
     const path = { path: '/api/v1', verb: 'get' }
-    const asked = { spec: { groups: ['system:authenticated'], nonResourceAttributes: path } }
-    assert.deepEqual(status(ask(SAR, asked)), {
+    const request = { spec: { groups: ['system:authenticated'], nonResourceAttributes: path } }
+    assert.deepEqual(status(submitReview(SAR, request)), {
       allowed: true,
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:discovery" of ClusterRole "system:discovery" to Group "system:authenticated"',
     })
     assert.equal(
-      ask(SAR, { metadata: { name: 'x' }, spec: { resourceAttributes: pods } }),
+      submitReview(SAR, { metadata: { name: 'x' }, spec: { resourceAttributes: pods } }),
       '.authorization.k8s.io "" is invalid: [spec.user: Invalid value: "": at least one of user or group must be specified, metadata: Invalid value: {"name":"x"}: must be empty]',
     )
   })
   test('about oneself', () => {
-    assert.deepEqual(status(ask(SSAR, { spec: { nonResourceAttributes: { path: '/version', verb: 'get' } } })), {
-      allowed: true,
-      reason:
-        'RBAC: allowed by ClusterRoleBinding "system:discovery" of ClusterRole "system:discovery" to Group "system:authenticated"',
-    })
+    assert.deepEqual(
+      status(submitReview(SSAR, { spec: { nonResourceAttributes: { path: '/version', verb: 'get' } } })),
+      {
+        allowed: true,
+        reason:
+          'RBAC: allowed by ClusterRoleBinding "system:discovery" of ClusterRole "system:discovery" to Group "system:authenticated"',
+      },
+    )
     assert.equal(
-      ask(SSAR, { spec: {} }),
+      submitReview(SSAR, { spec: {} }),
       '.authorization.k8s.io "" is invalid: spec: Invalid value: null: exactly one of nonResourceAttributes or resourceAttributes must be specified',
     )
     assert.equal(
-      ask(SSAR, { spec: { resourceAttributes: pods, nonResourceAttributes: { path: '/' } } }),
+      submitReview(SSAR, { spec: { resourceAttributes: pods, nonResourceAttributes: { path: '/' } } }),
       '.authorization.k8s.io "" is invalid: spec: Invalid value: {"Path":"/","Verb":""}: exactly one of nonResourceAttributes or resourceAttributes must be specified',
     )
   })
   test('in a namespace', () => {
     const metadata = { namespace: 'default' }
     const spec = { user: 'bob', resourceAttributes: pods }
-    assert.deepEqual(status(ask(LSAR, { metadata, spec }, 'default')), { allowed: false })
+    assert.deepEqual(status(submitReview(LSAR, { metadata, spec }, 'default')), { allowed: false })
     assert.equal(
-      ask(LSAR, { metadata, spec: { ...spec, resourceAttributes: { ...pods, namespace: 'other' } } }, 'default'),
+      submitReview(
+        LSAR,
+        { metadata, spec: { ...spec, resourceAttributes: { ...pods, namespace: 'other' } } },
+        'default',
+      ),
       '.authorization.k8s.io "" is invalid: spec.resourceAttributes.namespace: Invalid value: "other": must match metadata.namespace',
     )
   })
   test('with selectors that cannot be read', () => {
     const resourceAttributes = { ...pods, labelSelector: { rawSelector: 'a in (' } }
-    assert.deepEqual(status(ask(SSAR, { spec: { resourceAttributes } })), {
+    assert.deepEqual(status(submitReview(SSAR, { spec: { resourceAttributes } })), {
       allowed: false,
       evaluationError: 'spec.resourceAttributes.labelSelector ignored due to parse error',
     })
   })
   test('all of one’s rules', () => {
-    const rules = status(ask('selfsubjectrulesreviews.authorization.k8s.io', { spec: { namespace: 'default' } }))
+    const rules = status(
+      submitReview('selfsubjectrulesreviews.authorization.k8s.io', { spec: { namespace: 'default' } }),
+    )
     const { resourceRules, nonResourceRules, incomplete } = rules as Record<string, object[]>
     assert.deepEqual(resourceRules, [
       {
@@ -106,15 +115,15 @@ describe('access reviews match a real server', () => {
       { verbs: ['create'], apiGroups: ['authentication.k8s.io'], resources: ['selfsubjectreviews'] },
     ])
     assert.deepEqual([nonResourceRules?.length, incomplete], [2, false])
-    assert.equal(ask('selfsubjectrulesreviews.authorization.k8s.io', { spec: {} }), 'no namespace on request')
+    assert.equal(submitReview('selfsubjectrulesreviews.authorization.k8s.io', { spec: {} }), 'no namespace on request')
   })
 })
 
 describe('identity', () => {
   test('of the caller', () => {
-    const answer = ask('selfsubjectreviews.authentication.k8s.io', {}) as KubeObject
-    assert.deepEqual(answer.metadata, { creationTimestamp: '2026-01-01T00:00:00Z' })
-    assert.deepEqual(status(answer), { userInfo: { username: 'bob', groups: user.groups, extra: user.extra } })
+    const result = submitReview('selfsubjectreviews.authentication.k8s.io', {}) as KubeObject
+    assert.deepEqual(result.metadata, { creationTimestamp: '2026-01-01T00:00:00Z' })
+    assert.deepEqual(status(result), { userInfo: { username: 'bob', groups: user.groups, extra: user.extra } })
   })
   test('of a token', () => {
     const token = tokens.issue({
@@ -123,7 +132,7 @@ describe('identity', () => {
       lifetime: 600,
       id: 'j',
     })
-    const about = (spec: object) => status(ask('tokenreviews.authentication.k8s.io', { spec }))
+    const about = (spec: object) => status(submitReview('tokenreviews.authentication.k8s.io', { spec }))
     const known = about({ token, audiences: ['nope', 'vault'] }) as Record<string, unknown>
     assert.deepEqual([known['authenticated'], known['audiences']], [true, ['vault']])
     assert.deepEqual(about({ token: 'abc' }), { user: {}, error: 'invalid bearer token' })
@@ -145,20 +154,20 @@ describe('TokenRequest', () => {
       return (error as Error).message
     }
   }
-  const claims = (answer: KubeObject | string) =>
-    parseToken((status(answer) as { token: string }).token)!.claims as Record<string, number>
+  const claims = (result: KubeObject | string) =>
+    parseToken((status(result) as { token: string }).token)!.claims as Record<string, number>
 
   test('gives a token for an hour to the API server', () => {
-    const answer = request({}) as KubeObject
-    assert.deepEqual(answer.metadata, {
+    const result = request({}) as KubeObject
+    assert.deepEqual(result.metadata, {
       name: 'app',
       namespace: 'web',
       uid: 'u1',
       creationTimestamp: '2026-01-01T00:00:00Z',
     })
-    assert.deepEqual(answer['spec'], { audiences: ['https://a'], expirationSeconds: 3600, boundObjectRef: null })
-    assert.equal((status(answer) as Record<string, string>)['expirationTimestamp'], '2026-01-01T01:00:00Z')
-    assert.deepEqual(claims(answer), {
+    assert.deepEqual(result['spec'], { audiences: ['https://a'], expirationSeconds: 3600, boundObjectRef: null })
+    assert.equal((status(result) as Record<string, string>)['expirationTimestamp'], '2026-01-01T01:00:00Z')
+    assert.deepEqual(claims(result), {
       aud: ['https://a'],
       exp: now / 1000 + 3600,
       iat: now / 1000,
@@ -172,9 +181,9 @@ describe('TokenRequest', () => {
 
   test('extends the pod tokens that kubelets request to a year', () => {
     const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p', uid: 'p1' }
-    const answer = request({ expirationSeconds: 3607, boundObjectRef })
-    assert.equal((status(answer) as Record<string, string>)['expirationTimestamp'], '2026-01-01T01:00:07Z')
-    const { exp, 'kubernetes.io': inner } = claims(answer) as Record<string, unknown>
+    const result = request({ expirationSeconds: 3607, boundObjectRef })
+    assert.equal((status(result) as Record<string, string>)['expirationTimestamp'], '2026-01-01T01:00:07Z')
+    const { exp, 'kubernetes.io': inner } = claims(result) as Record<string, unknown>
     assert.equal(exp, now / 1000 + 31_536_000)
     assert.deepEqual(inner, {
       namespace: 'web',
@@ -216,8 +225,8 @@ describe('TokenRequest', () => {
 
   test('shortens with a warning', () => {
     const warnings: string[] = []
-    const answer = request({ expirationSeconds: 7200 }, { maxSeconds: 3600, warnings }) as KubeObject
-    assert.equal((answer['spec'] as Record<string, number>)['expirationSeconds'], 3600)
+    const result = request({ expirationSeconds: 7200 }, { maxSeconds: 3600, warnings }) as KubeObject
+    assert.equal((result['spec'] as Record<string, number>)['expirationSeconds'], 3600)
     assert.deepEqual(warnings, ['requested expiration of 7200 seconds shortened to 3600 seconds'])
   })
 

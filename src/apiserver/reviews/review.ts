@@ -44,7 +44,7 @@ export function review(
   object: KubeObject,
   context: ReviewContext,
 ): KubeObject | Promise<KubeObject> {
-  const answer = reviews.get(`${resource}.${group}`)
-  if (answer === undefined) throw new TypeError(`${resource}.${group} is not a review resource`)
-  return answer(object, context)
+  const handler = reviews.get(`${resource}.${group}`)
+  if (handler === undefined) throw new TypeError(`${resource}.${group} is not a review resource`)
+  return handler(object, context)
 }

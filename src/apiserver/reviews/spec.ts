@@ -54,10 +54,10 @@ export function invalidReview(list: readonly FieldError[]): StatusError {
 export function accessProblems(object: KubeObject, spec: AccessSpec, local: boolean, self: boolean): FieldError[] {
   const problems: FieldError[] = []
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec
-  const shownPath = path === undefined ? null : { Path: path.path ?? '', Verb: path.verb ?? '' }
+  const pathErrorValue = path === undefined ? null : { Path: path.path ?? '', Verb: path.verb ?? '' }
   if ((resource === undefined) === (path === undefined)) {
     const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
-    problems.push(field.invalid('spec', shownPath, why))
+    problems.push(field.invalid('spec', pathErrorValue, why))
   }
   if (!self && (spec.user ?? '') === '' && (spec.groups ?? []).length === 0) {
     problems.push(field.invalid('spec.user', '', 'at least one of user or group must be specified'))
@@ -77,7 +77,7 @@ export function accessProblems(object: KubeObject, spec: AccessSpec, local: bool
     problems.push(field.invalid('spec.resourceAttributes.namespace', resource.namespace ?? '', why))
   }
   if (path !== undefined) {
-    problems.push(field.invalid('spec.nonResourceAttributes', shownPath, 'disallowed on this kind of request'))
+    problems.push(field.invalid('spec.nonResourceAttributes', pathErrorValue, 'disallowed on this kind of request'))
   }
   return problems
 }

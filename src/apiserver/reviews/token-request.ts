@@ -76,12 +76,12 @@ export function requestToken(object: KubeObject, context: TokenRequestContext): 
     throw errors.conflict({ group: GROUP, resource: 'TokenRequest' }, name, why)
   }
   const audiences = (spec.audiences ?? []).length > 0 ? spec.audiences! : tokens.audiences
-  const asked = spec.expirationSeconds ?? DEFAULT_SECONDS
-  const problems = specProblems(asked, spec.attestations)
+  const requested = spec.expirationSeconds ?? DEFAULT_SECONDS
+  const problems = specProblems(requested, spec.attestations)
   if (problems.length > 0) throw errors.invalid({ group: GROUP, kind: 'TokenRequest' }, '', problems)
 
   const bound = spec.boundObjectRef ? lookUp(spec.boundObjectRef, context) : {}
-  const seconds = shortened(asked, context)
+  const seconds = shortened(requested, context)
   const extended =
     bound.pod !== undefined && seconds === EXTENDED_FROM && audiences.every((one) => tokens.audiences.includes(one))
   const token = tokens.issue({

@@ -22,15 +22,15 @@ export const SUCCESS = (): KubeObject => ({
 
 const BINDING = { group: '', resource: 'pods/binding' }
 
-/** POST pods/x/binding, and POST bindings (`asked`) with the pod's name in the body. @throws StatusError 400, 404, 409; 500 for what is wrong with the binding */
+/** POST pods/x/binding, and POST bindings (`requestTarget`) with the pod's name in the body. @throws StatusError 400, 404, 409; 500 for what is wrong with the binding */
 export async function bindPod(
   core: Core,
   call: Call,
   pod: Target,
   binding: KubeObject,
-  asked: Target = pod,
+  requestTarget: Target = pod,
 ): Promise<Created> {
-  const validating = await admitCommand(core, call, asked, binding)
+  const validating = await admitCommand(core, call, requestTarget, binding)
   const { name = '' } = binding.metadata
   if (name !== pod.name) throw errors.badRequest('name in URL does not match name in Binding object')
   await validating()
@@ -48,7 +48,7 @@ export async function bindPod(
       internal: true,
       attempts: 10,
       build(old) {
-        const why = refusal(old)
+        const why = bindingProblem(old)
         if (why !== undefined) throw errors.conflict(BINDING, name, why)
         if (uid !== undefined && uid !== '' && uid !== old.metadata.uid) {
           const found = `UID in precondition: ${uid}, UID in object meta: ${old.metadata.uid}`
@@ -78,7 +78,7 @@ function listed(wrong: readonly FieldError[]): string {
   return texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`
 }
 
-function refusal(pod: KubeObject): string | undefined {
+function bindingProblem(pod: KubeObject): string | undefined {
   const { name, deletionTimestamp } = pod.metadata
   const spec = pod['spec'] ?? {}
   if (deletionTimestamp !== undefined) return `pod ${name} is being deleted, cannot be assigned to a host`

@@ -34,11 +34,11 @@ async function evictPod(core: Core, call: Call, target: Target, request: KubeObj
   }
   await validating()
   const { dryRun, ...options } = (request['deleteOptions'] ?? {}) as DeleteOptions & { dryRun?: readonly string[] }
-  const asked: Call = (dryRun ?? []).length > 0 ? { ...call, dryRun: true } : call
+  const callOptions: Call = (dryRun ?? []).length > 0 ? { ...call, dryRun: true } : call
   const pinned = options.preconditions?.resourceVersion !== undefined
   for (let attempt = 1; ; attempt++) {
     try {
-      await attemptEviction(core, asked, target, options)
+      await attemptEviction(core, callOptions, target, options)
       return { object: SUCCESS(), created: true }
     } catch (error) {
       if (pinned || attempt >= ATTEMPTS || !isReason(error, 'Conflict')) throw error

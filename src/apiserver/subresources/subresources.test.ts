@@ -53,9 +53,9 @@ test('scale shows and sets replicas', async () => {
   const template = { metadata: { labels: { a: 'b' } }, spec: pod('x')['spec'] }
   const spec = { replicas: 2, selector: { matchLabels: { a: 'b' } }, template }
   await cluster.create('apps/v1/deployments', { metadata: { name: 'd', namespace: 'default' }, spec })
-  const shown = await get(cluster, 'apps/v1/deployments', 'd', 'scale')
+  const scale = await get(cluster, 'apps/v1/deployments', 'd', 'scale')
   assert.deepEqual(
-    [shown.kind, shown.apiVersion, shown['spec'], shown['status']],
+    [scale.kind, scale.apiVersion, scale['spec'], scale['status']],
     ['Scale', 'autoscaling/v1', { replicas: 2 }, { replicas: 0, selector: 'a=b' }],
   )
   const target = cluster.target('apps/v1/deployments', 'default', 'd', 'scale')
@@ -65,7 +65,7 @@ test('scale shows and sets replicas', async () => {
   assert.equal(deployment['spec'].replicas, 5)
   assert.equal(deployment.metadata.generation, 2)
   assert.match(
-    await captureStatusError(cluster.api.update(call, target, structuredClone(shown))),
+    await captureStatusError(cluster.api.update(call, target, structuredClone(scale))),
     /^409 Conflict: .*the object has been modified/,
   )
   const negative = cluster.api.patch(call, target, 'merge', { spec: { replicas: -1 } })
@@ -74,9 +74,9 @@ test('scale shows and sets replicas', async () => {
     /^422 Invalid: Scale.autoscaling "d" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0/,
   )
   // Responses of a real kube-apiserver 1.37.
-  const elsewhere = { ...structuredClone(shown), metadata: { name: 'd', namespace: 'other' } }
+  const otherObject = { ...structuredClone(scale), metadata: { name: 'd', namespace: 'other' } }
   assert.equal(
-    await captureStatusError(cluster.api.update(call, target, elsewhere)),
+    await captureStatusError(cluster.api.update(call, target, otherObject)),
     '400 BadRequest: the namespace of the provided object does not match the namespace sent on the request',
   )
   await cluster.api.patch(call, target, 'merge', { spec: { replicas: 0 } })
@@ -87,9 +87,9 @@ async function guarded(disruptionsAllowed: number): Promise<TestCluster> {
   const cluster = await testCluster()
   const labels = { app: 'x' }
   for (const name of ['a', 'b']) {
-    const made = pod(name)
-    made.metadata.labels = labels
-    await cluster.create('v1/pods', made)
+    const created = pod(name)
+    created.metadata.labels = labels
+    await cluster.create('v1/pods', created)
     await bind(cluster, name)
     const ready = { conditions: [{ type: 'Ready', status: 'True' }], phase: 'Running' }
     await cluster.api.patch(call, cluster.target('v1/pods', 'default', name, 'status'), 'strategic', { status: ready })
@@ -112,8 +112,8 @@ async function guarded(disruptionsAllowed: number): Promise<TestCluster> {
   return cluster
 }
 
-const evict = (cluster: TestCluster, name: string, asked = call) =>
-  cluster.api.create(asked, cluster.target('v1/pods', 'default', name, 'eviction'), { metadata: { name } })
+const evict = (cluster: TestCluster, name: string, callOptions = call) =>
+  cluster.api.create(callOptions, cluster.target('v1/pods', 'default', name, 'eviction'), { metadata: { name } })
 
 test('eviction consumes the budget and is then rejected', async () => {
   const cluster = await guarded(1)
@@ -124,12 +124,12 @@ test('eviction consumes the budget and is then rejected', async () => {
     results.map((r) => r.status),
     ['fulfilled', 'rejected'],
   )
-  const refused: unknown = results[1]!.status === 'rejected' ? results[1]!.reason : undefined
-  assert.ok(refused instanceof StatusError)
-  assert.equal(refused.code, 429)
-  assert.equal(refused.message, "Cannot evict pod as it would violate the pod's disruption budget.")
+  const rejected: unknown = results[1]!.status === 'rejected' ? results[1]!.reason : undefined
+  assert.ok(rejected instanceof StatusError)
+  assert.equal(rejected.code, 429)
+  assert.equal(rejected.message, "Cannot evict pod as it would violate the pod's disruption budget.")
   const message = 'The disruption budget pdb does not allow evicting pods currently'
-  assert.deepEqual(refused.status.details?.causes, [{ reason: 'DisruptionBudget', message }])
+  assert.deepEqual(rejected.status.details?.causes, [{ reason: 'DisruptionBudget', message }])
   const gone = await get(cluster, 'v1/pods', 'a')
   assert.equal(gone.metadata.deletionTimestamp !== undefined, true)
   const target = gone['status'].conditions.find((c: { type: string }) => c.type === 'DisruptionTarget')
@@ -157,8 +157,8 @@ test('who resizes a pod manages also what that cannot change', async () => {
   const target = cluster.target('v1/pods', 'default', 'a', 'resize')
   const [{ name }] = (await get(cluster, 'v1/pods', 'a'))['spec'].containers as [{ name: string }]
   const body = { spec: { containers: [{ name, image: 'other' }] } }
-  const asked = { ...call, fieldManager: 'resizer' }
-  const { object } = await cluster.api.patch(asked, target, 'strategic', body)
+  const callOptions = { ...call, fieldManager: 'resizer' }
+  const { object } = await cluster.api.patch(callOptions, target, 'strategic', body)
   assert.notEqual(object['spec'].containers[0].image, 'other')
   // As kube-apiserver 1.37 has it: the endpoint names no fields that it leaves alone.
   const entry = object.metadata.managedFields!.find((e) => (e as { subresource?: string }).subresource === 'resize')
@@ -173,18 +173,18 @@ test('a certificate request records the requester, and approval is a condition',
     usages: ['digital signature'],
     username: 'somebody else',
   }
-  const made = await cluster.create('certificates.k8s.io/v1/certificatesigningrequests', {
+  const created = await cluster.create('certificates.k8s.io/v1/certificatesigningrequests', {
     metadata: { name: 'c' },
     spec,
   })
-  assert.equal(made['spec'].username, 'admin')
+  assert.equal(created['spec'].username, 'admin')
   const target = cluster.target('certificates.k8s.io/v1/certificatesigningrequests', '', 'c', 'approval')
   const conditions = [
     { type: 'Approved', status: 'True', reason: 'R' },
     { type: 'Failed', status: 'True' },
   ]
   const { object } = await cluster.api.update(call, target, {
-    ...structuredClone(made),
+    ...structuredClone(created),
     status: { conditions, certificate: 'AAAA' },
   })
   const times = { lastUpdateTime: '2026-01-01T00:00:00Z', lastTransitionTime: '2026-01-01T00:00:00Z' }

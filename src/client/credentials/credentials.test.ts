@@ -147,10 +147,10 @@ test('Credentials does not rerun an exec plugin when it reloads a file', async (
 })
 
 test("a client keeps working when its server's CA changes", async (t) => {
-  const made = Date.now()
-  const [old, next] = [0, 1].map(() => createCa({ commonName: 'ca', now: made }))
+  const createdAt = Date.now()
+  const [old, next] = [0, 1].map(() => createCa({ commonName: 'ca', now: createdAt }))
   const of = (ca: typeof old) => {
-    const mine = issueCertificate(ca!, { commonName: 'server', usage: 'server', ips: ['127.0.0.1'], now: made })
+    const mine = issueCertificate(ca!, { commonName: 'server', usage: 'server', ips: ['127.0.0.1'], now: createdAt })
     return { cert: mine.certificate, key: mine.key }
   }
   const server = createServer(of(old), (_, response) => {
@@ -160,7 +160,7 @@ test("a client keeps working when its server's CA changes", async (t) => {
   const { port } = server.address() as { port: number }
   const file = join(directory, 'server-ca')
   writeFileSync(file, old!.certificate)
-  let now = made
+  let now = createdAt
   const clock = { now: () => now, steady: () => now }
   const connection = { server: `https://127.0.0.1:${port}`, ca: old!.certificate, files: { ca: file } }
   const client = new HttpsClient(connection, { clock })
@@ -171,16 +171,16 @@ test("a client keeps working when its server's CA changes", async (t) => {
     server.closeAllConnections()
     server.close()
   })
-  const ask = { method: 'GET', path: '/', headers: {}, signal: never } as const
+  const request = { method: 'GET', path: '/', headers: {}, signal: never } as const
   await client.get(resources.nodes, 'me')
-  ;(await streams.open(ask)).response.destroy()
+  ;(await streams.open(request)).response.destroy()
   server.setSecureContext(of(next))
   server.closeAllConnections()
   await assert.rejects(client.get(resources.nodes, 'me'), /certificate/)
   writeFileSync(file, next!.certificate)
   now += 10_000
   await client.get(resources.nodes, 'me')
-  ;(await streams.open(ask)).response.destroy()
+  ;(await streams.open(request)).response.destroy()
 })
 
 test('an exec plugin runs once for concurrent callers, and again when its credential expires', async () => {

@@ -19,13 +19,13 @@ export function resolveCommand(command: string, directory: string): string {
 /** Returns a user's exec plugin. @throws KubeconfigError that names the user */
 export function parseExecPlugin(
   value: unknown,
-  who: string,
+  userName: string,
   cluster: Record<string, unknown>,
   ca: string | undefined,
   directory: string,
 ): ExecPlugin | undefined {
   if (value === undefined || value === null) return undefined
-  const label = `the exec plugin of ${who}`
+  const label = `the exec plugin of ${userName}`
   const fields = value as Record<string, unknown>
   const command = stringOf(fields, 'command')
   const apiVersion = stringOf(fields, 'apiVersion') ?? ''

@@ -17,7 +17,7 @@ test("a connection without a CA trusts the system's CAs in addition to Node's", 
   const server = createServer({ cert: own.certificate, key: own.key }, (_, response) => response.end('{}'))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const connection = { server: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }
-  const ask = async (): Promise<string> => {
+  const send = async (): Promise<string> => {
     const client = new HttpsClient(connection)
     try {
       return await client.raw('GET', '/')
@@ -27,9 +27,9 @@ test("a connection without a CA trusts the system's CAs in addition to Node's", 
   }
   writeFileSync(join(dir, 'ca.pem'), ca.certificate)
   process.env['SSL_CERT_FILE'] = join(dir, 'ca.pem')
-  await assert.rejects(ask, /unable to verify|issuer certificate/)
+  await assert.rejects(send, /unable to verify|issuer certificate/)
   trustSystemCas()
-  assert.equal(await ask(), '{}')
+  assert.equal(await send(), '{}')
   server.close()
   rmSync(dir, { recursive: true })
 })

@@ -8,7 +8,7 @@ const fail = (error: unknown): never => {
   throw error
 }
 
-const make = (name: string, version: number, color = 'red', namespace = 'default'): KubeObject => ({
+const build = (name: string, version: number, color = 'red', namespace = 'default'): KubeObject => ({
   metadata: { name, namespace, uid: `uid-${name}`, resourceVersion: String(version), labels: { color } },
 })
 
@@ -20,47 +20,47 @@ function recorded(cache: Cache<KubeObject>): string[] {
 
 test('Cache reports changes in order, after applying them', () => {
   const cache = new Cache<KubeObject>(fail)
-  cache.put(make('a', 1))
+  cache.put(build('a', 1))
   const events = recorded(cache)
   cache.onEvent((event) => {
     const { namespace = '', name = '' } = event.object.metadata
     assert.equal(cache.get(namespace, name) !== undefined, event.type !== 'delete')
   })
-  cache.put(make('a', 1))
-  cache.put(make('a', 2))
-  cache.put(make('b', 3))
-  cache.delete(make('a', 4))
-  cache.delete(make('a', 4))
+  cache.put(build('a', 1))
+  cache.put(build('a', 2))
+  cache.put(build('b', 3))
+  cache.delete(build('a', 4))
+  cache.delete(build('a', 4))
   assert.deepEqual(events, ['add a', 'update a', 'add b', 'delete a'])
 })
 
 test('Cache treats a recreated object as a different object', () => {
   const cache = new Cache<KubeObject>(fail)
   const events = recorded(cache)
-  cache.put(make('a', 1))
-  const again = make('a', 5)
+  cache.put(build('a', 1))
+  const again = build('a', 5)
   cache.put({ ...again, metadata: { ...again.metadata, uid: 'other' } })
   assert.deepEqual(events, ['add a', 'delete a', 'add a'])
 })
 
 test('Cache.replace reports the differences', () => {
   const cache = new Cache<KubeObject>(fail)
-  cache.replace([make('a', 1), make('b', 2), make('c', 3)])
+  cache.replace([build('a', 1), build('b', 2), build('c', 3)])
   const events = recorded(cache)
   events.length = 0
-  cache.replace([make('a', 1), make('b', 7), make('d', 8)])
+  cache.replace([build('a', 1), build('b', 7), build('d', 8)])
   assert.deepEqual(events, ['delete c', 'update b', 'add d'])
 })
 
 test('Cache.replace applies all changes before it reports the first', () => {
   const cache = new Cache<KubeObject>(fail)
   cache.addIndex('color', (object) => [object.metadata.labels!['color']!])
-  cache.replace([make('a', 1), make('b', 2)])
-  const shown: string[] = []
+  cache.replace([build('a', 1), build('b', 2)])
+  const seen: string[] = []
   let late: string[] | undefined
   cache.onEvent((event) => {
     if (Number(event.object.metadata.resourceVersion) < 5 && event.type === 'add') return
-    shown.push(
+    seen.push(
       [
         `${event.type} ${event.object.metadata.name}:`,
         ...cache.list().map(({ metadata }) => `${metadata.name}${metadata.resourceVersion}`),
@@ -70,8 +70,8 @@ test('Cache.replace applies all changes before it reports the first', () => {
     // A handler that is added now already sees the final state.
     late ??= recorded(cache)
   })
-  cache.replace([make('b', 5), make('c', 6, 'green')])
-  assert.deepEqual(shown, ['delete a: b5 c6 red 1', 'update b: b5 c6 red 1', 'add c: b5 c6 red 1'])
+  cache.replace([build('b', 5), build('c', 6, 'green')])
+  assert.deepEqual(seen, ['delete a: b5 c6 red 1', 'update b: b5 c6 red 1', 'add c: b5 c6 red 1'])
   assert.deepEqual(late, ['add b', 'add c'])
 })
 
@@ -82,9 +82,9 @@ test('Cache handlers can be added, be removed and throw without affecting others
     throw new Error('bug')
   })
   const events = recorded(cache)
-  cache.put(make('a', 1))
+  cache.put(build('a', 1))
   remove()
-  cache.put(make('a', 2))
+  cache.put(build('a', 2))
   assert.equal(errors.length, 1)
   assert.deepEqual(events, ['add a', 'update a'])
 })
@@ -95,7 +95,7 @@ test('a Cache handler that another handler adds receives each object once', () =
   cache.onEvent(() => {
     inner ??= recorded(cache)
   })
-  cache.put(make('a', 1))
+  cache.put(build('a', 1))
   assert.deepEqual(inner, ['add a'])
 })
 
@@ -113,7 +113,7 @@ test('Cache indexes and namespace lists always match the cached objects', () => 
       const cache = new Cache<KubeObject>(fail)
       let version = 0
       const built = (one: { name: string; color: string; namespace: string }) =>
-        make(one.name, ++version, one.color, one.namespace)
+        build(one.name, ++version, one.color, one.namespace)
       for (const [i, one] of steps.entries()) {
         if (i === indexAt) cache.addIndex('color', byColor)
         if (one.do === 'put') cache.put(built(one.object))

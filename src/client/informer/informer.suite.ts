@@ -34,7 +34,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       const namespace = `informer-${process.pid}-${serial++}`
       await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
       const of = (label: string): Record<string, string> => (label === '' ? {} : { app: label })
-      const make = (object: string, label = '') =>
+      const create = (object: string, label = '') =>
         client.create(configmaps, {
           apiVersion: 'v1',
           kind: 'ConfigMap',
@@ -55,39 +55,39 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
         assert.equal(informer.synced, true)
         return informer
       }
-      return { namespace, make, label, remove, start }
+      return { namespace, make: create, label, remove, start }
     }
 
     it('holds the current state once it is ready', async () => {
-      const { namespace, make, start } = await fresh()
-      await make('a')
-      const made = await make('b')
+      const { namespace, make: create, start } = await fresh()
+      await create('a')
+      const created = await create('b')
       const informer = await start()
       assert.deepEqual(namesOf(informer.list()), ['a', 'b'])
       assert.deepEqual(namesOf(informer.list(namespace)), ['a', 'b'])
       assert.deepEqual(informer.list('elsewhere'), [])
-      assert.deepEqual(informer.get(namespace, 'b'), made)
+      assert.deepEqual(informer.get(namespace, 'b'), created)
       assert.equal(informer.get(namespace, 'c'), undefined)
       assert.equal(informer.get('elsewhere', 'b'), undefined)
     })
 
     it('reports changes in order, after applying them', async () => {
-      const { namespace, make, label, remove, start } = await fresh()
+      const { namespace, make: create, label, remove, start } = await fresh()
       const informer = await start()
       const seen: string[] = []
       const wrong: string[] = []
       informer.onEvent((event) => {
-        const shown = informer.get(namespace, event.object.metadata.name!)
+        const cached = informer.get(namespace, event.object.metadata.name!)
         // The cached object may be newer than the event, but never older.
-        const version = Number(shown?.metadata.resourceVersion ?? Number.POSITIVE_INFINITY)
+        const version = Number(cached?.metadata.resourceVersion ?? Number.POSITIVE_INFINITY)
         if (version < Number(event.object.metadata.resourceVersion)) wrong.push(story(event))
         const from = event.type === 'update' ? ` from ${event.old.metadata.labels?.['app'] ?? '-'}` : ''
         seen.push(`${story(event)}${from}`)
       })
-      await make('a')
+      await create('a')
       await label('a', 'x')
       await label('a', 'y')
-      await make('b')
+      await create('b')
       await remove('a')
       await until('all five', () => seen.length >= 5)
       assert.deepEqual(seen, ['add a', 'update a from -', 'update a from x', 'add b', 'delete a'])
@@ -96,26 +96,26 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
     })
 
     it('replays all objects to a late handler, and does not call a removed one', async () => {
-      const { make, start } = await fresh()
-      await make('a')
+      const { make: create, start } = await fresh()
+      await create('a')
       const informer = await start()
       const early: string[] = []
       const late: string[] = []
       const stop = informer.onEvent((event) => void early.push(story(event)))
       assert.deepEqual(early, ['add a'])
-      await make('b')
+      await create('b')
       await until('b', () => early.length === 2)
       informer.onEvent((event) => void late.push(story(event)))
       assert.deepEqual(late.toSorted(), ['add a', 'add b'])
       stop()
       stop()
-      await make('c')
+      await create('c')
       await until('c', () => late.length === 3)
       assert.deepEqual(early, ['add a', 'add b'])
     })
 
     it('delivers an object once to a handler that is added during its event', async () => {
-      const { make, start } = await fresh()
+      const { make: create, start } = await fresh()
       const informer = await start()
       const inner: string[] = []
       let added = false
@@ -124,23 +124,23 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
         added = true
         informer.onEvent((event) => void inner.push(story(event)))
       })
-      await make('a')
-      await make('b')
+      await create('a')
+      await create('b')
       await until('b', () => inner.includes('add b'))
       assert.deepEqual(inner, ['add a', 'add b'])
     })
 
     it('keeps indexes up to date', async () => {
-      const { make, label, remove, start } = await fresh()
-      await make('a', 'x')
+      const { make: create, label, remove, start } = await fresh()
+      await create('a', 'x')
       const informer = await start()
       informer.addIndex('app', ({ metadata }) => [metadata.labels?.['app'] ?? ''])
       // Adding the same name again has no effect.
       informer.addIndex('app', () => ['other'])
       const at = (value: string) => namesOf(informer.byIndex('app', value))
       assert.deepEqual(at('x'), ['a'])
-      await make('b', 'constructor')
-      await make('c', 'x')
+      await create('b', 'constructor')
+      await create('c', 'x')
       await until('c', () => at('x').length === 2)
       assert.deepEqual([at('x'), at('constructor'), at('toString')], [['a', 'c'], ['b'], []])
       await label('a', 'y')
@@ -151,12 +151,12 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
     })
 
     it('adds objects that start to match its selector and deletes those that stop', async () => {
-      const { make, label, start } = await fresh('app=x')
-      await make('other', 'y')
+      const { make: create, label, start } = await fresh('app=x')
+      await create('other', 'y')
       const informer = await start()
       const seen: string[] = []
       informer.onEvent((event) => void seen.push(story(event)))
-      await make('a', 'x')
+      await create('a', 'x')
       await label('other', 'x')
       await label('a', null)
       await until('all three', () => seen.length >= 3)

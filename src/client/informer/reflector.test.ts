@@ -41,8 +41,8 @@ async function story(steps: readonly Step[], options: ReflectorOptions = {}, sta
   const out: string[] = []
   const done = new AbortController()
   const left = [...steps]
-  const next = (asked: string): Step | undefined => {
-    out.push(asked)
+  const next = (requested: string): Step | undefined => {
+    out.push(requested)
     const step = left.shift()
     if (step === undefined) done.abort()
     return step
@@ -254,17 +254,17 @@ test('Reflector does not count watches that a load balancer closes as failures',
 })
 
 test('Reflector shortens its watch timeout when watches are cut, and restores it afterwards', async () => {
-  const asked: number[] = []
+  const requested: number[] = []
   const done = new AbortController()
   let now = 0
   const client: Pick<Client, 'list' | 'watch'> = {
     list: async () => assert.fail(),
     async *watch<T extends KubeObject>(_: unknown, { timeoutSeconds = 0, resourceVersion }: WatchQuery = {}) {
-      asked.push(timeoutSeconds)
+      requested.push(timeoutSeconds)
       if (resourceVersion === undefined) yield bookmark(1, true) as WatchEvent<T>
-      if (asked.length === 12) done.abort()
+      if (requested.length === 12) done.abort()
       // The first six watches are cut after 20 s.
-      if (timeoutSeconds > 20 && asked.length < 7) {
+      if (timeoutSeconds > 20 && requested.length < 7) {
         now += 20_000
         throw cut
       }
@@ -275,7 +275,7 @@ test('Reflector shortens its watch timeout when watches are cut, and restores it
   const sink = { replace: () => undefined, put: () => undefined, delete: () => undefined }
   const options = { now: () => now, random: () => 0.5, sleep: () => assert.fail() }
   await new Reflector(client, resources.pods, {}, sink, options).run(done.signal)
-  assert.deepEqual(asked, [450, 14, 27, 14, 27, 14, 27, 54, 108, 216, 432, 450])
+  assert.deepEqual(requested, [450, 14, 27, 14, 27, 14, 27, 54, 108, 216, 432, 450])
 })
 
 test('Reflector switches to paging if a load balancer cuts the initial state', async () => {

@@ -113,7 +113,7 @@ export class Reflector<T extends KubeObject> {
   /** Runs until the signal is aborted. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const began = this.#options.now()
+      const startedAt = this.#options.now()
       try {
         // Prevents a hot loop, whatever the server does.
         if (this.#quick > MAX_QUICK_ROUNDS) await this.#pause(signal)
@@ -121,16 +121,16 @@ export class Reflector<T extends KubeObject> {
         else if (this.#version === '' && !this.#watchList) await this.#list(signal)
         const progress = await this.#watch(signal)
         if (signal.aborted) return
-        if (progress || this.#options.now() - began > HEALTHY_WATCH_MS) this.#failures = 0
+        if (progress || this.#options.now() - startedAt > HEALTHY_WATCH_MS) this.#failures = 0
         else await this.#pause(signal)
         this.#seconds = Math.min(this.#options.watchSeconds, this.#seconds * 2)
       } catch (error) {
         if (signal.aborted) return
-        if (this.#recover(error) || this.#handleCutWatch(error, this.#options.now() - began)) continue
+        if (this.#recover(error) || this.#handleCutWatch(error, this.#options.now() - startedAt)) continue
         this.#options.onError(error)
         await this.#pause(signal, retryAfter(error))
       } finally {
-        this.#quick = this.#options.now() - began < 1000 ? this.#quick + 1 : 0
+        this.#quick = this.#options.now() - startedAt < 1000 ? this.#quick + 1 : 0
       }
     }
   }

@@ -10,11 +10,11 @@ const MANAGED_FIELDS_START = ',"managedFields":['
  * @throws SyntaxError
  */
 export function parseUnmanaged(text: string): unknown {
-  const begin = text.indexOf(MANAGED_FIELDS_START)
-  const end = begin < 0 ? -1 : findListEnd(text, begin + MANAGED_FIELDS_START.length)
+  const start = text.indexOf(MANAGED_FIELDS_START)
+  const end = start < 0 ? -1 : findListEnd(text, start + MANAGED_FIELDS_START.length)
   if (end < 0) return parseJson(text)
   try {
-    return parseJson(text.slice(0, begin) + text.slice(end))
+    return parseJson(text.slice(0, start) + text.slice(end))
   } catch {
     // The match was inside a string. Cutting there always unbalances the quotes, so the error is reliable.
     return parseJson(text)

@@ -6,13 +6,13 @@ import { resources } from '../resources.ts'
 /** Generous, because the machine may be busy. */
 const TIMEOUT_MS = 120_000
 
-/** Resolves with the first defined result of `look`. `what` names the condition in the timeout error. */
+/** Resolves with the first defined result of `predicate`. `what` names the condition in the timeout error. */
 export async function waitForObjects<T>(
   client: Client,
   resource: Resource,
   options: InformerOptions,
   what: string,
-  look: (objects: readonly KubeObject[]) => T | undefined,
+  predicate: (objects: readonly KubeObject[]) => T | undefined,
 ): Promise<T> {
   const ended = new AbortController()
   const informer = client.informer(resource, { ...options, signal: ended.signal })
@@ -23,7 +23,7 @@ export async function waitForObjects<T>(
         TIMEOUT_MS,
       )
       const check = (): void => {
-        const seen = look(informer.list())
+        const seen = predicate(informer.list())
         if (seen === undefined) return
         clearTimeout(timer)
         resolve(seen)

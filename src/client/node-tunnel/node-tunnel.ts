@@ -89,18 +89,18 @@ async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: Ab
   const late = new AbortController()
   const cancel = clock.after(CONNECT_TIMEOUT_MS, () => late.abort(new Error('the API server does not answer')))
   try {
-    const answer = await server.open({
+    const result = await server.open({
       method: 'GET',
       path: NODE_TUNNELS_PATH + encodeURIComponent(node),
       headers: { connection: 'Upgrade', upgrade: TUNNEL_PROTOCOL },
       signal: AbortSignal.any([signal, late.signal]),
     })
-    const { response, socket } = answer
+    const { response, socket } = result
     if (socket === undefined)
       throw new Error(
         `the API server responded with ${response.statusCode}: ${await readTextUpTo(response, MAX_ERROR_BYTES)}`,
       )
-    if (answer.head.length > 0) socket.unshift(answer.head)
+    if (result.head.length > 0) socket.unshift(result.head)
     if (!(await flushBeforeHttp2(socket, ''))) throw new Error('the API server closed the connection')
     return socket
   } finally {
@@ -130,11 +130,11 @@ function serve(socket: Duplex, options: NodeTunnelOptions, signal: AbortSignal):
 }
 
 function startPings(session: ServerHttp2Session, clock: Clock): () => void {
-  let answered = true
+  let responded = true
   return every(clock, PING_INTERVAL_MS, () => {
-    if (!answered) return session.destroy(new Error('the API server did not reply to a ping'))
-    answered = false
-    session.ping((error) => void (answered = error === null))
+    if (!responded) return session.destroy(new Error('the API server did not reply to a ping'))
+    responded = false
+    session.ping((error) => void (responded = error === null))
   })
 }
 

@@ -79,13 +79,18 @@ class Listener {
     this.#clients.add(socket)
     socket.once('close', () => this.#clients.delete(socket))
     const relay = new Relay(socket)
-    const { tell, giveUp } = this.#times
+    const { tell: noticeMs, giveUp } = this.#times
     const startedAt = performance.now()
     let reason = 'no response yet'
     for (let pause: number = BACKOFF_MS[0]; !relay.isClosed; pause = Math.min(pause * 2, BACKOFF_MS[1])) {
       const target = (this.#target ??= this.#options.resolve())
       try {
-        const stream = await this.#open(await target, relay.signal, () => this.#reportWait(reason), startedAt + tell)
+        const stream = await this.#open(
+          await target,
+          relay.signal,
+          () => this.#reportWait(reason),
+          startedAt + noticeMs,
+        )
         await relay.relayOver(stream, () => this.#onConnected())
       } catch (error) {
         if (this.#target === target) this.#target = undefined
@@ -97,7 +102,7 @@ class Listener {
           relay.reset()
           return
         }
-        if (waited > tell) this.#reportWait(reason)
+        if (waited > noticeMs) this.#reportWait(reason)
         await sleep(pause, undefined, { signal: relay.signal }).catch(() => undefined)
       }
     }

@@ -129,8 +129,8 @@ export class Frames {
 }
 
 /** Masks the bytes in place, and returns the mask offset for the bytes that follow. */
-function applyMask(bytes: Buffer, mask: Buffer, begin: number): number {
-  let turn = begin
-  for (let i = 0; i < bytes.length; i++) bytes[i]! ^= mask[turn++ & 3]!
-  return turn & 3
+function applyMask(bytes: Buffer, mask: Buffer, start: number): number {
+  let offset = start
+  for (let i = 0; i < bytes.length; i++) bytes[i]! ^= mask[offset++ & 3]!
+  return offset & 3
 }

@@ -99,34 +99,34 @@ class AutoscalerController implements Controller {
     const { namespace, name } = splitKey(key)
     const found = this.#autoscalers.get(namespace, name)
     if (found === undefined || found.metadata.deletionTimestamp !== undefined) return
-    const turn = new Turn(found, this.#recorder, this.#context.now())
+    const pass = new ReconcilePass(found, this.#recorder, this.#context.now())
     try {
-      await this.#scale(key, turn)
+      await this.#scale(key, pass)
     } catch (error) {
       if (!(error instanceof Postponed)) throw error
       this.#context.log.debug('not scaled', { autoscaler: key, error: error.message })
     }
-    await this.#tell(turn)
+    await this.#writeStatus(pass)
   }
 
-  async #scale(key: string, turn: Turn): Promise<void> {
-    const { autoscaler, now } = turn
+  async #scale(key: string, pass: ReconcilePass): Promise<void> {
+    const { autoscaler, now } = pass
     const { minReplicas = 1, maxReplicas } = autoscaler.spec
     const metrics = metricsOf(autoscaler)
-    const { resource, scale } = await this.#target(turn)
+    const { resource, scale } = await this.#target(pass)
     const current = scale.spec?.replicas ?? 0
     let history = this.#histories.get(key)
     if (history === undefined) this.#histories.set(key, (history = newHistory(current, now)))
-    const wasEmptied = findCondition(turn.conditions, 'ScaledToZero')?.status === 'True'
+    const wasEmptied = findCondition(pass.conditions, 'ScaledToZero')?.status === 'True'
     const hasOutsideMetrics = metrics.some(({ type }) => type === 'Object' || type === 'External')
     const { generation = 0 } = autoscaler.metadata
-    turn.status = { ...turn.status, observedGeneration: generation, currentReplicas: current, currentMetrics: [] }
+    pass.status = { ...pass.status, observedGeneration: generation, currentReplicas: current, currentMetrics: [] }
 
     let desired = current
     let why = ''
     if (current === 0 && !(wasEmptied && (minReplicas !== 0 || hasOutsideMetrics))) {
       const text = 'scaling is disabled since the replica count of the target is zero'
-      turn.condition('ScalingActive', 'False', 'ScalingDisabled', text)
+      pass.condition('ScalingActive', 'False', 'ScalingDisabled', text)
     } else if (current > maxReplicas) {
       desired = maxReplicas
       why = 'Current number of replicas above Spec.MaxReplicas'
@@ -134,13 +134,13 @@ class AutoscalerController implements Controller {
       desired = minReplicas
       why = 'Current number of replicas below Spec.MinReplicas'
     } else {
-      const proposal = await this.#propose(key, scale, turn)
+      const proposal = await this.#propose(key, scale, pass)
       desired = proposal.replicas
       if (desired > current) why = `${proposal.metric} above target`
       if (desired < current) why = 'All metrics below target'
       const limited = limitReplicas(autoscaler.spec, current, desired, history, now)
-      turn.condition('AbleToScale', 'True', limited.able.reason, limited.able.message)
-      turn.condition('ScalingLimited', limited.limited.status, limited.limited.reason, limited.limited.message)
+      pass.condition('AbleToScale', 'True', limited.able.reason, limited.able.message)
+      pass.condition('ScalingLimited', limited.limited.status, limited.limited.reason, limited.limited.message)
       desired = limited.replicas
       if (current === 0 && desired < minReplicas) {
         desired = minReplicas
@@ -148,23 +148,23 @@ class AutoscalerController implements Controller {
       }
     }
     if (desired !== current) {
-      await this.#rescale(turn, resource, scale, desired, why)
+      await this.#rescale(pass, resource, scale, desired, why)
       recordRescale(autoscaler.spec, current, desired, history, now)
       const emptied = desired === 0 && minReplicas === 0 && hasOutsideMetrics
       const [state, reason, did] = emptied
         ? ['True', 'ScaledToZero', 'scaled']
         : ['False', 'NotScaledToZero', 'did not scale']
-      turn.condition('ScaledToZero', state!, reason!, `the HPA controller ${did} the workload to zero`)
-      turn.status.lastScaleTime = timestamp(now)
+      pass.condition('ScaledToZero', state!, reason!, `the HPA controller ${did} the workload to zero`)
+      pass.status.lastScaleTime = timestamp(now)
     }
-    turn.status.desiredReplicas = desired
+    pass.status.desiredReplicas = desired
   }
 
   /** Reads the autoscaler's scale target. */
-  async #target(turn: Turn): Promise<{ resource: Resource; scale: Scale }> {
-    const { scaleTargetRef } = turn.autoscaler.spec
+  async #target(pass: ReconcilePass): Promise<{ resource: Resource; scale: Scale }> {
+    const { scaleTargetRef } = pass.autoscaler.spec
     const { apiVersion = '', kind, name } = scaleTargetRef
-    const namespace = turn.autoscaler.metadata.namespace!
+    const namespace = pass.autoscaler.metadata.namespace!
     try {
       const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : ''
       const resource =
@@ -173,25 +173,25 @@ class AutoscalerController implements Controller {
         throw new Error(`no matches for kind ${JSON.stringify(kind)} in group ${JSON.stringify(group)}`)
       const scale = await this.#client.get<Scale>(resource, name, { namespace, subresource: 'scale' })
       const text = "the HPA controller was able to get the target's current scale"
-      turn.condition('AbleToScale', 'True', 'SucceededGetScale', text)
+      pass.condition('AbleToScale', 'True', 'SucceededGetScale', text)
       return { resource, scale }
     } catch (error) {
       const text = messageOf(error)
-      turn.event('Warning', 'FailedGetScale', text)
-      const told = `the HPA controller was unable to get the target's current scale: ${text}`
-      turn.condition('AbleToScale', 'False', 'FailedGetScale', told)
+      pass.event('Warning', 'FailedGetScale', text)
+      const conditionMessage = `the HPA controller was unable to get the target's current scale: ${text}`
+      pass.condition('AbleToScale', 'False', 'FailedGetScale', conditionMessage)
       throw new Postponed(text)
     }
   }
 
   /** The highest recommendation of any metric. A failing metric must not cause a scale-down. */
-  async #propose(key: string, scale: Scale, turn: Turn): Promise<Proposal> {
-    const { autoscaler, now } = turn
+  async #propose(key: string, scale: Scale, pass: ReconcilePass): Promise<Proposal> {
+    const { autoscaler, now } = pass
     const { behavior } = autoscaler.spec
     const metrics = metricsOf(autoscaler)
     const namespace = autoscaler.metadata.namespace!
     const wanted = scale.spec?.replicas ?? 0
-    const { pods, selector } = this.#pods(key, scale, turn)
+    const { pods, selector } = this.#pods(key, scale, pass)
     const target = {
       namespace,
       selector,
@@ -213,44 +213,44 @@ class AutoscalerController implements Controller {
         if (!(error instanceof MetricError)) throw error
         failures.push(error)
         statuses.push({ type: '' })
-        turn.event('Warning', error.reason, error.told)
+        pass.event('Warning', error.reason, error.conditionMessage)
       }
     }
-    turn.status.currentMetrics = statuses
+    pass.status.currentMetrics = statuses
     const [first] = failures
     if (first !== undefined && (best === undefined || best.replicas < wanted)) {
-      const told = `the HPA was unable to compute the replica count: ${first.told}`
-      turn.condition('ScalingActive', 'False', first.reason, told)
+      const conditionMessage = `the HPA was unable to compute the replica count: ${first.conditionMessage}`
+      pass.condition('ScalingActive', 'False', first.reason, conditionMessage)
       const count = `${failures.length} invalid out of ${metrics.length}`
       const text = `invalid metrics (${count}), first error is: ${first.message}`
-      turn.event('Warning', 'FailedComputeMetricsReplicas', text)
+      pass.event('Warning', 'FailedComputeMetricsReplicas', text)
       throw new Postponed(text)
     }
     // There is at least one metric.
     const text = `the HPA was able to successfully calculate a replica count from ${best!.metric}`
-    turn.condition('ScalingActive', 'True', 'ValidMetricFound', text)
+    pass.condition('ScalingActive', 'True', 'ValidMetricFound', text)
     return best!
   }
 
   /** Returns the target's pods, provided that no other autoscaler selects them. */
-  #pods(key: string, scale: Scale, turn: Turn): { pods: Pod[]; selector: string } {
+  #pods(key: string, scale: Scale, pass: ReconcilePass): { pods: Pod[]; selector: string } {
     const text = scale.status?.selector ?? ''
-    const refuse = (reason: string, event: string, message: string, told = message): never => {
-      turn.event('Warning', event, message)
-      turn.condition('ScalingActive', 'False', reason, told)
-      turn.event('Warning', 'FailedComputeMetricsReplicas', message)
+    const reject = (reason: string, event: string, message: string, conditionMessage = message): never => {
+      pass.event('Warning', event, message)
+      pass.condition('ScalingActive', 'False', reason, conditionMessage)
+      pass.event('Warning', 'FailedComputeMetricsReplicas', message)
       throw new Postponed(message)
     }
     if (text === '') {
-      const told = "the HPA target's scale is missing a selector"
-      return refuse('InvalidSelector', 'SelectorRequired', 'selector is required', told)
+      const conditionMessage = "the HPA target's scale is missing a selector"
+      return reject('InvalidSelector', 'SelectorRequired', 'selector is required', conditionMessage)
     }
     let selector: LabelSelector
     try {
       selector = parseLabelSelector(text)
     } catch (error) {
       const what = "couldn't convert selector into a corresponding internal selector object"
-      return refuse('InvalidSelector', 'InvalidSelector', `${what}: ${messageOf(error)}`)
+      return reject('InvalidSelector', 'InvalidSelector', `${what}: ${messageOf(error)}`)
     }
     this.#selectors.set(key, selector)
     const { namespace } = splitKey(key)
@@ -262,7 +262,7 @@ class AutoscalerController implements Controller {
     if (rival !== undefined) {
       const both = [key, rival].map((one) => `{${splitKey(one).name} ${namespace}}`).toSorted()
       const what = `pods by selector ${text} are controlled by more than one HPA (e.g. [${both.join(' ')}])`
-      return refuse('AmbiguousSelector', 'AmbiguousSelector', what)
+      return reject('AmbiguousSelector', 'AmbiguousSelector', what)
     }
     return { pods, selector: text }
   }
@@ -275,7 +275,7 @@ class AutoscalerController implements Controller {
     return undefined
   }
 
-  async #rescale(turn: Turn, resource: Resource, scale: Scale, replicas: number, why: string): Promise<void> {
+  async #rescale(pass: ReconcilePass, resource: Resource, scale: Scale, replicas: number, why: string): Promise<void> {
     const { namespace, name } = { namespace: scale.metadata.namespace!, name: scale.metadata.name! }
     const where = { namespace, subresource: 'scale' }
     let latest = scale
@@ -289,18 +289,18 @@ class AutoscalerController implements Controller {
           continue
         }
         const text = messageOf(error)
-        turn.event('Warning', 'FailedRescale', `New size: ${replicas}; reason: ${why}; error: ${text}`)
-        const told = `the HPA controller was unable to update the target scale: ${text}`
-        turn.condition('AbleToScale', 'False', 'FailedUpdateScale', told)
+        pass.event('Warning', 'FailedRescale', `New size: ${replicas}; reason: ${why}; error: ${text}`)
+        const conditionMessage = `the HPA controller was unable to update the target scale: ${text}`
+        pass.condition('AbleToScale', 'False', 'FailedUpdateScale', conditionMessage)
         throw new Postponed(text)
       }
     }
     const text = `the HPA controller was able to update the target scale to ${replicas}`
-    turn.condition('AbleToScale', 'True', 'SucceededRescale', text)
-    turn.event('Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${why}`)
+    pass.condition('AbleToScale', 'True', 'SucceededRescale', text)
+    pass.event('Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${why}`)
   }
 
-  async #tell({ autoscaler, status, conditions, event }: Turn): Promise<void> {
+  async #writeStatus({ autoscaler, status, conditions, event }: ReconcilePass): Promise<void> {
     const { name, namespace, uid } = autoscaler.metadata
     const next = { ...status, conditions }
     if (sameValue(next, autoscaler.status ?? {})) return
@@ -318,7 +318,7 @@ class AutoscalerController implements Controller {
 }
 
 /** One reconcile of one autoscaler, which computes its new status. */
-class Turn {
+class ReconcilePass {
   readonly autoscaler: Autoscaler
   readonly now: number
   status: AutoscalerStatus

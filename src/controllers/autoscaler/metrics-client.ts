@@ -48,8 +48,8 @@ export function createMetricsClient(client: Client, signal: AbortSignal): Metric
       text = await client.raw('GET', path + queryString(given), undefined, signal)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      const told = Object.hasOwn(UNSERVED, message) ? `${UNSERVED[message]} (get ${what})` : message
-      throw new Error(`unable to fetch metrics from ${api} metrics API: ${told}`, { cause: error })
+      const conditionMessage = Object.hasOwn(UNSERVED, message) ? `${UNSERVED[message]} (get ${what})` : message
+      throw new Error(`unable to fetch metrics from ${api} metrics API: ${conditionMessage}`, { cause: error })
     }
     const list = (parseJson(text) as { items?: readonly T[] }).items ?? []
     if (list.length === 0) throw new Error(`no metrics returned from ${api} metrics API`)
@@ -71,8 +71,8 @@ export function createMetricsClient(client: Client, signal: AbortSignal): Metric
       const pods = await items<PodUsage>('resource', 'pods.metrics.k8s.io', path, { labelSelector })
       const out = new Map<string, PodMetric>()
       for (const { metadata, timestamp, window, containers = [] } of pods) {
-        const asked = container === '' ? containers : containers.filter(({ name }) => name === container)
-        const values = asked.map(({ usage }) => milliOf(usage[resource]))
+        const selected = container === '' ? containers : containers.filter(({ name }) => name === container)
+        const values = selected.map(({ usage }) => milliOf(usage[resource]))
         if (values.length === 0 || values.includes(undefined)) continue
         const value = values.reduce<bigint>((sum, one) => sum + one!, 0n)
         out.set(metadata.name, { value, timestamp: parseTime(timestamp), window: durationOf(window) })

@@ -43,20 +43,20 @@ export interface Proposal {
 export class MetricError extends Error {
   readonly reason: string
   /** For the event and condition of this metric. */
-  readonly told: string
+  readonly conditionMessage: string
 
-  constructor(reason: string, told: string, message = told) {
+  constructor(reason: string, conditionMessage: string, message = conditionMessage) {
     super(message)
     this.name = 'MetricError'
     this.reason = reason
-    this.told = told
+    this.conditionMessage = conditionMessage
   }
 }
 
 const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 /** Runs `work` and prefixes any error message with `what`. */
-async function saying<T>(what: string, work: () => T | Promise<T>): Promise<T> {
+async function withErrorContext<T>(what: string, work: () => T | Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
@@ -91,7 +91,7 @@ async function ofResource(
   const average = milliOf(target.averageValue)
   const percent = target.averageUtilization
   const read = (): Promise<PodMetrics> =>
-    saying(`unable to get metrics for resource ${name}`, () =>
+    withErrorContext(`unable to get metrics for resource ${name}`, () =>
       readings.resource(at.namespace, at.selector, name, container),
     )
   const situation = { ...at, resource: name, replicas: at.wanted }
@@ -104,7 +104,7 @@ async function ofResource(
   }
   try {
     if (average !== undefined) {
-      return await saying(`failed to get ${name} usage`, async () => {
+      return await withErrorContext(`failed to get ${name} usage`, async () => {
         const found = replicasOfPods({ ...situation, metrics: await read() }, () => byAmount(average))
         return result(found.replicas, `${name} resource`, { averageValue: amountOf(found.usage, name) })
       })
@@ -114,7 +114,7 @@ async function ofResource(
         'invalid resource metric source: neither an average utilization target nor an average value (usage) target was set',
       )
     }
-    return await saying(`failed to get ${name} utilization`, async () => {
+    return await withErrorContext(`failed to get ${name} utilization`, async () => {
       const found = replicasOfPods({ ...situation, metrics: await read() }, () =>
         byRequests(at.pods, name, container, percent),
       )
@@ -137,7 +137,7 @@ async function ofPods(
   readings: MetricsClient,
 ): Promise<Proposal> {
   try {
-    const metrics = await saying(`unable to get metric ${metric.name}`, () =>
+    const metrics = await withErrorContext(`unable to get metric ${metric.name}`, () =>
       readings.pods(at.namespace, at.selector, metric),
     )
     const found = replicasOfPods({ ...at, metrics, resource: '', replicas: at.wanted }, () =>
@@ -161,7 +161,7 @@ async function ofObject(
   const average = target.type === 'AverageValue' ? milliOf(target.averageValue) : undefined
   const status = (current: object): MetricStatus => ({ type: 'Object', object: { metric, current, describedObject } })
   const read = (): Promise<bigint> =>
-    saying(`unable to get metric ${metric.name} on ${kind} ${at.namespace}/${name}`, () =>
+    withErrorContext(`unable to get metric ${metric.name} on ${kind} ${at.namespace}/${name}`, () =>
       readings.object(at.namespace, describedObject, metric),
     )
   try {
@@ -193,8 +193,9 @@ async function ofExternal(
   const words = `${metric.name}(${selectorText(metric.selector)})`
   const status = (current: object): MetricStatus => ({ type: 'External', external: { metric, current } })
   const read = (): Promise<bigint> =>
-    saying(`unable to get external metric ${at.namespace}/${metric.name}/${selectorText(metric.selector)}`, async () =>
-      (await readings.external(at.namespace, metric)).reduce((sum, one) => sum + one, 0n),
+    withErrorContext(
+      `unable to get external metric ${at.namespace}/${metric.name}/${selectorText(metric.selector)}`,
+      async () => (await readings.external(at.namespace, metric)).reduce((sum, one) => sum + one, 0n),
     )
   try {
     if (average !== undefined) {

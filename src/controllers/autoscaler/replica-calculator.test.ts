@@ -108,7 +108,7 @@ test('one number for all pods, and one that they share', () => {
 })
 
 /** A naive reference: try the possible usage of each pod without metrics, and keep what both extremes agree on. */
-function twin(states: string, values: readonly (number | '-')[], target: number): number {
+function reference(states: string, values: readonly (number | '-')[], target: number): number {
   const count = states.length
   const known = states
     .split('')
@@ -138,6 +138,6 @@ test('random pods match a naive reference implementation', () => {
     const { replicas } = replicasOfPods({ ...situation, replicas: states.length, tolerance: TOLERANCE }, () =>
       byAmount(100n),
     )
-    assert.equal(replicas, twin(states, values, 100), `${states} ${values.join(' ')}`)
+    assert.equal(replicas, reference(states, values, 100), `${states} ${values.join(' ')}`)
   }
 })

@@ -107,8 +107,8 @@ export function replicasOfPods<Usage>(
   const second = measure(metrics).ratio
   if (within(second, tolerance) || (ratio < 1 && second > 1) || (grows && second < 1)) return { replicas, usage }
   const wanted = whole(second * metrics.size)
-  const turns = (second < 1 && wanted > replicas) || (second > 1 && wanted < replicas)
-  return { replicas: turns ? replicas : wanted, usage }
+  const reverses = (second < 1 && wanted > replicas) || (second > 1 && wanted < replicas)
+  return { replicas: reverses ? replicas : wanted, usage }
 }
 
 export interface Utilization {
@@ -168,9 +168,9 @@ function requestOf(pod: Pod, resource: string, container: string): bigint {
     return quantityMilli(request) + (milliOf(overhead?.[resource]) ?? 0n)
   }
   const running = [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always')]
-  const asked = container === '' ? running : running.filter((one) => one.name === container)
-  if (asked.length === 0) throw new Error(`container ${container} not found in Pod ${name}`)
-  return asked.reduce((sum, one: Container) => {
+  const selected = container === '' ? running : running.filter((one) => one.name === container)
+  if (selected.length === 0) throw new Error(`container ${container} not found in Pod ${name}`)
+  return selected.reduce((sum, one: Container) => {
     const request = milliOf(one.resources?.requests?.[resource])
     if (request === undefined)
       throw new Error(`missing request for ${resource} in container ${one.name} of Pod ${name}`)

@@ -25,7 +25,7 @@ test('only authorized kubelet certificate requests are approved automatically', 
         roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name },
         subjects: [{ apiGroup: 'rbac.authorization.k8s.io', ...subject }],
       })
-    const ask = (
+    const createRequest = (
       client: HttpsClient,
       name: string,
       commonName: string,
@@ -46,10 +46,10 @@ test('only authorized kubelet certificate requests are approved automatically', 
 
     await bind('system:node-bootstrapper', { kind: 'Group', name: GROUP })
     await bind(ROLE, { kind: 'User', name: 'kubelet' })
-    await ask(stranger, 'stranger', 'system:node:a')
-    await ask(kubelet, 'other', 'system:node:a', 'kubernetes.io/kube-apiserver-client')
-    await ask(kubelet, 'wrong', 'node-a')
-    await ask(kubelet, 'right', 'system:node:a')
+    await createRequest(stranger, 'stranger', 'system:node:a')
+    await createRequest(kubelet, 'other', 'system:node:a', 'kubernetes.io/kube-apiserver-client')
+    await createRequest(kubelet, 'wrong', 'node-a')
+    await createRequest(kubelet, 'right', 'system:node:a')
     const signed = await new Promise<SigningRequest>((resolve) => {
       const requests = cluster.client.informer<SigningRequest>(workloads.certificatesigningrequests)
       requests.onEvent(({ object }) => {

@@ -14,7 +14,7 @@ const ca = createCa({ commonName: 'test', now: Date.now() })
 const started = (): Promise<LoopCluster> => loopCluster([certificateSigner({ ca }), certificateCleaner])
 const CLIENT = 'kubernetes.io/kube-apiserver-client'
 
-async function ask(
+async function createRequest(
   cluster: LoopCluster,
   name: string,
   signerName: string,
@@ -42,7 +42,7 @@ async function approve(cluster: LoopCluster, name: string): Promise<void> {
 test('an approved request is signed by the cluster CA for the requested duration', async () => {
   await using cluster = await started()
   const usages = ['digital signature', 'key encipherment', 'client auth']
-  await ask(
+  await createRequest(
     cluster,
     'me',
     CLIENT,
@@ -61,26 +61,31 @@ test('an approved request is signed by the cluster CA for the requested duration
   assert.equal(certificate.ca, false)
   const hour = Date.parse(certificate.validTo) - Date.now()
   assert.ok(hour > 3_500_000 && hour <= 3_600_000)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('kubelets get theirs by their own rules; what breaks them has failed, and others are left alone', async () => {
   await using cluster = await started()
   const node = { commonName: 'system:node:a', organizations: ['system:nodes'] }
   const serving = 'kubernetes.io/kubelet-serving'
-  await ask(cluster, 'serving', serving, ['digital signature', 'server auth'], {
+  await createRequest(cluster, 'serving', serving, ['digital signature', 'server auth'], {
     ...node,
     dns: ['a'],
     ips: ['10.0.0.1'],
   })
-  await ask(cluster, 'nameless', serving, ['digital signature', 'server auth'], node)
-  await ask(cluster, 'stranger', `${CLIENT}-kubelet`, ['digital signature', 'client auth'], { commonName: 'x' })
-  await ask(cluster, 'usages', `${CLIENT}-kubelet`, ['client auth'], node)
-  await ask(cluster, 'other', 'example.com/signer', ['client auth'], node)
-  await ask(cluster, 'wrong', CLIENT, ['server auth'], node)
+  await createRequest(cluster, 'nameless', serving, ['digital signature', 'server auth'], node)
+  await createRequest(cluster, 'stranger', `${CLIENT}-kubelet`, ['digital signature', 'client auth'], {
+    commonName: 'x',
+  })
+  await createRequest(cluster, 'usages', `${CLIENT}-kubelet`, ['client auth'], node)
+  await createRequest(cluster, 'other', 'example.com/signer', ['client auth'], node)
+  await createRequest(cluster, 'wrong', CLIENT, ['server auth'], node)
   for (const name of ['serving', 'nameless', 'stranger', 'usages', 'other', 'wrong']) await approve(cluster, name)
-  const made = await cluster.until('the certificate', async () => (await find(cluster, 'serving')).status?.certificate)
-  assert.equal(new X509Certificate(Buffer.from(made, 'base64')).subjectAltName, 'DNS:a, IP Address:10.0.0.1')
+  const issued = await cluster.until(
+    'the certificate',
+    async () => (await find(cluster, 'serving')).status?.certificate,
+  )
+  assert.equal(new X509Certificate(Buffer.from(issued, 'base64')).subjectAltName, 'DNS:a, IP Address:10.0.0.1')
   const reason = (name: string): Promise<string> =>
     cluster.until(`${name} to fail`, async () => {
       const failed = (await find(cluster, name)).status?.conditions?.find(({ type }) => type === 'Failed')

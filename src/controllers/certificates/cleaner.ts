@@ -7,7 +7,7 @@ import { workloads } from '../resources.ts'
 import { condition, type SigningRequest } from './signers.ts'
 
 /** Milliseconds for which a decided request and a pending request are kept. */
-const ANSWERED = 60 * 60_000
+const DECIDED_TTL_MS = 60 * 60_000
 const PENDING = 24 * 60 * 60_000
 
 /** Milliseconds until the request may go. */
@@ -22,7 +22,7 @@ export function timeUntilCleanup(csr: SigningRequest, now: number): number {
     condition(csr, 'Failed'),
     certificate === '' ? undefined : approved,
   ]) {
-    if (verdict !== undefined) ends.push(since(verdict.lastUpdateTime) + ANSWERED)
+    if (verdict !== undefined) ends.push(since(verdict.lastUpdateTime) + DECIDED_TTL_MS)
   }
   if ((csr.status?.conditions ?? []).length === 0) ends.push(since(undefined) + PENDING)
   // Approved but not yet signed: its signer may still issue it.

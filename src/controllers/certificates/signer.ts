@@ -52,8 +52,8 @@ export function certificateSigner({ ca, longest = 365 * 86_400 }: SignerOptions)
       if (!signerOf(csr)!(request, usages)) return undefined
       const seconds = Math.min(Math.max(expirationSeconds ?? longest, SHORTEST), longest)
       const notAfter = Math.min(now + seconds * 1000, Date.parse(new X509Certificate(ca.certificate).validTo))
-      const made = signRequest(loadCa(ca), request, { usages, notBefore: now - BACKDATE, notAfter })
-      return { ...csr.status, certificate: Buffer.from(made).toString('base64') }
+      const issued = signRequest(loadCa(ca), request, { usages, notBefore: now - BACKDATE, notAfter })
+      return { ...csr.status, certificate: Buffer.from(issued).toString('base64') }
     } catch (error) {
       if (!(error instanceof SigningError) && !(error instanceof RangeError)) throw error
       const failed: Condition = {

@@ -34,7 +34,7 @@ test('Jobs are created when they are due, and the status follows them', async ()
   assert.match(job!.metadata.name!, /^tick-[0-9]+$/)
   assert.ok(job!.metadata.annotations!['batch.kubernetes.io/cronjob-scheduled-timestamp'])
   assert.ok(done.status!.lastScheduleTime)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('no Job is created while suspended, and the history is trimmed', async () => {
@@ -54,7 +54,7 @@ test('no Job is created while suspended, and the history is trimmed', async () =
     return jobs.length === 3 && jobs.every((job) => job.status?.completionTime !== undefined)
   })
   assert.deepEqual((await find(cluster, 'off')).status?.active ?? [], [])
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('Forbid creates no second Job, and a deleted Job is not active', async () => {

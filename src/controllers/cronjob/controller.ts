@@ -195,9 +195,9 @@ class CronJobController implements Controller {
       spec,
     }
     try {
-      const made = await this.#context.client.create<Job>(workloads.jobs, job, { namespace })
+      const created = await this.#context.client.create<Job>(workloads.jobs, job, { namespace })
       this.#recorder.event(cron, 'Normal', 'SuccessfulCreate', `Created job ${name}`)
-      return made
+      return created
     } catch (error) {
       if (isReason(error, 'AlreadyExists')) {
         const found = await this.#find(cron, name)

@@ -66,7 +66,7 @@ for (const [how, rollingUpdate] of [
     await patch(cluster, 'd', image('nginx:1'))
     await rolledOut(cluster, 'd', 3)
     assert.deepEqual(await revisions(), [2, 3])
-    assert.deepEqual(cluster.complaints, [])
+    assert.deepEqual(cluster.loggedErrors, [])
   })
 }
 
@@ -92,7 +92,7 @@ test('pods follow added, removed and tainted nodes, and failed pods are recreate
       now.every(({ metadata, status: is }) => metadata.uid !== pod!.metadata.uid && is?.phase === 'Running')
     )
   })
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('a set for some nodes only', async () => {

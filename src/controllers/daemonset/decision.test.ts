@@ -78,14 +78,14 @@ test('nodes that the set is not for, by selector and by taint', () => {
 })
 
 test('pods are bound to their node by affinity', () => {
-  const made = daemonPod(set(), 'a', 'h')
-  assert.equal(nodeOf(made), 'a')
-  assert.equal(made.metadata.labels![REVISION_HASH], 'h')
-  assert.equal(made.spec.tolerations!.length, 6)
+  const created = daemonPod(set(), 'a', 'h')
+  assert.equal(nodeOf(created), 'a')
+  assert.equal(created.metadata.labels![REVISION_HASH], 'h')
+  assert.equal(created.spec.tolerations!.length, 6)
   const lost = planPodChanges(
     set(),
     [],
-    groupByNode([{ ...made, metadata: { ...made.metadata, name: 'x' } }]),
+    groupByNode([{ ...created, metadata: { ...created.metadata, name: 'x' } }]),
     'h',
     NOW,
     () => true,

@@ -45,8 +45,8 @@ export interface Placement {
 /** Whether a node should have a pod of the set. */
 export function placementOn(node: Node, set: DaemonSet): Placement {
   const { spec } = set.spec.template
-  const elsewhere = (spec.nodeName ?? '') !== '' && spec.nodeName !== node.metadata.name
-  if (elsewhere || !selectsNode(spec, node)) return { run: false, keep: false }
+  const onOtherNode = (spec.nodeName ?? '') !== '' && spec.nodeName !== node.metadata.name
+  if (onOtherNode || !selectsNode(spec, node)) return { run: false, keep: false }
   const tolerations = daemonTolerations(spec)
   if (findUntoleratedTaint({ ...spec, tolerations }, node) === undefined) return { run: true, keep: true }
   const taints = node.spec?.taints ?? []

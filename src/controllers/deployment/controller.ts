@@ -319,10 +319,10 @@ class Rollout {
   async #createNewSet(): Promise<ReplicaSet> {
     const planned = this.#plan()
     const name = planned.metadata.name!
-    let made: ReplicaSet
+    let created: ReplicaSet
     let fresh = true
     try {
-      made = await this.#context.client.create<ReplicaSet>(resources.replicasets, planned, {
+      created = await this.#context.client.create<ReplicaSet>(resources.replicasets, planned, {
         namespace: this.#namespace,
       })
     } catch (error) {
@@ -330,16 +330,16 @@ class Rollout {
         await this.#failedToCreate(name, error)
         throw error
       }
-      made = await this.#resolveCollision(name, error)
+      created = await this.#resolveCollision(name, error)
       fresh = false
     }
-    this.#newSet = made
-    if (fresh && replicasOf(made) > 0) this.#scaled(made, 0, replicasOf(made))
+    this.#newSet = created
+    if (fresh && replicasOf(created) > 0) this.#scaled(created, 0, replicasOf(created))
     await this.#setRevision(String(maxRevision(this.#old) + 1n))
     if (fresh && progressDeadline(this.#deployment) !== undefined) {
       await this.#progress('True', 'NewReplicaSetCreated', `Created new replica set "${name}"`)
     }
-    return made
+    return created
   }
 
   #plan(): ReplicaSet {

@@ -93,8 +93,8 @@ export function newSetReplicas(deployment: Deployment, all: readonly ReplicaSet[
   const desired = desiredReplicas(deployment)
   if (!isRolling(deployment)) return desired
   const surge = scaledValue(deployment.spec.strategy?.rollingUpdate?.maxSurge, desired, true)
-  const room = desired + surge - sum(all, replicasOf)
-  return room <= 0 ? current : current + Math.min(room, desired - current)
+  const available = desired + surge - sum(all, replicasOf)
+  return available <= 0 ? current : current + Math.min(available, desired - current)
 }
 
 /** One ReplicaSet's new size. */

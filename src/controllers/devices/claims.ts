@@ -55,18 +55,19 @@ export function deviceClaims(context: ControllerContext): Controller {
         for (const claim of own) if (claim.metadata.deletionTimestamp === undefined) await remove(claim)
         return
       }
-      const made: { name: string; resourceClaimName: string }[] = []
+      const created: { name: string; resourceClaimName: string }[] = []
       for (const one of missing) {
-        const there = own.find(({ metadata }) => metadata.annotations?.[MARK] === one.name) ?? (await make(pod, one))
-        if (there !== undefined) made.push({ name: one.name, resourceClaimName: there.metadata.name! })
+        const there =
+          own.find(({ metadata }) => metadata.annotations?.[MARK] === one.name) ?? (await createClaim(pod, one))
+        if (there !== undefined) created.push({ name: one.name, resourceClaimName: there.metadata.name! })
       }
-      if (made.length === 0) return
-      const body = { metadata: { uid: pod.metadata.uid }, status: { resourceClaimStatuses: made } }
+      if (created.length === 0) return
+      const body = { metadata: { uid: pod.metadata.uid }, status: { resourceClaimStatuses: created } }
       await client.patch(POD, name, { type: 'strategic', body }, { namespace, subresource: 'status' })
     },
   }
 
-  async function make(pod: Pod, one: PodResourceClaim): Promise<KubeObject | undefined> {
+  async function createClaim(pod: Pod, one: PodResourceClaim): Promise<KubeObject | undefined> {
     const namespace = pod.metadata.namespace!
     const from = one.resourceClaimTemplateName!
     const template = templates.get(namespace, from)

@@ -67,7 +67,7 @@ test('a budget repeatedly allows the specified number of disruptions', async () 
   assert.equal((await statusOf(cluster))!.observedGeneration, 2)
   const [third] = await podNames(cluster)
   assert.equal(await evict(cluster, third!), '429 The disruption budget b needs 3 healthy pods and has 3 currently')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('pods of custom resources are counted by their scale; without one nothing may go', async () => {

@@ -60,16 +60,16 @@ export class ManagedSlices<T extends KubeObject> {
     this.#expectations.expectCreations(key, changes.create.length)
     let failure: { error: unknown } | undefined
     for (const slice of changes.create) {
-      let made = false
+      let created = false
       try {
         await createUnlessTerminating(async () => {
           await client.create(resources.endpointslices, slice, { namespace })
-          made = true
+          created = true
         })
       } catch (error) {
         failure ??= { error }
       }
-      if (!made) this.#expectations.creationObserved(key)
+      if (!created) this.#expectations.creationObserved(key)
     }
     if (failure !== undefined) throw failure.error
     for (const slice of changes.update) await client.update(resources.endpointslices, slice, { namespace })

@@ -49,8 +49,8 @@ export function endpointSliceController(context: ControllerContext, mixed = fals
         return known === undefined ? undefined : label(known, ZONE)
       }
       const pods = podsOf(service, source.pods)
-      const isAway = (pod: Pod): boolean => mixed && !isBoundToOwnNodes(pod, (name) => nodes.get('', name))
-      const changes = sliceChanges(service, pods, slices.of(key), zoneOf, isAway)
+      const isOnHost = (pod: Pod): boolean => mixed && !isBoundToOwnNodes(pod, (name) => nodes.get('', name))
+      const changes = sliceChanges(service, pods, slices.of(key), zoneOf, isOnHost)
       await slices.write(key, changes)
     },
   }

@@ -28,14 +28,14 @@ let names = 0
 function apply(before: readonly EndpointSlice[], pods: readonly Pod[], of = service): EndpointSlice[] {
   const changes = sliceChanges(of, pods, before, () => undefined)
   const updated = new Map(changes.update.map((slice) => [slice.metadata.name, slice]))
-  const made = changes.create.map((slice) => ({ ...slice, metadata: { ...slice.metadata, name: `s${names++}` } }))
+  const created = changes.create.map((slice) => ({ ...slice, metadata: { ...slice.metadata, name: `s${names++}` } }))
   return [
     ...before.filter((one) => !changes.delete.includes(one)).map((one) => updated.get(one.metadata.name) ?? one),
-    ...made,
+    ...created,
   ]
 }
 
-const say = (slices: readonly EndpointSlice[]): string =>
+const summarise = (slices: readonly EndpointSlice[]): string =>
   slices
     .map(
       (one) =>
@@ -45,14 +45,14 @@ const say = (slices: readonly EndpointSlice[]): string =>
 
 test('endpoints stay where they are, and no change means no write', () => {
   let slices = apply([], [pod(1), pod(2, false)])
-  assert.equal(say(slices), '[p1 p2!]')
+  assert.equal(summarise(slices), '[p1 p2!]')
   assert.deepEqual(
     sliceChanges(service, [pod(2, false), pod(1)], slices, () => undefined),
     { create: [], update: [], delete: [] },
   )
   const [{ metadata }] = slices as [EndpointSlice]
   slices = apply(slices, [pod(2), pod(3)])
-  assert.equal(say(slices), '[p2 p3]')
+  assert.equal(summarise(slices), '[p2 p3]')
   assert.equal(slices[0]!.metadata.name, metadata.name)
   assert.deepEqual(slices[0]!.metadata.labels, {
     team: 'a',
@@ -64,10 +64,10 @@ test('endpoints stay where they are, and no change means no write', () => {
 test('without endpoints one empty slice stays, headless ones are marked', () => {
   const headless: Service = { ...service, spec: { ...service.spec, clusterIP: 'None' } }
   const empty = apply([], [], headless)
-  assert.equal(say(empty), '[]')
+  assert.equal(summarise(empty), '[]')
   assert.equal(empty[0]!.metadata.labels!['service.kubernetes.io/headless'], '')
   assert.equal(apply(empty, [], headless)[0], empty[0])
-  assert.equal(say(apply(apply(empty, [pod(1)], headless), [], headless)), '[]')
+  assert.equal(summarise(apply(apply(empty, [pod(1)], headless), [], headless)), '[]')
 })
 
 test('terminating pods serve but are not ready; finished ones are none', () => {
@@ -79,7 +79,7 @@ test('terminating pods serve but are not ready; finished ones are none', () => {
     [{ ready: false, serving: true, terminating: true }],
   )
   const all: Service = { ...service, spec: { ...service.spec, publishNotReadyAddresses: true } }
-  assert.equal(say(apply([], [pod(1, false)], all)), '[p1]')
+  assert.equal(summarise(apply([], [pod(1, false)], all)), '[p1]')
 })
 
 test('named ports split slices by what they mean in each pod', () => {
@@ -89,7 +89,7 @@ test('named ports split slices by what they mean in each pod', () => {
     return { ...one, spec: { ...one.spec, containers: [{ name: 'c', ports: [{ name: 'web', containerPort }] }] } }
   }
   const slices = apply([], [withPort(1, 8080), withPort(2, 8081), withPort(3, 8080)], named)
-  assert.equal(say(slices), '[p1 p3] [p2]')
+  assert.equal(summarise(slices), '[p1 p3] [p2]')
   assert.equal(findPort(withPort(1, 1), { port: 80, targetPort: 'web', protocol: 'UDP' }), undefined)
   assert.equal(findPort(withPort(1, 1), { port: 80 }), 80)
 })
@@ -97,7 +97,7 @@ test('named ports split slices by what they mean in each pod', () => {
 test('slices of another address type or owner go', () => {
   const foreign = apply([], [pod(1)], { ...service, metadata: { ...service.metadata, uid: 'older' } })
   const six = [{ ...foreign[0]!, addressType: 'IPv6', metadata: { ...foreign[0]!.metadata, name: 'six' } }]
-  assert.equal(say(apply([...foreign, ...six], [pod(1)])), '[p1]')
+  assert.equal(summarise(apply([...foreign, ...six], [pod(1)])), '[p1]')
 })
 
 test('after any series of changes the slices hold exactly the pods, none too full, and then nothing changes', () => {

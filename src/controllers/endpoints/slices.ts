@@ -19,7 +19,7 @@ export const SERVICE_NAME = 'kubernetes.io/service-name'
 export const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
 export const MANAGER = 'endpointslice-controller.k8s.io'
 /** Slices that kube-proxy passes over, as it does those of headless services. */
-const AWAY = { [HEADLESS]: '', [NODES_LABEL]: 'host' }
+const HOST_SLICE_LABELS = { [HEADLESS]: '', [NODES_LABEL]: 'host' }
 /** Endpoints in one slice at most. */
 export const MAX_ENDPOINTS = 100
 
@@ -44,14 +44,14 @@ export function sliceChanges(
   pods: readonly Pod[],
   existing: readonly EndpointSlice[],
   zoneOf: (nodeName: string) => string | undefined,
-  isAway: (pod: Pod) => boolean = () => false,
+  isOnHost: (pod: Pod) => boolean = () => false,
 ): SliceChanges {
   const changes: SliceChanges = { create: [], update: [], delete: [] }
   const types = addressTypes(service)
   for (const slice of existing) if (!types.some((type) => type === slice.addressType)) changes.delete.push(slice)
   for (const type of types) {
     const own = existing.filter(({ addressType }) => addressType === type)
-    changeType(service, desiredGroups(service, pods, type, zoneOf, isAway), own, type, changes)
+    changeType(service, desiredGroups(service, pods, type, zoneOf, isOnHost), own, type, changes)
   }
   return changes
 }
@@ -59,7 +59,7 @@ export function sliceChanges(
 interface Group {
   readonly ports: EndpointPort[]
   /** No kube-proxy of this cluster has a route to them. */
-  readonly away: boolean
+  readonly onHost: boolean
   readonly endpoints: Map<string, Endpoint>
 }
 
@@ -69,7 +69,7 @@ function desiredGroups(
   pods: readonly Pod[],
   type: AddressType,
   zoneOf: (nodeName: string) => string | undefined,
-  isAway: (pod: Pod) => boolean,
+  isOnHost: (pod: Pod) => boolean,
 ): Map<string, Group> {
   const groups = new Map<string, Group>()
   for (const pod of pods) {
@@ -78,11 +78,11 @@ function desiredGroups(
     const endpoint = endpointOf(service, pod, type, zone)
     if (endpoint === undefined) continue
     const ports = portsOf(service, pod)
-    const away = isAway(pod)
-    const key = groupKey(ports, away)
+    const onHost = isOnHost(pod)
+    const key = groupKey(ports, onHost)
     let group = groups.get(key)
     if (group === undefined) {
-      group = { ports, away, endpoints: new Map() }
+      group = { ports, onHost, endpoints: new Map() }
       groups.set(key, group)
     }
     group.endpoints.set(endpointKey(endpoint), endpoint)
@@ -100,7 +100,7 @@ function changeType(
   const unwanted: EndpointSlice[] = []
   const byPorts = new Map<string, EndpointSlice[]>()
   for (const slice of existing) {
-    const key = groupKey(slice.ports ?? [], slice.metadata.labels?.[NODES_LABEL] === AWAY[NODES_LABEL])
+    const key = groupKey(slice.ports ?? [], slice.metadata.labels?.[NODES_LABEL] === HOST_SLICE_LABELS[NODES_LABEL])
     if (!isOwned(slice, service) || !groups.has(key)) unwanted.push(slice)
     else byPorts.set(key, [...(byPorts.get(key) ?? []), slice])
   }
@@ -117,13 +117,13 @@ function changeType(
 
 function changeGroup(
   service: Service,
-  { ports, away, endpoints }: Group,
+  { ports, onHost, endpoints }: Group,
   existing: readonly EndpointSlice[],
   type: AddressType,
   changes: SliceChanges,
 ): void {
   const missing = new Map(endpoints)
-  const labels = newSlice(service, type, ports, [], away)
+  const labels = newSlice(service, type, ports, [], onHost)
   const kept = existing.map((slice) => {
     let changed = !sameLabels(slice, labels)
     const stay: Endpoint[] = []
@@ -143,17 +143,17 @@ function changeGroup(
   // Slices that are written anyway are filled first, then the others, the fullest first.
   const order = kept.toSorted((a, b) => Number(b.changed) - Number(a.changed) || b.stay.length - a.stay.length)
   for (const one of order) {
-    const room = MAX_ENDPOINTS - one.stay.length
-    if (rest.length === 0 || room <= 0) continue
-    if (!one.changed && rest.length > room) continue
-    one.stay.push(...rest.splice(0, room))
+    const available = MAX_ENDPOINTS - one.stay.length
+    if (rest.length === 0 || available <= 0) continue
+    if (!one.changed && rest.length > available) continue
+    one.stay.push(...rest.splice(0, available))
     one.changed = true
   }
   for (const { slice, stay, changed } of kept) {
     if (stay.length === 0) changes.delete.push(slice)
     else if (changed) changes.update.push(relabelled({ ...slice, endpoints: stay }, labels))
   }
-  while (rest.length > 0) changes.create.push(newSlice(service, type, ports, rest.splice(0, MAX_ENDPOINTS), away))
+  while (rest.length > 0) changes.create.push(newSlice(service, type, ports, rest.splice(0, MAX_ENDPOINTS), onHost))
 }
 
 function newSlice(
@@ -161,7 +161,7 @@ function newSlice(
   addressType: AddressType,
   ports: EndpointPort[],
   endpoints: Endpoint[],
-  away = false,
+  onHost = false,
 ): EndpointSlice {
   const name = service.metadata.name!
   return {
@@ -170,7 +170,10 @@ function newSlice(
     metadata: {
       generateName: `${name}-`,
       namespace: service.metadata.namespace!,
-      labels: { ...labelsFrom(service, { [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER }), ...(away && AWAY) },
+      labels: {
+        ...labelsFrom(service, { [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER }),
+        ...(onHost && HOST_SLICE_LABELS),
+      },
       ownerReferences: [controllerReference('v1', 'Service', service)],
     },
     addressType,
@@ -199,7 +202,7 @@ function endpointKey(endpoint: Endpoint): string {
   return `${endpoint.targetRef?.uid ?? ''}/${endpoint.addresses.join(',')}`
 }
 
-const groupKey = (ports: readonly EndpointPort[], away: boolean): string => (away ? 'away ' : '') + portsKey(ports)
+const groupKey = (ports: readonly EndpointPort[], onHost: boolean): string => (onHost ? 'away ' : '') + portsKey(ports)
 
 function portsKey(ports: readonly EndpointPort[]): string {
   const keys = ports.map((one) => JSON.stringify([one.name ?? '', one.protocol, one.port, one.appProtocol ?? null]))

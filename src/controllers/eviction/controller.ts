@@ -37,7 +37,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
       pods.onEvent((event) => {
         const pod = event.object
         if (event.type === 'delete') {
-          if (since.delete(pod.metadata.uid!)) tellSpared(pod)
+          if (since.delete(pod.metadata.uid!)) reportCancelledEviction(pod)
           return
         }
         const { nodeName, tolerations } = pod.spec
@@ -59,14 +59,14 @@ export function taintEvictionController(context: ControllerContext): Controller 
       const uid = pod.metadata.uid!
       const time = toleratedFor(pod.spec.tolerations, noExecuteTaints(nodes.get('', pod.spec.nodeName)))
       if (time === Infinity) {
-        if (since.delete(uid)) tellSpared(pod)
+        if (since.delete(uid)) reportCancelledEviction(pod)
         return
       }
       const now = context.now()
-      const begin = since.get(uid) ?? now
-      if (now < begin + time) {
-        since.set(uid, begin)
-        context.enqueue(key, begin + time - now)
+      const start = since.get(uid) ?? now
+      if (now < start + time) {
+        since.set(uid, start)
+        context.enqueue(key, start + time - now)
         return
       }
       recorder.event(pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${namespace}/${name}`)
@@ -75,7 +75,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
     },
   }
 
-  function tellSpared(pod: Pod): void {
+  function reportCancelledEviction(pod: Pod): void {
     recorder.event(pod, 'Normal', 'TaintManagerEviction', `Cancelling deletion of Pod ${keyOf(pod)}`)
   }
 }

@@ -86,5 +86,5 @@ test('pods go from a tainted node, each in its time; who tolerates it or is spar
   await cluster.engine.settled('test')
   assert.equal(await going('later'), undefined)
   assert.equal(await going('never'), undefined)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

@@ -13,13 +13,13 @@ test('FlowSchemas report whether their priority level exists', async () => {
   await using cluster = await loopCluster([flowSchemaStatusController])
   const spec = { priorityLevelConfiguration: { name: 'own' }, matchingPrecedence: 500, rules: [] }
   await cluster.create(schemas, { apiVersion, kind: 'FlowSchema', metadata: { name: 's' }, spec })
-  const told = (status: string) =>
+  const waitForCondition = (status: string) =>
     cluster.until(`Dangling ${status}`, async () => {
       const found = await cluster.find(schemas, '', 's')
       const condition = found?.['status']?.conditions?.[0]
       return condition?.status === status ? (condition as Record<string, string>) : undefined
     })
-  const missing = await told('True')
+  const missing = await waitForCondition('True')
   assert.deepEqual(
     [missing['type'], missing['reason'], missing['message']],
     [
@@ -36,10 +36,10 @@ test('FlowSchemas report whether their priority level exists', async () => {
     spec: { type: 'Limited', limited },
   }
   await cluster.create(levels, level)
-  assert.match((await told('False'))['message']!, /and it exists$/)
+  assert.match((await waitForCondition('False'))['message']!, /and it exists$/)
   await cluster.client.delete(levels, 'own')
-  await told('True')
+  await waitForCondition('True')
   const untouched = await cluster.find(schemas, '', 'global-default')
   assert.equal(untouched!.metadata.resourceVersion, '1')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

@@ -47,10 +47,10 @@ export function flowSchemaStatusController(context: ControllerContext): Controll
       message: found ? `${what} and it exists` : `${what} but there is no such object`,
     }
   }
-  const isTold = (schema: FlowSchema): boolean => {
-    const told = schema.status?.conditions?.find(({ type }) => type === 'Dangling')
+  const isStatusCurrent = (schema: FlowSchema): boolean => {
+    const current = schema.status?.conditions?.find(({ type }) => type === 'Dangling')
     const now = condition(schema)
-    return told?.status === now.status && told.reason === now.reason && told.message === now.message
+    return current?.status === now.status && current.reason === now.reason && current.message === now.message
   }
   return {
     name: 'flow-schema-status',
@@ -68,7 +68,7 @@ export function flowSchemaStatusController(context: ControllerContext): Controll
     async reconcile(name) {
       if (!levels.synced) await levels.ready()
       const schema = schemas.get('', name)
-      if (schema === undefined || isTold(schema)) return
+      if (schema === undefined || isStatusCurrent(schema)) return
       const lastTransitionTime = timestamp(context.now())
       const body = {
         kind: SCHEMAS.kind,

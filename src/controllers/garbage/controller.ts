@@ -143,7 +143,7 @@ class GarbageCollector implements Controller {
       return undefined
     }
     if (item.namespace === '' && resource.namespaced) {
-      this.#tellInvalid(item, reference)
+      this.#reportInvalidOwner(item, reference)
       return undefined
     }
     const namespace = resource.namespaced ? item.namespace : ''
@@ -159,7 +159,7 @@ class GarbageCollector implements Controller {
     return deletionTimestamp !== undefined && finalizers?.includes(FOREGROUND) === true ? 'waiting' : 'solid'
   }
 
-  #tellInvalid(item: Item, reference: OwnerReference): void {
+  #reportInvalidOwner(item: Item, reference: OwnerReference): void {
     const regarding = { apiVersion: versionOf(item.resource), kind: item.resource.kind }
     const object = { metadata: { name: item.name, uid: item.uid } }
     const message = `ownerRef [${reference.apiVersion}/${reference.kind}, namespace: ${item.namespace}, name: ${reference.name}, uid: ${reference.uid}] does not exist in namespace ${JSON.stringify(item.namespace)}`

@@ -35,7 +35,7 @@ function object(uid: string, { owners = [], blocks = [], finalizers = [], deleti
 
 const foreground = { deleting: true, finalizers: ['foregroundDeletion'] }
 
-function told({ check, orphan }: Work): string {
+function describeWork({ check, orphan }: Work): string {
   return [...[...check].map((uid) => `check ${uid}`), ...[...orphan].map((uid) => `orphan ${uid}`)]
     .toSorted()
     .join(', ')
@@ -43,18 +43,18 @@ function told({ check, orphan }: Work): string {
 
 test('what has no owners and owns nothing is not kept', () => {
   const graph = new OwnerGraph()
-  assert.equal(told(graph.put(resources.pods, object('a'))), '')
+  assert.equal(describeWork(graph.put(resources.pods, object('a'))), '')
   assert.equal(graph.size, 0)
 })
 
 test('dependents are checked when their owner is deleted, even one that was never seen', () => {
   const graph = new OwnerGraph()
-  assert.equal(told(graph.put(resources.pods, object('b', { owners: ['a'] }))), 'check b')
-  assert.equal(told(graph.put(resources.pods, object('b', { owners: ['a'] }))), '')
-  assert.equal(told(graph.remove('a')), 'check b')
-  assert.equal(told(graph.remove('b')), '')
+  assert.equal(describeWork(graph.put(resources.pods, object('b', { owners: ['a'] }))), 'check b')
+  assert.equal(describeWork(graph.put(resources.pods, object('b', { owners: ['a'] }))), '')
+  assert.equal(describeWork(graph.remove('a')), 'check b')
+  assert.equal(describeWork(graph.remove('b')), '')
   assert.equal(graph.size, 0)
-  assert.equal(told(graph.remove('a')), '')
+  assert.equal(describeWork(graph.remove('a')), '')
 })
 
 test('a foreground deletion checks itself and its dependents, and again when a blocker is deleted or released', () => {
@@ -62,22 +62,22 @@ test('a foreground deletion checks itself and its dependents, and again when a b
   graph.put(resources.pods, object('b', { blocks: ['a'] }))
   graph.put(resources.pods, object('c', { blocks: ['a'] }))
   graph.put(resources.pods, object('d', { owners: ['a'] }))
-  assert.equal(told(graph.put(resources.pods, object('a', foreground))), 'check a, check b, check c, check d')
+  assert.equal(describeWork(graph.put(resources.pods, object('a', foreground))), 'check a, check b, check c, check d')
   assert.deepEqual(
     graph.blocking('a').map(({ uid }) => uid),
     ['b', 'c'],
   )
-  assert.equal(told(graph.remove('b')), 'check a')
-  assert.equal(told(graph.put(resources.pods, object('c', { owners: ['a'] }))), 'check a, check c')
+  assert.equal(describeWork(graph.remove('b')), 'check a')
+  assert.equal(describeWork(graph.put(resources.pods, object('c', { owners: ['a'] }))), 'check a, check c')
   assert.deepEqual(graph.blocking('a'), [])
 })
 
 test('an orphaning owner is enqueued once', () => {
   const graph = new OwnerGraph()
   const owner = object('a', { deleting: true, finalizers: ['orphan'] })
-  assert.equal(told(graph.put(resources.pods, owner)), 'orphan a')
-  assert.equal(told(graph.put(resources.pods, owner)), '')
-  assert.equal(told(graph.put(resources.pods, object('a', { deleting: true, finalizers: ['x'] }))), '')
+  assert.equal(describeWork(graph.put(resources.pods, owner)), 'orphan a')
+  assert.equal(describeWork(graph.put(resources.pods, owner)), '')
+  assert.equal(describeWork(graph.put(resources.pods, object('a', { deleting: true, finalizers: ['x'] }))), '')
   assert.equal(graph.size, 0)
 })
 
@@ -85,11 +85,11 @@ test('a cycle in foreground deletion is known on both sides', () => {
   const graph = new OwnerGraph()
   graph.put(resources.pods, object('a', { blocks: ['b'], ...foreground }))
   const work = graph.put(resources.pods, object('b', { blocks: ['a'], ...foreground }))
-  assert.equal(told(work), 'check a, check b')
+  assert.equal(describeWork(work), 'check a, check b')
 })
 
 test('decisions', () => {
-  const say = (states: readonly OwnerState[], shape: Shape = {}, dependents: readonly boolean[] = []): string => {
+  const summarise = (states: readonly OwnerState[], shape: Shape = {}, dependents: readonly boolean[] = []): string => {
     const owners = states.map((state, i) => ({
       reference: { apiVersion: 'v1', kind: 'Pod', name: `o${i}`, uid: `o${i}` },
       state,
@@ -103,13 +103,13 @@ test('decisions', () => {
     if (decision.type === 'delete') return `delete ${decision.policy}${decision.unblock ? ' unblocked' : ''}`
     return decision.type
   }
-  assert.equal(say([]), 'keep')
-  assert.equal(say(['solid']), 'keep')
-  assert.equal(say(['solid', 'absent', 'waiting']), 'release o1 o2')
-  assert.equal(say(['absent']), 'delete Background')
-  assert.equal(say(['absent'], { finalizers: ['orphan'] }), 'delete Orphan')
-  assert.equal(say(['absent'], { finalizers: ['foregroundDeletion'] }), 'delete Foreground')
-  assert.equal(say(['waiting']), 'delete Background')
-  assert.equal(say(['waiting'], {}, [false]), 'delete Foreground')
-  assert.equal(say(['waiting', 'absent'], {}, [false, true]), 'delete Foreground unblocked')
+  assert.equal(summarise([]), 'keep')
+  assert.equal(summarise(['solid']), 'keep')
+  assert.equal(summarise(['solid', 'absent', 'waiting']), 'release o1 o2')
+  assert.equal(summarise(['absent']), 'delete Background')
+  assert.equal(summarise(['absent'], { finalizers: ['orphan'] }), 'delete Orphan')
+  assert.equal(summarise(['absent'], { finalizers: ['foregroundDeletion'] }), 'delete Foreground')
+  assert.equal(summarise(['waiting']), 'delete Background')
+  assert.equal(summarise(['waiting'], {}, [false]), 'delete Foreground')
+  assert.equal(summarise(['waiting', 'absent'], {}, [false, true]), 'delete Foreground unblocked')
 })

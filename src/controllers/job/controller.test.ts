@@ -50,7 +50,7 @@ test('a job completes, and its pods are counted and freed', async () => {
       (one) => one['reason'] === 'Completed',
     ),
   )
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('a job fails at its limit', async () => {
@@ -143,5 +143,5 @@ test('a finished job goes after its time, with its pods; an orphaned pod is free
   await cluster.client.delete(workloads.jobs, 'left', { namespace: 'default', propagationPolicy: 'Orphan' })
   await cluster.until('the pod free', async () => (await podsOf(cluster, 'left')).every((one) => !isTracked(one)))
   assert.equal((await podsOf(cluster, 'left')).length, 1)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

@@ -303,8 +303,8 @@ class JobController implements Controller {
       case 'delete':
         return this.#deletePods(key, view, plan.pods, true)
       case 'create': {
-        const { made, error } = await this.#create(key, view, plan.count, plan.indexes)
-        return { ...still, active: still.active + made, ...(error === undefined ? {} : { error }) }
+        const { made: created, error } = await this.#create(key, view, plan.count, plan.indexes)
+        return { ...still, active: still.active + created, ...(error === undefined ? {} : { error }) }
       }
     }
   }

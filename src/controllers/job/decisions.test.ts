@@ -207,11 +207,11 @@ test('per-index limits fail one index while the others continue', () => {
 })
 
 test('pods of indexed jobs know their index', () => {
-  const made = jobPod(job({ completionMode: 'Indexed' }), 3, undefined)
-  assert.equal(made.metadata.generateName, 'j-3-')
-  assert.equal(made.spec.hostname, 'j-3')
-  assert.equal(made.metadata.labels![COMPLETION_INDEX], '3')
-  assert.deepEqual((made.spec.containers[0] as { env?: object[] }).env, [
+  const created = jobPod(job({ completionMode: 'Indexed' }), 3, undefined)
+  assert.equal(created.metadata.generateName, 'j-3-')
+  assert.equal(created.spec.hostname, 'j-3')
+  assert.equal(created.metadata.labels![COMPLETION_INDEX], '3')
+  assert.deepEqual((created.spec.containers[0] as { env?: object[] }).env, [
     {
       name: 'JOB_COMPLETION_INDEX',
       valueFrom: { fieldRef: { fieldPath: `metadata.labels['${COMPLETION_INDEX}']` } },

@@ -73,8 +73,8 @@ test('objects are stored in the version of today, and the definition forgets the
     return found['status'].storedVersions.length === 1 && found
   })
   assert.deepEqual(status.storedVersions, ['v2'])
-  const said = (status.conditions as { type: string; message: string }[]).find((c) => c.type === 'StorageMigrating')
-  assert.equal(said?.message, 'The migration has succeeded and the stored versions have been updated')
+  const message = (status.conditions as { type: string; message: string }[]).find((c) => c.type === 'StorageMigrating')
+  assert.equal(message?.message, 'The migration has succeeded and the stored versions have been updated')
 })
 
 test('an impossible migration fails with a reason', async () => {

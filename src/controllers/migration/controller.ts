@@ -52,7 +52,12 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
   /** Updates the stored versions in the status of the resource's CRD. */
   async function mark(
     migration: Migration,
-    say: (definition: Definition) => { running: boolean; reason: string; message: string; storedVersions?: string[] },
+    decide: (definition: Definition) => {
+      running: boolean
+      reason: string
+      message: string
+      storedVersions?: string[]
+    },
   ): Promise<void> {
     const { group = '', resource = '' } = migration.spec.resource ?? {}
     if (group === '') return
@@ -64,7 +69,7 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
       if (isReason(error, 'NotFound')) return
       throw error
     }
-    const { running, reason, message, storedVersions } = say(definition)
+    const { running, reason, message, storedVersions } = decide(definition)
     const condition = {
       type: 'StorageMigrating',
       status: running ? 'True' : 'False',
@@ -93,13 +98,13 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
         ? 'and the stored versions have been updated'
         : 'but the stored versions have not been updated due to a generation mismatch'
       const stored = definition.spec.versions.filter(({ storage }) => storage).map(({ name }) => name)
-      const said = { running: false, reason: 'MigrationSucceeded', message: `The migration has succeeded ${what}` }
-      return same ? { ...said, storedVersions: stored } : said
+      const outcome = { running: false, reason: 'MigrationSucceeded', message: `The migration has succeeded ${what}` }
+      return same ? { ...outcome, storedVersions: stored } : outcome
     })
     await save(withStatus(migration, 'Running', 'False', 'MigrationCompleted', 'Migration completed', now()))
   }
 
-  async function begin(migration: Migration): Promise<void> {
+  async function start(migration: Migration): Promise<void> {
     await mark(migration, () => ({
       running: true,
       reason: 'MigrationRunning',
@@ -223,7 +228,7 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
       const running = open.find((migration) => isTrue(migration, 'Running'))
       if (running !== undefined) return run(running)
       const [oldest] = open.toSorted(byAge)
-      if (oldest !== undefined) await begin(oldest)
+      if (oldest !== undefined) await start(oldest)
     },
   }
 }

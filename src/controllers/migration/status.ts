@@ -43,12 +43,12 @@ export function withStatus(
 ): Migration {
   const before = migration.status?.conditions ?? []
   const old = findCondition(before, type)
-  const made: Condition = { type, status, lastTransitionTime: now, reason, message }
+  const condition: Condition = { type, status, lastTransitionTime: now, reason, message }
   // A message may change while its condition stays.
   const conditions =
     old?.status === status && old.reason === reason
       ? before.map((one) => (one.type === type ? { ...one, message } : one))
-      : withCondition(before, made)
+      : withCondition(before, condition)
   return { ...migration, status: { ...migration.status, conditions } }
 }
 

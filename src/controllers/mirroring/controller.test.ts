@@ -29,7 +29,7 @@ test('hand-written Endpoints are mirrored, follow changes, and go', async () => 
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 0 }))
   const port = { port: 80, name: 'web' }
   await cluster.create(resources.services, { metadata: { name: 'db' }, spec: { ports: [port] } })
-  const made = await cluster.create(resources.endpoints, {
+  const created = await cluster.create(resources.endpoints, {
     metadata: { name: 'db', labels: { team: 'a' }, annotations: { note: 'x' } },
     subsets: [
       { addresses: [{ ip: '10.0.0.1', hostname: 'one' }], notReadyAddresses: [{ ip: '10.0.0.2' }], ports: [port] },
@@ -46,7 +46,7 @@ test('hand-written Endpoints are mirrored, follow changes, and go', async () => 
   assert.deepEqual(slice!.metadata.annotations, { note: 'x' })
   assert.equal(controllerOf(slice!)?.kind, 'Endpoints')
   const subsets = [{ addresses: [{ ip: '10.0.0.3' }], ports: [port] }]
-  await cluster.client.update(resources.endpoints, { ...made, subsets })
+  await cluster.client.update(resources.endpoints, { ...created, subsets })
   await become(cluster, 'db', 'IPv4 10.0.0.3 web:80')
   const labels = { metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } } }
   await cluster.client.patch(resources.endpoints, 'db', { type: 'merge', body: labels }, { namespace: 'default' })
@@ -56,7 +56,7 @@ test('hand-written Endpoints are mirrored, follow changes, and go', async () => 
   await become(cluster, 'db', 'IPv4 10.0.0.3 web:80')
   await cluster.client.delete(resources.endpoints, 'db', { namespace: 'default' })
   await become(cluster, 'db')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('Endpoints of services with a selector, and those of the API itself, are not', async () => {

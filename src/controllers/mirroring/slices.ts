@@ -122,7 +122,7 @@ function newSlice(
   ports: NonNullable<NonNullable<Endpoints['subsets']>[number]['ports']>,
 ): MirrorSlice {
   const name = endpoints.metadata.name!
-  const notes = Object.entries(endpoints.metadata.annotations ?? {}).filter(([key]) => !UNMIRRORED.has(key))
+  const annotations = Object.entries(endpoints.metadata.annotations ?? {}).filter(([key]) => !UNMIRRORED.has(key))
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
@@ -130,7 +130,7 @@ function newSlice(
       generateName: `${name}-`,
       namespace: endpoints.metadata.namespace!,
       labels: { ...endpoints.metadata.labels, [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER },
-      ...(notes.length === 0 ? {} : { annotations: Object.fromEntries(notes) }),
+      ...(annotations.length === 0 ? {} : { annotations: Object.fromEntries(annotations) }),
       ownerReferences: [controllerReference('v1', 'Endpoints', endpoints)],
     },
     addressType,

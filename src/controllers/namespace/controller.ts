@@ -27,14 +27,14 @@ export function namespaceController(context: ControllerContext): Controller {
   const pods = context.client.informer<Pod>(resources.pods)
   const lull = new QuietPeriod()
   /** Namespaces whose contents are being deleted. */
-  const begun = new Set<string>()
+  const started = new Set<string>()
   return {
     name: 'namespace',
     start() {
       namespaces.onEvent(({ type, object }) => {
         const name = object.metadata.name!
         if (type === 'delete') {
-          begun.delete(name)
+          started.delete(name)
           lull.forget(name)
         } else if (object.metadata.deletionTimestamp !== undefined) context.enqueue(name)
       })
@@ -48,11 +48,11 @@ export function namespaceController(context: ControllerContext): Controller {
     async reconcile(name) {
       const deleted = namespaces.get('', name)?.metadata.deletionTimestamp
       if (deleted === undefined) return
-      if (!begun.has(name)) {
+      if (!started.has(name)) {
         const { metadata } = await context.client.list(resources.namespaces, { limit: 1 })
         const left = lull.left(name, parseTime(deleted), metadata.resourceVersion!, context.now())
         if (left > 0) return context.enqueue(name, left)
-        begun.add(name)
+        started.add(name)
       }
       const deletion = new Deletion(context, pods, name)
       await deletion.run()
@@ -84,11 +84,11 @@ class Deletion {
     if (started === undefined) return
     const empty = await this.#deleteContents(started)
     const conditions = namespaceConditions(started.status?.conditions ?? [], this.#findings, this.#context.now())
-    const told = await this.#writeStatus(started, conditions)
-    if (told === undefined) return
+    const written = await this.#writeStatus(started, conditions)
+    if (written === undefined) return
     if (this.#findings.failures.length > 0) throw new Error(this.#findings.failures.join('; '))
     if (this.#findings.discovery !== undefined) throw new Error(this.#findings.discovery)
-    if (empty) await this.#finalize(told)
+    if (empty) await this.#finalize(written)
     else this.#context.enqueue(this.#name, this.#estimate / 2 + 1000)
   }
 
@@ -220,6 +220,6 @@ function isGone(error: unknown): boolean {
 
 /** Formats the error for an unavailable API server like aggregated discovery clients do. */
 function discoveryFailure(version: string, error: unknown): string {
-  const away = error instanceof StatusError && error.code === 503
-  return away ? `stale GroupVersion discovery: ${version}` : messageOf(error)
+  const unavailable = error instanceof StatusError && error.code === 503
+  return unavailable ? `stale GroupVersion discovery: ${version}` : messageOf(error)
 }

@@ -52,10 +52,10 @@ const sameTime = (lease: KubeObject | undefined, time: string): boolean =>
 
 async function ready(cluster: LoopCluster, name: string): Promise<void> {
   const node = (await cluster.create(resources.nodes, { metadata: { name } })) as Node
-  await tell(cluster, node)
+  await reportReady(cluster, node)
 }
 
-async function tell(cluster: LoopCluster, node: Node): Promise<void> {
+async function reportReady(cluster: LoopCluster, node: Node): Promise<void> {
   const status = { ...node.status, conditions: [{ type: 'Ready', status: 'True', reason: 'KubeletReady' }] }
   await cluster.client.update(resources.nodes, { ...node, status }, { subresource: 'status' })
   const nodes = cluster.client.informer<Node>(resources.nodes)
@@ -96,7 +96,7 @@ test('a node whose kubelet is silent is lost, its pods are not ready, and it com
   assert.deepEqual(await state('bare'), ['True'])
   assert.equal(isReady((await cluster.find(resources.pods, 'default', 'web')) as Pod), false)
 
-  await tell(cluster, await find('quiet'))
+  await reportReady(cluster, await find('quiet'))
   await time.pass(10, ['quiet', 'lively'])
   assert.deepEqual(await state('quiet'), ['True'])
 })

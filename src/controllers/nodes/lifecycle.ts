@@ -17,13 +17,13 @@ import { BY, isSimulated } from '../simulation/annotations.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const LEASES = 'kube-node-lease'
-const LOOK = 'look'
+const CHECK_KEY = 'look'
 /** Milliseconds between checks of the Leases, which kubelets renew at the same rate. */
 const INTERVAL = 10_000
 /** Milliseconds of silence until a node counts as lost. */
 const PATIENCE = 50_000
 /** The conditions that kubelets report. Network availability is reported by other components. */
-const TOLD = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
+const KUBELET_CONDITIONS = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
 const EXPELLING: Readonly<Record<string, string>> = {
   False: 'node.kubernetes.io/not-ready',
   Unknown: 'node.kubernetes.io/unreachable',
@@ -58,10 +58,10 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
         if (leases === undefined) {
           leases = client.informer(resources.leases, { namespace: LEASES })
           leases.onEvent(({ type }) => {
-            if (type === 'add') context.enqueue(LOOK)
+            if (type === 'add') context.enqueue(CHECK_KEY)
           })
         }
-        if (event.type !== 'update' || readiness(event.old) !== readiness(event.object)) context.enqueue(LOOK)
+        if (event.type !== 'update' || readiness(event.old) !== readiness(event.object)) context.enqueue(CHECK_KEY)
       })
     },
     async reconcile() {
@@ -71,14 +71,14 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
       last = now
       const kubelets = nodes.list().filter((node) => !isNeverSilent(node) && listen(node))
       if (kubelets.length === 0) return
-      context.enqueue(LOOK, INTERVAL)
+      context.enqueue(CHECK_KEY, INTERVAL)
       const ready = kubelets.filter((node) => !isSilent(node) && readiness(node) === 'True').length
       const expels = mayEvict(ready, kubelets.length)
       await forEachLimited(kubelets, async (node) => {
-        const told = isSilent(node) ? await lose(node) : node
-        const taints = withExpelling(told, expels, context.now())
-        if (!sameValue(taints, told.spec?.taints ?? []))
-          await client.update(resources.nodes, { ...told, spec: { ...told.spec, taints } })
+        const updated = isSilent(node) ? await lose(node) : node
+        const taints = withExpelling(updated, expels, context.now())
+        if (!sameValue(taints, updated.spec?.taints ?? []))
+          await client.update(resources.nodes, { ...updated, spec: { ...updated.spec, taints } })
       })
     },
   }
@@ -135,7 +135,7 @@ export function mayEvict(ready: number, all: number): boolean {
 function unknownConditions(node: Node, now: string): Condition[] {
   const before = node.status?.conditions ?? []
   const known = before.map((one) =>
-    !TOLD.includes(one.type) || one.status === 'Unknown'
+    !KUBELET_CONDITIONS.includes(one.type) || one.status === 'Unknown'
       ? one
       : {
           ...one,
@@ -145,7 +145,7 @@ function unknownConditions(node: Node, now: string): Condition[] {
           lastTransitionTime: now,
         },
   )
-  const missing = TOLD.filter((type) => findCondition(before, type) === undefined)
+  const missing = KUBELET_CONDITIONS.filter((type) => findCondition(before, type) === undefined)
   const never = { reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.' }
   return [
     ...known,

@@ -35,5 +35,5 @@ test('nodes get CIDRs of both families once kubeadm is configured with them', as
   assert.deepEqual(given.map((all) => all!.length), [2, 2, 2]) // prettier-ignore
   assert.deepEqual(new Set(given.map((all) => all![0])), new Set(['10.244.1.0/24', '10.244.2.0/24', '10.244.3.0/24']))
   assert.deepEqual(await ranges('own'), ['10.244.0.0/24'])
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

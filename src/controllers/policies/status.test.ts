@@ -69,5 +69,5 @@ test('what type checking finds, once for each generation', async () => {
     const policy = await cluster.find(POLICIES, '', 'parameters')
     return policy?.['status']?.observedGeneration === 2
   })
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

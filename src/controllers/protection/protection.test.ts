@@ -40,7 +40,7 @@ test('claims stay while pods are there that use them; unused ones go at once', a
   assert.equal((await cluster.find(claims, 'default', 'used'))?.metadata.deletionTimestamp !== undefined, true)
   await cluster.client.delete(resources.pods, 'user', { namespace: 'default', gracePeriodSeconds: 0 })
   await cluster.until('used is gone', isGone('used'))
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('volumes stay while they are bound', async () => {
@@ -66,7 +66,7 @@ test('volumes stay while they are bound', async () => {
   assert.notEqual(await cluster.find(volumes, '', 'bound'), undefined)
   await phase('Released')
   await cluster.until('bound is gone', async () => (await cluster.find(volumes, '', 'bound')) === undefined)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('classes of volume attributes stay while a claim names them', async () => {
@@ -96,5 +96,5 @@ test('classes of volume attributes stay while a claim names them', async () => {
   )
   await cluster.client.delete(claims, 'c', { namespace: 'default' })
   await cluster.until('used is gone', async () => (await cluster.find(classes, '', 'used')) === undefined)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

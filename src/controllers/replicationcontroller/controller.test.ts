@@ -31,5 +31,5 @@ test('a ReplicationController creates, adopts, releases and deletes pods', async
   const body = { spec: { replicas: 0 } }
   await cluster.client.patch(workloads.replicationcontrollers, 'rc', { type: 'merge', body }, { namespace: 'default' })
   await cluster.until('none', async () => (await find()).status!.replicas === 0 && (await pods()).length === 1)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

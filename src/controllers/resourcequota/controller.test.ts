@@ -69,7 +69,7 @@ test('usage is charged, rejected beyond the limit, and released', async () => {
     await outcome(cluster.create(resources.configmaps, { metadata: { name: 'b' } })),
     /^403 configmaps "b" is forbidden: exceeded quota: q, requested: count\/configmaps=1, used: count\/configmaps=2/,
   )
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('many writers together get exactly what there is', async () => {
@@ -80,8 +80,8 @@ test('many writers together get exactly what there is', async () => {
   const secrets = Array.from({ length: 40 }, (_, i) =>
     outcome(cluster.create(resources.secrets, { metadata: { name: `s${i}` } })),
   )
-  const made = (results: string[]): number => results.filter((one) => one === 'made').length
-  assert.deepEqual([made(await Promise.all(pods)), made(await Promise.all(secrets))], [5, 7])
+  const countCreated = (results: string[]): number => results.filter((one) => one === 'made').length
+  assert.deepEqual([countCreated(await Promise.all(pods)), countCreated(await Promise.all(secrets))], [5, 7])
   await usedIs(cluster, { pods: '5', 'count/secrets': '7' })
 })
 

@@ -49,7 +49,7 @@ test('a high-priority pod preempts a low-priority one, which is notified and ter
   assert.equal((await find('high'))!.status!.nominatedNodeName, undefined)
   const events = (await cluster.client.list(resources.events, { namespace: 'default' })).items
   assert.equal(events.filter((event) => event['reason'] === 'Preempted').length, 1)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('a pod whose host port is held by another of its node is rejected, and never runs', async () => {

@@ -31,7 +31,7 @@ export interface SchedulerOptions {
    * Whether a host schedules all volumes, and all pods except those that request resources unknown to it: see
    * tenant-resources.ts. @default false
    */
-  readonly besideHost?: boolean
+  readonly sharesHostNodes?: boolean
   /** Whether the cluster also has its own nodes, for the pods that select them. @default false */
   readonly mixed?: boolean
 }
@@ -84,7 +84,7 @@ class Scheduler implements Controller {
   readonly #mixed: boolean
 
   constructor(context: ControllerContext, options: SchedulerOptions) {
-    const { name = 'default-scheduler', bindings = 256, besideHost = false, mixed = false } = options
+    const { name = 'default-scheduler', bindings = 256, sharesHostNodes = false, mixed = false } = options
     this.#mixed = mixed
     this.#context = context
     this.#schedulerName = name
@@ -93,8 +93,8 @@ class Scheduler implements Controller {
     this.#nodes = context.client.informer<Node>(resources.nodes)
     this.#namespaces = context.client.informer(resources.namespaces)
     this.#budgets = context.client.informer<Budget>(resources.poddisruptionbudgets)
-    this.#volumes = besideHost ? undefined : new Volumes(context.client)
-    this.#own = besideHost ? new Set() : undefined
+    this.#volumes = sharesHostNodes ? undefined : new Volumes(context.client)
+    this.#own = sharesHostNodes ? new Set() : undefined
     this.#recorder = createRecorder(context, name, { apiVersion: 'v1', kind: 'Pod' })
   }
 
@@ -187,7 +187,8 @@ class Scheduler implements Controller {
   #podPending(pod: Pod): void {
     const uid = pod.metadata.uid!
     if ((pod.spec.schedulerName ?? 'default-scheduler') !== this.#schedulerName || this.#assumed.has(uid)) return
-    const isOthers = this.#own !== undefined && !this.#isHome(pod) && requestedOwnResources(pod, this.#own).length === 0
+    const isOthers =
+      this.#own !== undefined && !this.#runsOnOwnNodes(pod) && requestedOwnResources(pod, this.#own).length === 0
     if (isOthers || pod.metadata.deletionTimestamp !== undefined || (pod.spec.schedulingGates ?? []).length > 0) {
       this.#line.leave(uid)
       if (this.#forgetNomination(uid)) this.#somethingChanged()
@@ -199,14 +200,15 @@ class Scheduler implements Controller {
       this.#line.renew(pod)
       return
     }
-    const told = pod.status?.nominatedNodeName
-    if (waiting === undefined && told !== undefined) this.#nominate(getPodInfo(pod), this.#state(told), new Set())
+    const nominatedNode = pod.status?.nominatedNodeName
+    if (waiting === undefined && nominatedNode !== undefined)
+      this.#nominate(getPodInfo(pod), this.#state(nominatedNode), new Set())
     else this.#nominations.get(uid)?.node.nominated.set(uid, getPodInfo(pod))
     this.#line.enter(pod)
     this.#context.enqueue(SCHEDULE)
   }
 
-  #isHome(pod: Pod): boolean {
+  #runsOnOwnNodes(pod: Pod): boolean {
     return this.#mixed && runsOnOwnNodes(pod)
   }
 
@@ -220,7 +222,7 @@ class Scheduler implements Controller {
     if (!this.#pods.synced) await this.#pods.ready()
     if (!this.#nodes.synced) await this.#nodes.ready()
     await this.#volumes?.ready()
-    if (key === VOLUMES) return this.#lookAtVolumes()
+    if (key === VOLUMES) return this.#recheckVolumes()
     if (key !== SCHEDULE) return this.#bindAgain(key)
     const more = this.#line.bringBack(this.#context.steady())
     if (more !== undefined) this.#context.enqueue(SCHEDULE, more)
@@ -248,21 +250,21 @@ class Scheduler implements Controller {
     const around = this.#surroundings()
     const volumes = this.#volumes?.of(pod, (other) => this.#placed.has(other))
     const reachable = (node: Node): string | undefined => volumes?.problem(node)
-    const isAway = this.#isHome(pod) && claimsOf(pod).length > 0
-    const refusal = isAway ? "volumes of claims are on the host's nodes" : volumes?.refusal
+    const needsHostVolumes = this.#runsOnOwnNodes(pod) && claimsOf(pod).length > 0
+    const problem = needsHostVolumes ? "volumes of claims are on the host's nodes" : volumes?.refusal
     const choice: Choice =
-      refusal === undefined
+      problem === undefined
         ? chooseNode(facts, { ...around, nominated: nomination?.node, volumes: volumes && reachable })
-        : { fits: false, message: `0/${around.states.length} nodes are available: ${refusal}.` }
+        : { fits: false, message: `0/${around.states.length} nodes are available: ${problem}.` }
     if (!choice.fits) {
       this.#line.park(waiting, this.#context.steady())
       // Do not preempt for a pod that its volumes make unschedulable.
       const states =
         volumes === undefined ? around.states : around.states.filter(({ node }) => reachable(node!) === undefined)
-      const isHelped = !isAway && states.length > 0 && mayPreempt(facts, nomination)
-      const room = isHelped ? planPreemption(facts, { ...around, states }, () => this.#guards()) : undefined
-      if (room === undefined) this.#track(this.#tellUnfit(pod, choice.message))
-      else this.#preempt(pod, facts, room, choice.message)
+      const isHelped = !needsHostVolumes && states.length > 0 && mayPreempt(facts, nomination)
+      const plan = isHelped ? planPreemption(facts, { ...around, states }, () => this.#guards()) : undefined
+      if (plan === undefined) this.#track(this.#reportUnschedulable(pod, choice.message))
+      else this.#preempt(pod, facts, plan, choice.message)
       return
     }
     // Release a nomination on another node.
@@ -270,13 +272,13 @@ class Scheduler implements Controller {
     choice.node.add(facts)
     this.#placed.set(uid, choice.node)
     this.#assumed.add(uid)
-    this.#track(volumes === undefined ? this.#bind(waiting, choice.node) : this.#askForVolumes(waiting, choice.node))
+    this.#track(volumes === undefined ? this.#bind(waiting, choice.node) : this.#requestVolumes(waiting, choice.node))
   }
 
-  async #askForVolumes(waiting: QueuedPod, state: NodeState): Promise<void> {
+  async #requestVolumes(waiting: QueuedPod, state: NodeState): Promise<void> {
     const { uid } = waiting.pod.metadata
     try {
-      await this.#volumes!.ask(waiting.pod, state.node!)
+      await this.#volumes!.requestVolumes(waiting.pod, state.node!)
     } catch (error) {
       this.#unassume(uid!, state)
       this.#tryLater(waiting)
@@ -289,7 +291,7 @@ class Scheduler implements Controller {
   }
 
   /** Binds pods whose volumes are ready, and reschedules pods whose volumes cannot be provided on their node. */
-  #lookAtVolumes(): void {
+  #recheckVolumes(): void {
     const now = this.#context.steady()
     let next = Infinity
     for (const [uid, { waiting, state, until }] of this.#awaiting) {
@@ -348,7 +350,7 @@ class Scheduler implements Controller {
     for (const { uid } of overtaken) this.#forgetNomination(uid)
     const going = new Set(victims.map(({ uid }) => uid))
     this.#nominate(facts, node, going)
-    this.#track(this.#tellUnfit(pod, message, node.name))
+    this.#track(this.#reportUnschedulable(pod, message, node.name))
     for (const other of overtaken) this.#track(this.#takeBackNomination(other.pod))
     for (const victim of victims) {
       const evicted = this.#evict(victim.pod, pod, node.name).catch((error: unknown) => {
@@ -410,7 +412,9 @@ class Scheduler implements Controller {
         namespace: namespace!,
         uid: uid!,
         ...(this.#own !== undefined &&
-          !this.#isHome(pod) && { annotations: { [OWN_RESOURCES]: requestedOwnResources(pod, this.#own).join() } }),
+          !this.#runsOnOwnNodes(pod) && {
+            annotations: { [OWN_RESOURCES]: requestedOwnResources(pod, this.#own).join() },
+          }),
       },
       target: { kind: 'Node', name: state.name },
     }
@@ -447,7 +451,7 @@ class Scheduler implements Controller {
   }
 
   /** @param nominated the node on which pods are being preempted */
-  async #tellUnfit(pod: Pod, message: string, nominated?: string): Promise<void> {
+  async #reportUnschedulable(pod: Pod, message: string, nominated?: string): Promise<void> {
     this.#recorder.event(pod, 'Warning', 'FailedScheduling', message)
     const body = unschedulable(pod, message, this.#context.now(), nominated)
     if (body === undefined) return

@@ -24,7 +24,9 @@ function pod(spec: Partial<PodSpec> = {}, labels: Record<string, string> = {}, e
   }
 }
 
-const asking = (cpu: string): Partial<PodSpec> => ({ containers: [{ name: 'main', resources: { requests: { cpu } } }] })
+const requesting = (cpu: string): Partial<PodSpec> => ({
+  containers: [{ name: 'main', resources: { requests: { cpu } } }],
+})
 
 /** The chosen node's name, or the message. */
 function decide(incoming: Pod, shapes: readonly NodeShape[]): string {
@@ -67,10 +69,10 @@ const taint = { key: 'gpu', value: 'yes', effect: 'NoSchedule' }
 
 const cases: readonly [what: string, incoming: Pod, nodes: readonly NodeShape[], answer: string][] = [
   ['no nodes', pod(), [], 'no nodes available to schedule pods'],
-  ['least used', pod(), [{ running: [pod(asking('2'))] }, {}], 'n1'],
+  ['least used', pod(), [{ running: [pod(requesting('2'))] }, {}], 'n1'],
   [
     'several reasons, sorted',
-    pod(asking('3')),
+    pod(requesting('3')),
     [{ cpu: '1' }, { cpu: '1', pods: '0' }, { spec: { unschedulable: true } }],
     '0/3 nodes are available: 1 Too many pods, 1 node(s) were unschedulable, 2 Insufficient cpu.',
   ],
@@ -97,7 +99,7 @@ const cases: readonly [what: string, incoming: Pod, nodes: readonly NodeShape[],
   [
     'soft taint',
     pod(),
-    [{ spec: { taints: [{ key: 'a', effect: 'PreferNoSchedule' }] } }, { running: [pod(asking('1'))] }],
+    [{ spec: { taints: [{ key: 'a', effect: 'PreferNoSchedule' }] } }, { running: [pod(requesting('1'))] }],
     'n1',
   ],
   ['node selector', pod({ nodeSelector: { disk: 'ssd' } }), [{}, { labels: { disk: 'ssd' } }], 'n1'],
@@ -162,7 +164,7 @@ const cases: readonly [what: string, incoming: Pod, nodes: readonly NodeShape[],
   [
     'anti-affinity',
     pod({ affinity: { podAntiAffinity: required('host', 'web') } }),
-    [{ running: [web()] }, { running: [pod(asking('3'))] }],
+    [{ running: [web()] }, { running: [pod(requesting('3'))] }],
     'n1',
   ],
   [
@@ -188,7 +190,7 @@ const cases: readonly [what: string, incoming: Pod, nodes: readonly NodeShape[],
     pod(spread(1), { app: 'web' }),
     [
       { labels: { zone: 'a' }, running: [web()] },
-      { labels: { zone: 'b' }, running: [pod(asking('3'))] },
+      { labels: { zone: 'b' }, running: [pod(requesting('3'))] },
     ],
     'n1',
   ],
@@ -197,7 +199,7 @@ const cases: readonly [what: string, incoming: Pod, nodes: readonly NodeShape[],
     pod(spread(2), { app: 'web' }),
     [
       { labels: { zone: 'a' }, running: [web()] },
-      { labels: { zone: 'b' }, running: [pod(asking('3'))] },
+      { labels: { zone: 'b' }, running: [pod(requesting('3'))] },
     ],
     'n0',
   ],
@@ -209,14 +211,14 @@ const cases: readonly [what: string, incoming: Pod, nodes: readonly NodeShape[],
   ],
 ]
 
-for (const [what, incoming, nodes, answer] of cases) {
-  test(`scheduling: ${what}`, () => assert.equal(decide(incoming, nodes), answer))
+for (const [what, incoming, nodes, expected] of cases) {
+  test(`scheduling: ${what}`, () => assert.equal(decide(incoming, nodes), expected))
 }
 
 test('replicas of one owner spread over nodes', () => {
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'r', uid: 'r', controller: true }]
-  const one = (): Pod => pod(asking('100m'), {}, { ownerReferences })
-  assert.equal(decide(one(), [{ running: [one()] }, { running: [pod(asking('500m'))] }]), 'n1')
+  const one = (): Pod => pod(requesting('100m'), {}, { ownerReferences })
+  assert.equal(decide(one(), [{ running: [one()] }, { running: [pod(requesting('500m'))] }]), 'n1')
 })
 
 test('one decision over 20 nodes takes well under a millisecond', () => {
@@ -233,7 +235,7 @@ test('one decision over 20 nodes takes well under a millisecond', () => {
   // CPU time of this process only, because other processes may compete for the CPU.
   const start = process.cpuUsage()
   for (let i = 0; i < count; i++) {
-    const facts = getPodInfo(pod(asking('10m')))
+    const facts = getPodInfo(pod(requesting('10m')))
     const choice = chooseNode(facts, around)
     assert.ok(choice.fits)
     choice.node.add(facts)

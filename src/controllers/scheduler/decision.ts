@@ -32,7 +32,7 @@ export function chooseNode(facts: PodInfo, around: SchedulingContext): Choice {
   const fitting: NodeState[] = []
   for (const state of states) {
     const alone = state.nominated.size === 0
-    let problems = alone ? problemsOf(facts, state, view) : problemsBesideRivals(facts, state, view)
+    let problems = alone ? problemsOf(facts, state, view) : problemsWithNominatedPods(facts, state, view)
     const problem = problems.length === 0 ? around.volumes?.(state.node!) : undefined
     if (problem !== undefined) problems = [problem]
     if (problems.length === 0) fitting.push(state)
@@ -49,16 +49,16 @@ export function chooseNode(facts: PodInfo, around: SchedulingContext): Choice {
 
 /** Pods that are nominated for a node and that this pod may not overtake. */
 export function rivalsOf(facts: PodInfo, { nominated, pods }: NodeState): readonly PodInfo[] {
-  if (nominated.size === 0) return NOBODY
+  if (nominated.size === 0) return NO_PODS
   return [...nominated.values()].filter(
     ({ uid, priority }) => uid !== facts.uid && priority >= facts.priority && !pods.has(uid),
   )
 }
 
-const NOBODY: readonly PodInfo[] = []
+const NO_PODS: readonly PodInfo[] = []
 
 /** Counts the nominated pods as if they were already on the node. */
-function problemsBesideRivals(facts: PodInfo, state: NodeState, view: TopologyView): string[] {
+function problemsWithNominatedPods(facts: PodInfo, state: NodeState, view: TopologyView): string[] {
   const rivals = rivalsOf(facts, state)
   for (const rival of rivals) state.add(rival)
   const problems = problemsOf(facts, state, view)

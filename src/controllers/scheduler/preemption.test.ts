@@ -60,12 +60,12 @@ const guard = (app: string, allowed: number, disrupted = ''): Guard => ({
 
 function decide(incoming: Shape, nodes: Shapes, guards: readonly Guard[] = []): string {
   const states = statesOf(nodes)
-  const room = planPreemption(getPodInfo(pod('incoming', incoming)), surroundings(states), () => guards)
-  return room === undefined ? 'none' : `${room.node.name}: ${room.victims.map(({ uid }) => uid).join(' ')}`
+  const plan = planPreemption(getPodInfo(pod('incoming', incoming)), surroundings(states), () => guards)
+  return plan === undefined ? 'none' : `${plan.node.name}: ${plan.victims.map(({ uid }) => uid).join(' ')}`
 }
 
 const web = { app: 'web' }
-const away = (app: string): Partial<PodSpec> => ({
+const antiAffinity = (app: string): Partial<PodSpec> => ({
   affinity: {
     podAntiAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: [
@@ -143,7 +143,7 @@ const cases: readonly [what: string, incoming: Shape, nodes: Shapes, guards: rea
     [guard('web', 0)],
     'n0: b',
   ],
-  ['what keeps it away goes', { priority: 5, spec: away('web') }, [{ a: { labels: web }, b: {} }], [], 'n0: a'],
+  ['what keeps it away goes', { priority: 5, spec: antiAffinity('web') }, [{ a: { labels: web }, b: {} }], [], 'n0: a'],
   [
     'a selector is not argued with',
     { priority: 5, cpu: '4', spec: { nodeSelector: { host: 'n1' } } },
@@ -153,8 +153,8 @@ const cases: readonly [what: string, incoming: Shape, nodes: Shapes, guards: rea
   ],
 ]
 
-for (const [what, incoming, nodes, guards, answer] of cases) {
-  test(`preemption: ${what}`, () => assert.equal(decide(incoming, nodes, guards), answer))
+for (const [what, incoming, nodes, guards, expected] of cases) {
+  test(`preemption: ${what}`, () => assert.equal(decide(incoming, nodes, guards), expected))
 }
 
 test('lower-priority pods do not take capacity that is freed for a nominated pod', () => {
@@ -173,9 +173,9 @@ test('lower-priority pods do not take capacity that is freed for a nominated pod
 
 test('a pod does not preempt again while its first victims terminate', () => {
   const facts = getPodInfo(pod('incoming', { priority: 5, cpu: '4' }))
-  const [asked, going, other] = statesOf([{ a: {} }, { b: { going: true } }, { c: {} }])
+  const [nominated, going, other] = statesOf([{ a: {} }, { b: { going: true } }, { c: {} }])
   assert.equal(mayPreempt(facts, undefined), true)
-  assert.equal(mayPreempt(facts, { node: asked!, victims: new Set(['a']) }), false)
+  assert.equal(mayPreempt(facts, { node: nominated!, victims: new Set(['a']) }), false)
   assert.equal(mayPreempt(facts, { node: going!, victims: new Set() }), false)
   assert.equal(mayPreempt(facts, { node: other!, victims: new Set() }), true)
   const never = getPodInfo(pod('never', { priority: 5, spec: { preemptionPolicy: 'Never' } }))
@@ -192,22 +192,22 @@ test('any preemption: the victims are less important, all are needed, the pod fi
       const facts = getPodInfo(pod('incoming', incoming))
       const before = states.map(({ requested, pods }) => [requested.get('cpu') ?? 0, [...pods.keys()].toSorted()])
       if (chooseNode(facts, around).fits) return
-      const room = planPreemption(facts, around, () => [])
+      const plan = planPreemption(facts, around, () => [])
       assert.deepEqual(
         states.map(({ requested, pods }) => [requested.get('cpu') ?? 0, [...pods.keys()].toSorted()]),
         before,
       )
-      if (room === undefined) return
-      const fits = () => chooseNode(facts, { ...around, states: [room.node] }).fits
-      for (const victim of room.victims) {
+      if (plan === undefined) return
+      const fits = () => chooseNode(facts, { ...around, states: [plan.node] }).fits
+      for (const victim of plan.victims) {
         assert.ok(victim.priority < facts.priority)
-        room.node.remove(victim.uid)
+        plan.node.remove(victim.uid)
       }
       assert.ok(fits())
-      for (const victim of room.victims) {
-        room.node.add(victim)
+      for (const victim of plan.victims) {
+        plan.node.add(victim)
         assert.ok(!fits())
-        room.node.remove(victim.uid)
+        plan.node.remove(victim.uid)
       }
     }),
     { seed: 20_260_101 },

@@ -17,8 +17,8 @@ export function ownResourcesOf({ metadata }: KubeObject): readonly string[] {
 /** The subset of the resources that a pod requests. */
 export function requestedOwnResources({ spec }: KubeObject, names: ReadonlySet<string>): string[] {
   if (names.size === 0) return []
-  const asked = new Set<string>()
+  const requested = new Set<string>()
   for (const { resources } of [...(spec.initContainers ?? []), ...spec.containers])
-    for (const name of Object.keys(resources?.requests ?? {})) if (names.has(name)) asked.add(name)
-  return [...asked]
+    for (const name of Object.keys(resources?.requests ?? {})) if (names.has(name)) requested.add(name)
+  return [...requested]
 }

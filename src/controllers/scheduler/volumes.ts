@@ -59,7 +59,7 @@ export class Volumes {
     let isLeft = false
     for (const name of names) {
       const claim = this.#claims.get(pod.metadata.namespace!, name)
-      const why = this.#refusal(pod, name, claim)
+      const why = this.#claimProblem(pod, name, claim)
       if (why !== undefined) return { refusal: why, problem: () => why }
       if (annotation(claim!, VOLUME_ANNOTATIONS.bound) !== undefined)
         bound.push(this.#volumes.get('', claim!.spec.volumeName!)!)
@@ -88,7 +88,7 @@ export class Volumes {
     }
   }
 
-  #refusal({ metadata, spec }: Pod, name: string, claim: Claim | undefined): string | undefined {
+  #claimProblem({ metadata, spec }: Pod, name: string, claim: Claim | undefined): string | undefined {
     const isOwn = spec.volumes?.some(
       ({ name: volume, ephemeral }) => ephemeral !== undefined && `${metadata.name}-${volume}` === name,
     )
@@ -122,14 +122,14 @@ export class Volumes {
       // It is being provisioned for another node.
       if (selected !== undefined && selected !== node.metadata.name) return undefined
       const volume = findVolume(claim, candidates(this.#volumes, claim), { node, taken })
-      if (volume === undefined && !this.#canBeMade(claim, node)) return undefined
+      if (volume === undefined && !this.#canBeProvisioned(claim, node)) return undefined
       if (volume !== undefined) taken.add(volume.metadata.name!)
       plan.set(claim, volume ?? 'new')
     }
     return plan
   }
 
-  #canBeMade(claim: Claim, { metadata }: Node): boolean {
+  #canBeProvisioned(claim: Claim, { metadata }: Node): boolean {
     const { provisioner, allowedTopologies = [] } = this.#classes.get('', classNameOf(claim)) ?? {}
     if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner') return false
     const isAllowed = ({ matchLabelExpressions = [] }: (typeof allowedTopologies)[number]): boolean =>
@@ -145,7 +145,7 @@ export class Volumes {
   }
 
   /** Requests binding or provisioning of a pod's volumes on a node. @throws Error when another writer was faster */
-  async ask(pod: Pod, node: Node): Promise<void> {
+  async requestVolumes(pod: Pod, node: Node): Promise<void> {
     const plan = this.#plan(this.#free(pod), node)
     if (plan === undefined) throw new Error('a selected volume is no longer available')
     for (const [claim, volume] of plan) {

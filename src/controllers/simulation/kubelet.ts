@@ -72,11 +72,11 @@ class SimulatedKubelet implements Controller {
     this.#nodes.onEvent(({ type, object }) => {
       const { name } = object.metadata
       if (type === 'delete') this.#pools.delete(name!)
-      else if (isSimulatedBy(this.#simulator, object) && !this.#pools.has(name!)) this.#begin(object)
+      else if (isSimulatedBy(this.#simulator, object) && !this.#pools.has(name!)) this.#startNode(object)
     })
   }
 
-  #begin(node: Node): void {
+  #startNode(node: Node): void {
     const { name } = node.metadata
     const pool = new AddressPool(podRangeOf(node) ?? podCidr(0))
     this.#pools.set(name!, pool)
@@ -127,7 +127,7 @@ class SimulatedKubelet implements Controller {
     if (config !== undefined) this.#reportMounts(pod, config.mountErrors)
     if (!sameValue(status, pod.status)) {
       await this.#write(pod, status)
-      this.#tell(pod, status)
+      this.#writeStatus(pod, status)
     }
     if (next !== Infinity) this.#context.enqueue(key, Math.max(1, next - this.#context.now()))
   }
@@ -153,8 +153,8 @@ class SimulatedKubelet implements Controller {
     const uid = pod.metadata.uid!
     let started = this.#started.get(uid)
     if (started === undefined) {
-      const told = parseTime(pod.status?.startTime)
-      started = told === 0 ? this.#context.now() : told
+      const reportedStart = parseTime(pod.status?.startTime)
+      started = reportedStart === 0 ? this.#context.now() : reportedStart
       this.#started.set(uid, started)
     }
     const hostIP = this.#hostAddress(pod.spec.nodeName!)
@@ -173,9 +173,9 @@ class SimulatedKubelet implements Controller {
     const now = this.#context.now()
     const grace = (pod.metadata.deletionGracePeriodSeconds ?? 0) * 1000
     const takes = terminationTime(pod, grace)
-    const asked = parseTime(pod.metadata.deletionTimestamp) - grace
-    if (!isTerminal(pod) && now < asked + takes) {
-      this.#context.enqueue(key, asked + takes - now)
+    const requestedAt = parseTime(pod.metadata.deletionTimestamp) - grace
+    if (!isTerminal(pod) && now < requestedAt + takes) {
+      this.#context.enqueue(key, requestedAt + takes - now)
       return
     }
     const { name, namespace, uid } = pod.metadata
@@ -223,7 +223,7 @@ class SimulatedKubelet implements Controller {
       }
   }
 
-  #tell(pod: Pod, status: PodStatus): void {
+  #writeStatus(pod: Pod, status: PodStatus): void {
     this.#reportConfigErrors(pod, status)
     for (const { name, image, state, restartCount } of status.containerStatuses ?? []) {
       const before = pod.status?.containerStatuses?.find((one) => one.name === name)

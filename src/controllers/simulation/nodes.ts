@@ -58,7 +58,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
     const { client } = context
     const nodes = client.informer<Node>(resources.nodes)
     const leases = new Map<string, KubeObject>()
-    const begun = context.steady()
+    const startedAt = context.steady()
     const isOwn = (node: Node): boolean => isSimulatedBy(simulator, node)
     return {
       name: 'simulated-nodes',
@@ -88,8 +88,8 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
       const planned = nodeObject(name, index, simulator, options)
       if (node === undefined) {
         try {
-          const made = await client.create<Node>(resources.nodes, planned)
-          await writeStatus(made, index)
+          const created = await client.create<Node>(resources.nodes, planned)
+          await writeStatus(created, index)
         } catch (error) {
           if (!isReason(error, 'AlreadyExists')) throw error
         }
@@ -101,7 +101,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
     }
 
     async function writeStatus(node: Node, index: number): Promise<void> {
-      const patience = context.steady() - begun < FIRST ? Infinity : STATUS_INTERVAL
+      const patience = context.steady() - startedAt < FIRST ? Infinity : STATUS_INTERVAL
       const status = nodeStatus(node, index, options, context.now(), patience)
       if (sameValue(status, node.status)) return
       await ignoreNotFound(client.update(resources.nodes, { ...node, status }, { subresource: 'status' }))

@@ -34,7 +34,7 @@ function stateOf(state: ContainerState | undefined): string {
 }
 
 /** Phase, then each container's state, restarts and readiness. */
-function say(one: Pod, seconds: number): string {
+function summarise(one: Pod, seconds: number): string {
   const { status } = at(one, seconds)
   const all = [...(status.initContainerStatuses ?? []), ...status.containerStatuses!]
   return `${status.phase}: ${all.map(({ state, restartCount, ready }) => `${stateOf(state)} ×${restartCount}${ready ? ' ready' : ''}`).join(', ')}`
@@ -137,7 +137,7 @@ const story: readonly [what: string, pod: Pod, moments: Record<number, string>][
 
 for (const [what, one, moments] of story) {
   test(`simulated: ${what}`, () => {
-    for (const [seconds, expected] of Object.entries(moments)) assert.equal(say(one, Number(seconds)), expected)
+    for (const [seconds, expected] of Object.entries(moments)) assert.equal(summarise(one, Number(seconds)), expected)
   })
 }
 
@@ -149,7 +149,7 @@ test('a status reports when it next changes, and does not change earlier', () =>
       if (next === Infinity) break
       const then = (next - START) / 1000
       assert.ok(then > seconds)
-      assert.equal(say(one, then - 0.001), say(one, seconds))
+      assert.equal(summarise(one, then - 0.001), summarise(one, seconds))
       seconds = then
     }
   }
@@ -161,11 +161,11 @@ test('long crash loops are counted without walking through them', () => {
       const behaviour = { type: 'exits', after: seconds * 1000, code: 1 } as const
       const now = START + moment * 1000
       const found = containerStateAt(behaviour, START, 'Always', now)
-      let [begin, restarts, pause] = [START, 0, 0]
+      let [start, restarts, pause] = [START, 0, 0]
       for (;;) {
-        const end = begin + behaviour.after
+        const end = start + behaviour.after
         if (now < end + pause || (pause === 0 && now < end)) break
-        begin = end + pause
+        start = end + pause
         restarts++
         pause = seconds >= 600 || restarts === 1 ? 10_000 : Math.min(300_000, pause * 2)
       }

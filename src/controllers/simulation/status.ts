@@ -36,9 +36,9 @@ export function statusAt(pod: Pod, place: Placement, now: number): Simulated {
   const { config } = place
   const mounted = config === undefined || config.mountErrors.length === 0
   const sandboxAt = mounted ? Math.max(place.started, config?.mountedAt ?? 0) : Infinity
-  const begin = sandboxAt + (numberAnnotation(pod, 'start-delay-seconds') ?? 0) * 1000
+  const start = sandboxAt + (numberAnnotation(pod, 'start-delay-seconds') ?? 0) * 1000
   const restart = (pod.spec.restartPolicy ?? 'Always') as Restart
-  const init = initAt(pod, begin, restart, now, config)
+  const init = initAt(pod, start, restart, now, config)
   const main = pod.spec.containers.map((container) =>
     init.done === undefined || now < init.done
       ? waiting(container, init.any ? 'PodInitializing' : 'ContainerCreating')
@@ -46,7 +46,7 @@ export function statusAt(pod: Pod, place: Placement, now: number): Simulated {
   )
   const next = Math.min(
     deadline,
-    begin > now ? begin : Infinity,
+    start > now ? start : Infinity,
     ...[...init.containers, ...main].map((one) => one.next),
   )
   const phase = init.failed ? 'Failed' : phaseOf(main, restart, init.done !== undefined && now >= init.done)
@@ -81,9 +81,9 @@ function base(pod: Pod, place: Placement, phase: string): PodStatus {
   }
 }
 
-function initAt(pod: Pod, begin: number, restart: Restart, now: number, config: ConfigState | undefined) {
+function initAt(pod: Pod, startAt: number, restart: Restart, now: number, config: ConfigState | undefined) {
   const containers: One[] = []
-  let start: number | undefined = begin
+  let start: number | undefined = startAt
   let failed = false
   for (const container of pod.spec.initContainers ?? []) {
     if (start === undefined || now < start) {
@@ -304,8 +304,8 @@ const TERMINATION = 1300
 
 /** How many milliseconds stopping takes, given the grace period: containers that run take about as long as real ones. */
 export function terminationTime(pod: Pod, grace: number): number {
-  const told = numberAnnotation(pod, 'termination-seconds')
-  if (told !== undefined) return Math.min(grace, told * 1000)
+  const annotated = numberAnnotation(pod, 'termination-seconds')
+  if (annotated !== undefined) return Math.min(grace, annotated * 1000)
   const running = (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined)
   return running ? Math.min(grace, TERMINATION) : 0
 }

@@ -57,14 +57,14 @@ export function containerStateAt(
   }
   const { after, code } = behaviour
   const again = restart === 'Always' || (restart === 'OnFailure' && code !== 0)
-  let begin = start
+  let startAt = start
   let restarts = 0
   let last: Run | undefined
   let backOff = FIRST_BACK_OFF
   for (;;) {
-    const end = begin + after
-    if (now < end) return { state: { type: 'running', since: begin }, restarts, last, next: end }
-    const run: Run = { start: begin, end, code }
+    const end = startAt + after
+    if (now < end) return { state: { type: 'running', since: startAt }, restarts, last, next: end }
+    const run: Run = { start: startAt, end, code }
     if (!again) return { state: { type: 'exited', run, until: Infinity }, restarts, last, next: Infinity }
     // As in the kubelet, the first restart has no back-off.
     const pause = restarts === 0 ? 0 : after >= STABLE ? FIRST_BACK_OFF : backOff
@@ -72,16 +72,16 @@ export function containerStateAt(
       return { state: { type: 'exited', run, until: end + pause }, restarts, last, next: end + pause }
     if (restarts > 0) backOff = after >= STABLE ? FIRST_BACK_OFF : Math.min(LAST_BACK_OFF, backOff * 2)
     last = run
-    begin = end + pause
+    startAt = end + pause
     restarts++
     if (backOff === LAST_BACK_OFF || after >= STABLE) {
       // From here on all rounds are alike.
       const round = after + (after >= STABLE ? FIRST_BACK_OFF : LAST_BACK_OFF)
-      const rounds = Math.floor((now - begin) / round)
+      const rounds = Math.floor((now - startAt) / round)
       if (rounds > 0) {
-        begin += rounds * round
+        startAt += rounds * round
         restarts += rounds
-        last = { start: begin - round, end: begin - round + after, code }
+        last = { start: startAt - round, end: startAt - round + after, code }
       }
     }
   }

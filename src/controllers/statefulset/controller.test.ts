@@ -74,7 +74,7 @@ test('pods come one after the other, with names, and go highest first', async ()
   await cluster.until('one pod', async () => (await podsOf(cluster, 'db')).length === 1 && born.length === 5)
   assert.deepEqual(born, ['db-0', 'db-1', 'db-2', '-db-2', '-db-1'])
   await rolledOut(cluster, 'db')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('updates go from the highest down, stop at the partition, and can be taken back', async () => {
@@ -109,7 +109,7 @@ test('updates go from the highest down, stop at the partition, and can be taken 
     revisions.map((one) => one['revision'] as number).toSorted((a, b) => a - b),
     [2, 3],
   )
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('claims are created per pod, kept by default, and deleted according to the retention policy', async () => {

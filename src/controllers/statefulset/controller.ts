@@ -88,16 +88,16 @@ class StatefulSetController implements Controller {
     const { revision, collisionCount } = await this.#history.ensure(set, revisions, set.status?.collisionCount ?? 0)
     const current = revisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? revision
     const names: Revisions = { current: current.metadata.name!, update: revision.metadata.name!, collisionCount }
-    const turn = new Turn(this.#context, this.#recorder, set, pods, versionOf(current), versionOf(revision))
+    const pass = new ReconcilePass(this.#context, this.#recorder, set, pods, versionOf(current), versionOf(revision))
     let failure: unknown
     try {
-      await turn.run()
+      await pass.run()
     } catch (error) {
       failure = error
     }
     const now = this.#context.now()
     // A revision that got another number is the newest now; its place in the list does not matter.
-    await this.#write(set, completed(set, statusOf(set, turn.pods(), names, now)))
+    await this.#write(set, completed(set, statusOf(set, pass.pods(), names, now)))
     if (failure !== undefined) throw failure
     const inUse = new Set([names.current, names.update, ...pods.map(revisionOf)])
     const limit = set.spec.revisionHistoryLimit ?? 10
@@ -144,7 +144,7 @@ function versionOf(revision: Revision): Version {
 }
 
 /** One step of a set towards what it should be. */
-class Turn {
+class ReconcilePass {
   readonly #context: ControllerContext
   readonly #recorder: EventRecorder
   readonly #set: StatefulSet
@@ -223,18 +223,18 @@ class Turn {
 
   async #create(pod: Pod): Promise<Pod> {
     const name = pod.metadata.name!
-    let made: Pod
+    let created: Pod
     try {
       await this.#makeClaims(pod)
       const where = { namespace: pod.metadata.namespace! }
-      made = await this.#context.client.create<Pod>(resources.pods, pod, where)
+      created = await this.#context.client.create<Pod>(resources.pods, pod, where)
     } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) this.#tell('Create', name, error)
+      if (!isReason(error, 'AlreadyExists')) this.#recordEvent('Create', name, error)
       throw error
     }
-    this.#tell('Create', name)
-    await this.#keepClaims(made)
-    return made
+    this.#recordEvent('Create', name)
+    await this.#keepClaims(created)
+    return created
   }
 
   async #delete(pod: Pod): Promise<void> {
@@ -244,10 +244,10 @@ class Turn {
       await this.#context.client.delete(resources.pods, name!, where)
     } catch (error) {
       if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) return
-      this.#tell('Delete', name!, error)
+      this.#recordEvent('Delete', name!, error)
       throw error
     }
-    this.#tell('Delete', name!)
+    this.#recordEvent('Delete', name!)
   }
 
   /** An adopted pod may lack the labels of its place. */
@@ -257,7 +257,7 @@ class Turn {
     const labels = identityLabels(name!, ordinalOf(pod, this.#set)!)
     const body = { metadata: { uid, labels } }
     await this.#context.client.patch(resources.pods, name!, { type: 'merge', body }, { namespace: namespace! })
-    this.#tell('Update', name!)
+    this.#recordEvent('Update', name!)
   }
 
   #claims(pod: Pod): Claim[] {
@@ -311,7 +311,7 @@ class Turn {
     return ignoreNotFound(this.#context.client.get<Claim>(resources.persistentvolumeclaims, metadata.name!, where))
   }
 
-  #tell(verb: 'Create' | 'Update' | 'Delete', pod: string, error?: unknown): void {
+  #recordEvent(verb: 'Create' | 'Update' | 'Delete', pod: string, error?: unknown): void {
     const text = `${verb} Pod ${pod} in StatefulSet ${this.#set.metadata.name!}`
     if (error === undefined) {
       this.#recorder.event(this.#set, 'Normal', `Successful${verb}`, `${text} successful`)

@@ -47,14 +47,14 @@ export function legacyTokenCleaner({
         const tokens = secrets.list().filter((secret) => secret['type'] === TYPE)
         if (tokens.length === 0) return
         again(interval)
-        await new Look(context, period).at(tokens)
+        await new Scan(context, period).at(tokens)
       },
     } satisfies Controller
   }
 }
 
 /** One pass over all tokens. */
-class Look {
+class Scan {
   readonly #context: ControllerContext
   readonly #period: number
   readonly #now: number

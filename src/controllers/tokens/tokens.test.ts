@@ -65,7 +65,7 @@ describe('tokens', () => {
       'its Secret to go',
       async () => (await cluster.find(resources.secrets, 'default', 't')) === undefined,
     )
-    assert.deepEqual(cluster.complaints, [])
+    assert.deepEqual(cluster.loggedErrors, [])
   })
 
   test('bootstrap tokens go when their time is over', async () => {
@@ -128,7 +128,7 @@ describe('tokens', () => {
     assert.equal(signed!['data']['jws-kubeconfig-aaaaaa'], wanted)
     await cluster.client.delete(resources.secrets, 'bootstrap-token-aaaaaa', { namespace: 'kube-system' })
     await until(['kubeconfig', 'other'])
-    assert.deepEqual(cluster.complaints, [])
+    assert.deepEqual(cluster.loggedErrors, [])
   })
 
   test('the date since which token use is tracked is recorded', async () => {
@@ -137,8 +137,8 @@ describe('tokens', () => {
       (await cluster.find(resources.configmaps, 'kube-system', TRACKING))?.['data']?.since as string | undefined
     const today = () => new Date().toISOString().slice(0, 10)
     // A day may end meanwhile.
-    const began = today()
-    const isToday = async () => [began, today()].includes((await since()) ?? '')
+    const startDay = today()
+    const isToday = async () => [startDay, today()].includes((await since()) ?? '')
     const where = { namespace: 'kube-system' }
     await cluster.client.delete(resources.configmaps, TRACKING, where)
     await cluster.until('a day', isToday)
@@ -148,7 +148,7 @@ describe('tokens', () => {
     await patch({ data: { since: '2020-02-29' } })
     await patch({ metadata: { labels: { a: 'b' } } })
     assert.equal(await since(), '2020-02-29')
-    assert.deepEqual(cluster.complaints, [])
+    assert.deepEqual(cluster.loggedErrors, [])
   })
 
   test('unused auto-generated tokens are invalidated and then deleted', async () => {
@@ -199,6 +199,6 @@ describe('tokens', () => {
     await cluster.until('it to go', async () => (await find('unused')) === undefined)
     for (const name of ['mounted', 'used', 'odd', 'manual'])
       assert.equal((await find(name))?.metadata.labels?.[invalid], undefined, name)
-    assert.deepEqual(cluster.complaints, [])
+    assert.deepEqual(cluster.loggedErrors, [])
   })
 })

@@ -39,8 +39,8 @@ export function legacyTokenTracking(context: ControllerContext): Controller {
         const wait = created + PAUSE - now
         if (wait > 0) return context.enqueue(key, wait)
         const metadata = { name: TRACKING, namespace: NAMESPACE }
-        const made = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { since: dayOf(now) } }
-        await client.create(resources.configmaps, made, where).catch(unless('AlreadyExists'))
+        const newObject = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { since: dayOf(now) } }
+        await client.create(resources.configmaps, newObject, where).catch(unless('AlreadyExists'))
         created = now
         return
       }

@@ -74,31 +74,31 @@ class Binder implements Controller {
 
   start(): void {
     this.#claims.onEvent(({ type, object }) => {
-      if (type !== 'delete') this.#lookAtClaim(keyOf(object))
-      for (const volume of ofClaim(this.#volumes, keyOf(object))) this.#lookAtVolume(volume)
+      if (type !== 'delete') this.#reconcileClaim(keyOf(object))
+      for (const volume of ofClaim(this.#volumes, keyOf(object))) this.#reconcileVolume(volume)
     })
     this.#volumes.onEvent((event) => {
       const { object } = event
-      if (event.type !== 'delete') this.#lookAtVolume(object)
+      if (event.type !== 'delete') this.#reconcileVolume(object)
       const { claimRef } = object.spec
-      if (claimRef !== undefined) this.#lookAtClaim(`${claimRef.namespace}/${claimRef.name}`)
-      else if (event.type !== 'update' || event.old.status?.phase !== object.status?.phase) this.#lookAtWaiting()
+      if (claimRef !== undefined) this.#reconcileClaim(`${claimRef.namespace}/${claimRef.name}`)
+      else if (event.type !== 'update' || event.old.status?.phase !== object.status?.phase) this.#recheckWaiting()
     })
     this.#classes.onEvent(({ type }) => {
-      if (type !== 'delete') this.#lookAtWaiting()
+      if (type !== 'delete') this.#recheckWaiting()
     })
   }
 
-  #lookAtClaim(key: string): void {
+  #reconcileClaim(key: string): void {
     this.#context.enqueue(`claim:${key}`)
   }
 
-  #lookAtVolume(volume: Volume): void {
+  #reconcileVolume(volume: Volume): void {
     this.#context.enqueue(`volume:${keyOf(volume)}`)
   }
 
-  #lookAtWaiting(): void {
-    for (const claim of this.#claims.byIndex(WAITING, 'yes')) this.#lookAtClaim(keyOf(claim))
+  #recheckWaiting(): void {
+    for (const claim of this.#claims.byIndex(WAITING, 'yes')) this.#reconcileClaim(keyOf(claim))
   }
 
   async reconcile(key: string): Promise<void> {
@@ -125,10 +125,20 @@ class Binder implements Controller {
     if (volume === undefined) return this.#writeClaim(claim, 'Pending')
     const why = volume.spec.claimRef === undefined ? findMismatch(volume, claim) : undefined
     if (why !== undefined)
-      this.#tell(claim, 'Warning', 'VolumeMismatch', `Cannot bind to requested volume ${quoted(volumeName)}: ${why}`)
+      this.#recordEvent(
+        claim,
+        'Warning',
+        'VolumeMismatch',
+        `Cannot bind to requested volume ${quoted(volumeName)}: ${why}`,
+      )
     else if (volume.spec.claimRef === undefined || isReservedFor(volume, claim)) return this.#bind(volume, claim)
     else
-      this.#tell(claim, 'Warning', 'FailedBinding', `volume ${quoted(volumeName)} already bound to a different claim.`)
+      this.#recordEvent(
+        claim,
+        'Warning',
+        'FailedBinding',
+        `volume ${quoted(volumeName)} already bound to a different claim.`,
+      )
     await this.#writeClaim(claim, 'Pending')
   }
 
@@ -137,7 +147,7 @@ class Binder implements Controller {
       return this.#bind(volume, claim)
     if (claim.status?.phase === 'Lost') return
     if (volume !== undefined)
-      this.#tell(
+      this.#recordEvent(
         claim,
         'Warning',
         'ClaimMisbound',
@@ -145,7 +155,7 @@ class Binder implements Controller {
       )
     else {
       const what = claim.spec.volumeName === undefined ? 'reference to PersistentVolume' : 'its PersistentVolume'
-      this.#tell(claim, 'Warning', 'ClaimLost', `Bound claim has lost ${what}. Data on the volume is lost!`)
+      this.#recordEvent(claim, 'Warning', 'ClaimLost', `Bound claim has lost ${what}. Data on the volume is lost!`)
     }
     await this.#writeClaim(claim, 'Lost')
   }
@@ -165,11 +175,11 @@ class Binder implements Controller {
     const volume = findVolume(claim, candidates(this.#volumes, claim), { meant: waits })
     if (volume !== undefined) return this.#bind(volume, claim)
     if (await this.#chooseClass(claim)) return
-    if (waits && annotation(claim, VOLUME_ANNOTATIONS.node) === undefined) this.#tellWaiting(claim)
-    else if (className !== '') await this.#askFor(claim, className, storageClass)
+    if (waits && annotation(claim, VOLUME_ANNOTATIONS.node) === undefined) this.#reportWaiting(claim)
+    else if (className !== '') await this.#requestProvisioning(claim, className, storageClass)
     else {
       const message = 'no persistent volumes available for this claim and no storage class is set'
-      this.#tell(claim, 'Normal', 'FailedBinding', message)
+      this.#recordEvent(claim, 'Normal', 'FailedBinding', message)
     }
     await this.#writeClaim(claim, 'Pending')
   }
@@ -183,7 +193,7 @@ class Binder implements Controller {
     return true
   }
 
-  #tellWaiting(claim: Claim): void {
+  #reportWaiting(claim: Claim): void {
     const pods = ofClaim(this.#pods, keyOf(claim))
       .filter(
         ({ spec, status }) =>
@@ -191,17 +201,27 @@ class Binder implements Controller {
       )
       .map(({ metadata }) => metadata.name!)
     if (pods.length === 0)
-      this.#tell(claim, 'Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding')
+      this.#recordEvent(
+        claim,
+        'Normal',
+        'WaitForFirstConsumer',
+        'waiting for first consumer to be created before binding',
+      )
     else {
       const which = `pod${pods.length === 1 ? '' : 's'} ${pods.join(',')}`
-      this.#tell(claim, 'Normal', 'WaitForPodScheduled', `waiting for ${which} to be scheduled`)
+      this.#recordEvent(claim, 'Normal', 'WaitForPodScheduled', `waiting for ${which} to be scheduled`)
     }
   }
 
   /** Provisioners look for claims that name them. */
-  async #askFor(claim: Claim, className: string, storageClass: StorageClass | undefined): Promise<void> {
+  async #requestProvisioning(claim: Claim, className: string, storageClass: StorageClass | undefined): Promise<void> {
     if (storageClass === undefined) {
-      this.#tell(claim, 'Warning', 'ProvisioningFailed', `storageclass.storage.k8s.io ${quoted(className)} not found`)
+      this.#recordEvent(
+        claim,
+        'Warning',
+        'ProvisioningFailed',
+        `storageclass.storage.k8s.io ${quoted(className)} not found`,
+      )
       return
     }
     const { provisioner } = storageClass
@@ -217,7 +237,7 @@ class Binder implements Controller {
         },
       })
     const message = `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`
-    this.#tell(claim, 'Normal', 'ExternalProvisioning', message)
+    this.#recordEvent(claim, 'Normal', 'ExternalProvisioning', message)
   }
 
   /** Both sides know each other; each write is left out where it has been done. */
@@ -232,11 +252,11 @@ class Binder implements Controller {
         apiVersion: 'v1',
         resourceVersion: metadata.resourceVersion!,
       }
-      const notes = isReservedFor(volume, claim) ? {} : { [VOLUME_ANNOTATIONS.chosen]: 'yes' }
+      const annotations = isReservedFor(volume, claim) ? {} : { [VOLUME_ANNOTATIONS.chosen]: 'yes' }
       // Over the state that was read: another claim may be faster.
       volume = await this.#context.client.update<Volume>(resources.persistentvolumes, {
         ...volume,
-        metadata: { ...volume.metadata, annotations: { ...volume.metadata.annotations, ...notes } },
+        metadata: { ...volume.metadata, annotations: { ...volume.metadata.annotations, ...annotations } },
         spec: { ...volume.spec, claimRef },
       })
     }
@@ -258,7 +278,7 @@ class Binder implements Controller {
     if (claim === undefined || claim.metadata.uid !== claimRef!.uid) return this.#release(volume)
     const { volumeName = '' } = claim.spec
     if (volumeName === volume.metadata.name) return this.#writeVolume(volume, 'Bound')
-    if (volumeName === '') return this.#lookAtClaim(keyOf(claim))
+    if (volumeName === '') return this.#reconcileClaim(keyOf(claim))
     // The claim has got another one.
     if (annotation(volume, VOLUME_ANNOTATIONS.maker) !== undefined && policy === 'Delete') return this.#release(volume)
     const { claimRef: _, ...spec } = volume.spec
@@ -292,7 +312,7 @@ class Binder implements Controller {
     await this.#writeVolume(volume, 'Failed', message)
   }
 
-  #tell(claim: Claim, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent(claim: Claim, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#aboutClaims.event(claim, type, reason, message)
   }
 

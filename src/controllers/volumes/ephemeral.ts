@@ -36,7 +36,7 @@ export function ephemeralVolumes(context: ControllerContext): Controller {
       for (const volume of volumesOf(pod)) {
         const claimName = `${name}-${volume.name}`
         const there = claims.get(namespace, claimName)
-        if (there === undefined) await make(pod, claimName, volume)
+        if (there === undefined) await createClaim(pod, claimName, volume)
         else if (controllerOf(there)?.uid !== pod.metadata.uid) {
           const why = `PVC ${namespace}/${claimName} was not created for pod ${namespace}/${name} (pod is not owner)`
           recorder.event(pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${why}`)
@@ -46,7 +46,7 @@ export function ephemeralVolumes(context: ControllerContext): Controller {
     },
   }
 
-  async function make(pod: Pod, name: string, { ephemeral }: PodVolume): Promise<void> {
+  async function createClaim(pod: Pod, name: string, { ephemeral }: PodVolume): Promise<void> {
     const { metadata: { labels, annotations } = {}, spec = {} } = ephemeral?.volumeClaimTemplate ?? {}
     const namespace = pod.metadata.namespace!
     const claim: KubeObject = {

@@ -78,8 +78,8 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
       findNewestDefault(classes.list(), IS_DEFAULT_CLASS_ANNOTATION) === undefined
         ? { [IS_DEFAULT_CLASS_ANNOTATION[0]]: 'true' }
         : {}
-    const made = { ...standard, metadata: { name: 'standard', annotations } }
-    await client.create(resources.storageclasses, made).catch(ignore('AlreadyExists'))
+    const created = { ...standard, metadata: { name: 'standard', annotations } }
+    await client.create(resources.storageclasses, created).catch(ignore('AlreadyExists'))
   }
 
   async function provision(claim: Claim): Promise<void> {

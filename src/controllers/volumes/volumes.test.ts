@@ -25,7 +25,7 @@ const volume = (name: string, storage: string, more: object = {}): object => ({
 })
 
 /** Helpers that read the state of claims, volumes and pods. */
-function looks(cluster: LoopCluster) {
+function watchStates(cluster: LoopCluster) {
   const one = (resource: Parameters<typeof cluster.find>[0], name: string) =>
     cluster.find(resource, resource.namespaced ? 'default' : '', name)
   const phase = async (resource: Parameters<typeof one>[0], name: string): Promise<string | undefined> =>
@@ -53,7 +53,7 @@ function looks(cluster: LoopCluster) {
 
 test('volumes are provisioned for pods, expanded, and deleted with their claims', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 2 }))
-  const see = looks(cluster)
+  const see = watchStates(cluster)
   await cluster.until('the first class', () => see.one(storageclasses, 'standard'))
   await cluster.create(persistentvolumeclaims, claim('data'))
   await see.told('data', 'waiting for first consumer to be created before binding')
@@ -79,12 +79,12 @@ test('volumes are provisioned for pods, expanded, and deleted with their claims'
   await cluster.client.delete(resources.pods, 'db', { namespace: 'default', gracePeriodSeconds: 0 })
   await see.volume(name, undefined)
   await see.told('late', '0/2 nodes are available: persistentvolumeclaim "data" not found.')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('volumes that are there: the smallest that fits, at the node that has it', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 3 }))
-  const see = looks(cluster)
+  const see = watchStates(cluster)
   const at = (node: string) => ({
     nodeAffinity: {
       required: {
@@ -131,12 +131,12 @@ test('volumes that are there: the smallest that fits, at the node that has it', 
   await cluster.client.delete(persistentvolumes, 'meant')
   await cluster.client.patch(persistentvolumes, 'meant', { type: 'merge', body: { metadata: { finalizers: null } } })
   await see.claim('other', 'Lost')
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })
 
 test('a volume that belongs to its pod', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
-  const see = looks(cluster)
+  const see = watchStates(cluster)
   const spec = { accessModes: ['ReadWriteOncePod'], resources: { requests: { storage: '1Gi' } } }
   const volumes = [{ name: 'tmp', ephemeral: { volumeClaimTemplate: { metadata: { labels: { of: 'job' } }, spec } } }]
   await cluster.create(resources.pods, pod('job', '', { volumes }))
@@ -152,5 +152,5 @@ test('a volume that belongs to its pod', async () => {
   await cluster.client.delete(resources.pods, 'thief', { namespace: 'default', gracePeriodSeconds: 0 })
   await cluster.client.delete(resources.pods, 'job', { namespace: 'default', gracePeriodSeconds: 0 })
   await see.volume(`pvc-${own.metadata.uid!}`, undefined)
-  assert.deepEqual(cluster.complaints, [])
+  assert.deepEqual(cluster.loggedErrors, [])
 })

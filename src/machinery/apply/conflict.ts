@@ -36,14 +36,14 @@ export function conflictStatus(conflicts: readonly Conflict[]): StatusError {
   const lines: string[] = []
   let single = ''
   for (const { manager, fields } of conflicts) {
-    const who = managerText(manager)
-    lines.push(`conflicts with ${who}:`)
+    const managerName = managerText(manager)
+    lines.push(`conflicts with ${managerName}:`)
     for (const path of fields.paths()) {
       if (++count > MAX_LISTED) continue
       const field = pathText(path)
-      causes.push({ reason: 'FieldManagerConflict', message: `conflict with ${who}`, field })
+      causes.push({ reason: 'FieldManagerConflict', message: `conflict with ${managerName}`, field })
       lines.push(`- ${field}`)
-      single = `conflict with ${who}: ${field}`
+      single = `conflict with ${managerName}: ${field}`
     }
   }
   const message = count === 1 ? `1 conflict: ${single}` : `${count} conflicts: ${lines.join('\n')}`

@@ -68,14 +68,14 @@ function remember(empty: Typed, now: Typed, tracking: Tracking): Known | undefin
   const shape = shapeOf(empty.object, now.object, now.schema)
   if (shape === undefined) return undefined
   const filter = tracking.ignored(now.apiVersion)
-  const made: Known = { shape, filter, fields: fieldsOf(empty, now, tracking), last: undefined, owned: new Map() }
+  const entry: Known = { shape, filter, fields: fieldsOf(empty, now, tracking), last: undefined, owned: new Map() }
   const list = known.get(now.schema)
-  if (list === undefined) known.set(now.schema, [made])
+  if (list === undefined) known.set(now.schema, [entry])
   else {
-    list.unshift(made)
+    list.unshift(entry)
     if (list.length > MAX_KNOWN) list.pop()
   }
-  return made
+  return entry
 }
 
 function knownOf({ object, schema }: Typed, filter: FieldFilter | undefined): Known | undefined {

@@ -41,7 +41,7 @@ interface Case {
   steps: Step[]
 }
 
-interface Answer {
+interface OracleResult {
   case: string
   step: number
   object?: KubeObject
@@ -52,12 +52,12 @@ interface Answer {
 
 const read = (name: string): string => readFileSync(new URL(`testdata/${name}`, import.meta.url), 'utf8')
 const cases = decodeYaml(read('cases.yaml')).value as Case[]
-const answers = new Map<string, Answer[]>()
+const recordedResults = new Map<string, OracleResult[]>()
 for (const line of read('answers.jsonl').trim().split('\n')) {
-  const answer = JSON.parse(line) as Answer
-  const list = answers.get(answer.case)
-  if (list === undefined) answers.set(answer.case, [answer])
-  else list.push(answer)
+  const recorded = JSON.parse(line) as OracleResult
+  const list = recordedResults.get(recorded.case)
+  if (list === undefined) recordedResults.set(recorded.case, [recorded])
+  else list.push(recorded)
 }
 
 interface World {
@@ -124,7 +124,7 @@ function withManagers(object: KubeObject, managers: Managers): KubeObject {
 }
 
 /** The object as the recorded results have it: times are T, fields are text. */
-function shown(object: KubeObject, ordered: boolean): unknown {
+function normalise(object: KubeObject, ordered: boolean): unknown {
   const out = JSON.parse(JSON.stringify(object)) as KubeObject
   for (const entry of (out.metadata.managedFields ?? []) as Record<string, unknown>[]) {
     if (entry['time'] !== undefined) entry['time'] = 'T'
@@ -145,7 +145,7 @@ function expected(object: KubeObject, ordered: boolean): unknown {
 for (const one of cases) {
   test(one.name, () => {
     const world = worldOf(one)
-    const wanted = answers.get(one.name)!
+    const wanted = recordedResults.get(one.name)!
     let live = world.canonical({} as KubeObject)
     let number = 0
     for (const step of one.steps) {
@@ -167,7 +167,7 @@ for (const one of cases) {
         }
         assert.equal(undefined, want.message, `${label} fails upstream: ${want.message}`)
         const ordered = one.schema === undefined
-        assert.deepEqual(shown(live, ordered), expected(want.object!, ordered), label)
+        assert.deepEqual(normalise(live, ordered), expected(want.object!, ordered), label)
       }
     }
     assert.equal(number, wanted.length)

@@ -73,9 +73,9 @@ test('Events with different content and times share a shape, and equal shapes ow
     normalize({ kind: 'Event', apiVersion: 'v1', ...written }, typeTable.type(type)).object
   const [none, by] = [of({}), builtinSchema(type)]
   const [first, second] = ['2026-01-01T00:00:00Z', '2026-01-01T00:00:01Z']
-  const told = (name: string, firstTimestamp: string) =>
+  const buildEvent = (name: string, firstTimestamp: string) =>
     of({ involvedObject: { name }, firstTimestamp, reportingComponent: name })
-  assert.ok(hasShape(shapeOf(none, told('a', first), by)!, told('b', second)))
+  assert.ok(hasShape(shapeOf(none, buildEvent('a', first), by)!, buildEvent('b', second)))
   const event = fc.record(
     {
       involvedObject: fc.record({ name: word, kind: word }, { requiredKeys: [] }),

@@ -98,12 +98,12 @@ const SPECIALS: Readonly<Record<string, CelType>> = {
   JSONSchemaPropsOrStringArray: DYN,
 }
 
-const made = new WeakMap<TypeTable, Map<string, CelType>>()
+const cache = new WeakMap<TypeTable, Map<string, CelType>>()
 
 /** The type of a name of the type table (`io.k8s.api.core.v1.Pod`). Fields are looked up on demand. */
 export function typeOfBuiltin(table: TypeTable, name: string): CelType {
-  let known = made.get(table)
-  if (known === undefined) made.set(table, (known = new Map()))
+  let known = cache.get(table)
+  if (known === undefined) cache.set(table, (known = new Map()))
   const found = known.get(name)
   if (found !== undefined) return found
   const { special, byName } = table.type(name)

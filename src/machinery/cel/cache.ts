@@ -52,12 +52,12 @@ export function getCached(text: string, options: CompileOptions): Compiled | und
 }
 
 /** Keeps it, unless it is too long. The least recently used are forgotten. */
-export function putCached(text: string, options: CompileOptions, made: Compiled): void {
+export function putCached(text: string, options: CompileOptions, compiled: Compiled): void {
   if (text.length > MAX_KEPT) return
   const key = keyOf(text, options)
   // Another request may have compiled it in the meantime.
   if (kept.delete(key)) characters -= key.length
-  kept.set(key, made)
+  kept.set(key, compiled)
   characters += key.length
   for (const oldest of kept.keys()) {
     if (characters <= MAX_CHARACTERS) break

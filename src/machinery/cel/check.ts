@@ -251,8 +251,8 @@ class Checker {
       else if (result.kind !== 'dyn' && formatType(type) !== formatType(result)) result = DYN
     }
     if (result === undefined) {
-      const shown = args.map((one) => substitute(this.#bindings, one, true))
-      const signature = formatArguments(shown, target !== undefined)
+      const formatted = args.map((one) => substitute(this.#bindings, one, true))
+      const signature = formatArguments(formatted, target !== undefined)
       this.#report(e.pos, `found no matching overload for '${e.name}' applied to '${signature}'`)
       return ERROR
     }
@@ -327,8 +327,8 @@ class Checker {
       }
       const value = field.optional ? this.#optional(field.value, given) : given
       if (!this.#fits(expected, value)) {
-        const shown = `expected type of field '${field.name}' is '${formatType(expected)}' but provided type is '${formatType(value)}'`
-        this.#report(field.pos, shown)
+        const formatted = `expected type of field '${field.name}' is '${formatType(expected)}' but provided type is '${formatType(value)}'`
+        this.#report(field.pos, formatted)
       }
     }
     return type

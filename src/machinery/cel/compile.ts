@@ -40,9 +40,9 @@ export function compile(expression: string, options: CompileOptions): Compiled {
 export function* compileInSteps(expression: string, options: CompileOptions): Steps<Compiled> {
   const found = getCached(expression, options)
   if (found !== undefined) return found
-  const made = yield* compileNow(expression, options)
-  putCached(expression, options, made)
-  return made
+  const compiled = yield* compileNow(expression, options)
+  putCached(expression, options, compiled)
+  return compiled
 }
 
 function* compileNow(expression: string, options: CompileOptions): Steps<Compiled> {
@@ -78,7 +78,7 @@ class Program implements CelProgram {
   readonly #types: readonly CelType[]
 
   constructor(
-    made: Plan,
+    compiled: Plan,
     type: CelType,
     uses: ReadonlySet<string>,
     worstCost: number,
@@ -87,8 +87,8 @@ class Program implements CelProgram {
     this.type = type
     this.uses = uses
     this.worstCost = worstCost
-    this.#plan = made
-    this.#types = made.variables.map((name) => variables.get(name) ?? { kind: 'dyn' })
+    this.#plan = compiled
+    this.#types = compiled.variables.map((name) => variables.get(name) ?? { kind: 'dyn' })
   }
 
   evaluate(values: Readonly<Record<string, unknown>>, budget: CelBudget): CelResult {
@@ -123,8 +123,8 @@ class Program implements CelProgram {
     }
     // A separate budget, so that the cost is charged only once.
     const inner: CelBudget = { ...budget, left: Math.max(c.limit - c.cost, 0) }
-    const made = given.read(inner)
-    c.charge(made.cost)
-    return made.ok ? made.value : new Failure(made.error)
+    const compiled = given.read(inner)
+    c.charge(compiled.cost)
+    return compiled.ok ? compiled.value : new Failure(compiled.error)
   }
 }

@@ -108,18 +108,18 @@ export type CelResult =
 
 /** A value that is computed when an evaluation first reads it. Its cost is charged to that evaluation. */
 export class Lazy {
-  readonly #make: (budget: CelBudget) => CelResult
-  constructor(make: (budget: CelBudget) => CelResult) {
-    this.#make = make
+  readonly #compute: (budget: CelBudget) => CelResult
+  constructor(compute: (budget: CelBudget) => CelResult) {
+    this.#compute = compute
   }
   read(budget: CelBudget): CelResult {
-    return this.#make(budget)
+    return this.#compute(budget)
   }
 }
 
 /** The backend of the `authorizer` variable. Returns the decision and its reason. */
 export interface CelAuthorizer {
-  authorize(asked: {
+  authorize(attributes: {
     readonly user?: { readonly namespace: string; readonly serviceAccount: string }
     readonly verb: string
     readonly path?: string

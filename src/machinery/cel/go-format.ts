@@ -14,10 +14,10 @@ export function goFloat(value: number): string {
   return plainDecimal(value)
 }
 
-const MAX_SHOWN = 1000
+const MAX_FORMATTED = 1000
 
 export function goValue(value: unknown): string {
-  if (typeof value === 'string') return value.length > MAX_SHOWN ? `${value.slice(0, MAX_SHOWN)}…` : value
+  if (typeof value === 'string') return value.length > MAX_FORMATTED ? `${value.slice(0, MAX_FORMATTED)}…` : value
   if (value === null) return '0'
   if (typeof value === 'number' || typeof value === 'bigint' || typeof value === 'boolean') return `${value}`
   if (value instanceof Double) return goFloat(value.value)
@@ -27,13 +27,13 @@ export function goValue(value: unknown): string {
   if (value instanceof Duration) return `${String(value.ns)}ns`
   if (value instanceof Optional) return value.present ? `optional(${goValue(value.value)})` : 'optional.none()'
   if (value instanceof List) {
-    const shown: string[] = []
-    for (let i = 0; i < value.length && i < 100; i++) shown.push(goValue(value.at(i)))
-    return `[${shown.join(', ')}]`
+    const formatted: string[] = []
+    for (let i = 0; i < value.length && i < 100; i++) formatted.push(goValue(value.at(i)))
+    return `[${formatted.join(', ')}]`
   }
   if (value instanceof CelMap) {
-    const shown = value.keys().slice(0, 100)
-    return `{${shown.map((key) => `${goValue(key)}: ${goValue(value.get(key))}`).join(', ')}}`
+    const formatted = value.keys().slice(0, 100)
+    return `{${formatted.map((key) => `${goValue(key)}: ${goValue(value.get(key))}`).join(', ')}}`
   }
   return value instanceof Opaque ? value.type : typeof value
 }

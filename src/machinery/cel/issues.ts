@@ -81,9 +81,9 @@ function display({ pos, message }: Issue, source: Source): string {
 
 /** All problems in the order of the text. */
 export function formatIssues(issues: readonly Issue[], source: Source): string {
-  const shown = issues.slice(0, MAX_ISSUES).map((issue) => ({ issue, at: source.locate(issue.pos) }))
-  shown.sort((a, b) => a.at.line - b.at.line || a.at.column - b.at.column)
-  const lines = shown.map(({ issue }) => display(issue, source))
+  const formatted = issues.slice(0, MAX_ISSUES).map((issue) => ({ issue, at: source.locate(issue.pos) }))
+  formatted.sort((a, b) => a.at.line - b.at.line || a.at.column - b.at.column)
+  const lines = formatted.map(({ issue }) => display(issue, source))
   if (issues.length > MAX_ISSUES) lines.push(`${issues.length - MAX_ISSUES} more errors were truncated`)
   return lines.join('\n')
 }

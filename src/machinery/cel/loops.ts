@@ -111,8 +111,8 @@ export function quickLoop(kind: Shape, over: Eval, slot: number, body: Eval): Ev
   }
 }
 
-/** @param decides the value that ends the loop; `turn`: what an iteration costs besides the body */
-function quantifier(over: Eval, slot: number, body: Eval, decides: boolean, turn: number): Eval {
+/** @param decides the value that ends the loop; `iteration`: what an iteration costs besides the body */
+function quantifier(over: Eval, slot: number, body: Eval, decides: boolean, iteration: number): Eval {
   return (c) => {
     const items = over(c)
     if (items instanceof Failure) return items
@@ -120,10 +120,10 @@ function quantifier(over: Eval, slot: number, body: Eval, decides: boolean, turn
     const failure = iterate(c, items, false, (item) => {
       // The condition is evaluated before each iteration, including the one that does not run.
       if (result === decides) {
-        c.charge(turn - 1)
+        c.charge(iteration - 1)
         return false
       }
-      c.charge(turn)
+      c.charge(iteration)
       c.slots[slot] = item
       const value = body(c)
       if (value === decides) result = decides
@@ -164,7 +164,7 @@ function counter(over: Eval, slot: number, body: Eval): Eval {
 function collector(
   over: Eval,
   slot: number,
-  turn: (c: Context, item: unknown, items: unknown[]) => Failure | undefined,
+  iteration: (c: Context, item: unknown, items: unknown[]) => Failure | undefined,
 ): Eval {
   return (c) => {
     const source = over(c)
@@ -174,7 +174,7 @@ function collector(
     const failure = iterate(c, source, false, (item) => {
       c.labour(1)
       c.slots[slot] = item
-      const failed = turn(c, item, items)
+      const failed = iteration(c, item, items)
       first ??= failed
       return true
     })

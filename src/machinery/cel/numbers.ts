@@ -75,15 +75,15 @@ export function doubleToUint(value: number): Uint | Failure {
 }
 
 /** An integer is compared with a double as a double, unless the double is beyond all integers of that kind. */
-function beside(value: Int | Uint | Double, other: Int | Uint | Double): Int {
+function compareMixed(value: Int | Uint | Double, other: Int | Uint | Double): Int {
   const plain = value instanceof Uint || value instanceof Double ? value.value : value
   return typeof plain === 'bigint' && other instanceof Double && Math.abs(other.value) < 2 ** 64 ? Number(plain) : plain
 }
 
 /** Compares numbers of any kind; undefined when one is not a number at all (NaN). */
 export function compareNumbers(a: Int | Uint | Double, b: Int | Uint | Double): number | undefined {
-  const x = beside(a, b)
-  const y = beside(b, a)
+  const x = compareMixed(a, b)
+  const y = compareMixed(b, a)
   return x < y ? -1 : x > y ? 1 : x == y ? 0 : undefined // oxlint-disable-line eqeqeq -- bigint and number
 }
 

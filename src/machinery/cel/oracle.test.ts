@@ -24,7 +24,7 @@ interface Fixture {
   readonly authorizer?: boolean
 }
 
-interface Answer {
+interface OracleResult {
   readonly issues?: string
   readonly program?: string
   readonly type?: string
@@ -39,21 +39,21 @@ const fixtures = decodeJson(readFileSync(join(data, 'fixtures.json'), 'utf8')).v
 const cases = readFileSync(join(data, 'answers.jsonl'), 'utf8')
   .trimEnd()
   .split('\n')
-  .map((line) => JSON.parse(line) as Answer & { readonly on: string; readonly text: string })
+  .map((line) => JSON.parse(line) as OracleResult & { readonly on: string; readonly text: string })
 
 /** Allows every user to get pods and /healthz, and fails for the name boom. Matches tools/oracle-cel. */
 const authorizer: CelAuthorizer = {
-  authorize(asked) {
-    const { user, verb, group = '', resource = '', subresource = '', namespace = '', name = '', path = '' } = asked
-    const who = user === undefined ? 'alice' : `system:serviceaccount:${user.namespace}:${user.serviceAccount}`
-    const selectors = [asked.fieldSelector, asked.labelSelector].map((text) =>
+  authorize(attributes) {
+    const { user, verb, group = '', resource = '', subresource = '', namespace = '', name = '', path = '' } = attributes
+    const username = user === undefined ? 'alice' : `system:serviceaccount:${user.namespace}:${user.serviceAccount}`
+    const selectors = [attributes.fieldSelector, attributes.labelSelector].map((text) =>
       text === undefined || text === ''
         ? '0 false'
         : text.includes('!!')
           ? '0 true'
           : `${text.split(',').length} false`,
     )
-    const reason = [who, verb, group, resource, subresource, namespace, name, path, ...selectors].join('|')
+    const reason = [username, verb, group, resource, subresource, namespace, name, path, ...selectors].join('|')
     if (name === 'boom') return { allowed: false, reason, error: 'broken' }
     return { allowed: verb === 'get' && (resource === 'pods' || path === '/healthz'), reason }
   },
@@ -87,7 +87,7 @@ for (const [name, fixture] of Object.entries(fixtures)) {
   prepared.set(name, { profile: fixture.profile, variables, values })
 }
 
-function answer(on: string, text: string): Answer {
+function evaluateCase(on: string, text: string): OracleResult {
   const { profile, variables, values } = prepared.get(on)!
   const compiled = compile(text, { profile, variables })
   if (!compiled.ok) return compiled.stage === 'program' ? { program: compiled.issues } : { issues: compiled.issues }
@@ -112,7 +112,7 @@ for (const fixture of Object.keys(fixtures)) {
     const differences: unknown[] = []
     for (const { on, text, ...expected } of cases) {
       if (on !== fixture) continue
-      const found = answer(on, text)
+      const found = evaluateCase(on, text)
       const same = expected.worst !== undefined && found.worst !== undefined && sameWorst(found.worst, expected.worst)
       const compared = same ? { ...found, worst: expected.worst } : found
       if (!isDeepStrictEqual(compared, expected)) differences.push({ text, found: compared, expected })

@@ -219,17 +219,17 @@ const ZONE_NAME = /^[A-Za-z][A-Za-z0-9_+-]*(?:\/[A-Za-z0-9_+-]+){0,2}$/
 function zoneFormat(zone: string): Intl.DateTimeFormat | null {
   const known = zones.get(zone)
   if (known !== undefined) return known
-  let made: Intl.DateTimeFormat | null = null
+  let format: Intl.DateTimeFormat | null = null
   if (zone.length <= 64 && ZONE_NAME.test(zone)) {
     try {
-      made = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset', era: 'short' })
+      format = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset', era: 'short' })
     } catch {
       // Not a zone.
     }
   }
   if (zones.size >= MAX_ZONES) zones.clear()
-  if (made !== null) zones.set(zone, made)
-  return made
+  if (format !== null) zones.set(zone, format)
+  return format
 }
 
 function namedOffset(t: Timestamp, zone: string): number | Failure {

@@ -136,9 +136,9 @@ export function substitute(bindings: Bindings, t: Type, free: boolean): Type {
   if (t.params.length === 0) return t
   let changed = false
   const params = t.params.map((one) => {
-    const made = substitute(bindings, one, free)
-    if (made !== one) changed = true
-    return made
+    const substituted = substitute(bindings, one, free)
+    if (substituted !== one) changed = true
+    return substituted
   })
   return changed ? { ...t, params } : t
 }

@@ -12,7 +12,7 @@ function decode(text: string, mediaType = 'application/json', expected: Expected
   return decodeBody(Buffer.from(text), mediaType, typeTable.kind(group ?? '', version, expected.kind), expected)
 }
 
-function refusal(text: string, mediaType?: string, expected?: ExpectedKind): string {
+function rejectionOf(text: string, mediaType?: string, expected?: ExpectedKind): string {
   try {
     decode(text, mediaType, expected)
   } catch (error) {
@@ -30,7 +30,7 @@ const CANNOT = '400 BadRequest: Pod in version "v1" cannot be handled as a Pod: 
 const FIELD = `${CANNOT}json: cannot unmarshal `
 
 /** Body of a POST to pods → what kube-apiserver 1.37 returned. */
-const REFUSED: readonly (readonly [string, string])[] = [
+const REJECTED: readonly (readonly [string, string])[] = [
   [
     '{"kind":"Pod","metadata":{"name":1}}',
     `${FIELD}number into Go struct field ObjectMeta.metadata.name of type string`,
@@ -93,12 +93,12 @@ const REFUSED: readonly (readonly [string, string])[] = [
 ]
 
 test('invalid bodies are rejected with upstream messages', () => {
-  for (const [text, message] of REFUSED) assert.equal(refusal(text), message)
+  for (const [text, message] of REJECTED) assert.equal(rejectionOf(text), message)
 })
 
 test('another version of the same kind is named as such', () => {
   assert.equal(
-    refusal('{"kind":"HorizontalPodAutoscaler","apiVersion":"autoscaling/v1"}', undefined, {
+    rejectionOf('{"kind":"HorizontalPodAutoscaler","apiVersion":"autoscaling/v1"}', undefined, {
       apiVersion: 'autoscaling/v2',
       kind: 'HorizontalPodAutoscaler',
     }),
@@ -109,19 +109,19 @@ test('another version of the same kind is named as such', () => {
 test('media types', () => {
   const list = 'application/json, application/yaml, application/vnd.kubernetes.protobuf'
   const text = `415 UnsupportedMediaType: the body of the request was in an unknown format - accepted media types include: ${list}`
-  assert.equal(refusal('x', 'application/cbor'), text)
-  assert.equal(refusal('x', 'text/plain'), text)
-  assert.match(refusal('x', 'application/vnd.kubernetes.protobuf', FOO), /^415 /)
+  assert.equal(rejectionOf('x', 'application/cbor'), text)
+  assert.equal(rejectionOf('x', 'text/plain'), text)
+  assert.match(rejectionOf('x', 'application/vnd.kubernetes.protobuf', FOO), /^415 /)
   for (const type of ['', 'application/json; charset=utf-8', 'Application/JSON', 'application/yaml;x=y']) {
     assert.equal(decode('{"metadata":{"name":"a"}}', type).object.metadata.name, 'a', type)
   }
   assert.equal(
-    refusal('x', 'application/vnd.kubernetes.protobuf'),
+    rejectionOf('x', 'application/vnd.kubernetes.protobuf'),
     `${UNKNOWN}provided data does not appear to be a protobuf message, expected prefix [107 56 115 0] (78)`,
   )
   assert.equal(decode('metadata:\n  name: a\n', 'application/yaml').object.metadata.name, 'a')
   assert.equal(
-    refusal('metadata:\n  name: yes\n', 'application/yaml'),
+    rejectionOf('metadata:\n  name: yes\n', 'application/yaml'),
     `${FIELD}bool into Go struct field ObjectMeta.metadata.name of type string`,
   )
 })
@@ -129,10 +129,10 @@ test('media types', () => {
 test('secrets hold base64', () => {
   const secret = { apiVersion: 'v1', kind: 'Secret' }
   const cannot = '400 BadRequest: Secret in version "v1" cannot be handled as a Secret: '
-  assert.equal(refusal('{"data":{"a":"x*"}}', undefined, secret), `${cannot}illegal base64 data at input byte 1`)
-  assert.equal(refusal('{"data":{"a":"eA"}}', undefined, secret), `${cannot}illegal base64 data at input byte 0`)
+  assert.equal(rejectionOf('{"data":{"a":"x*"}}', undefined, secret), `${cannot}illegal base64 data at input byte 1`)
+  assert.equal(rejectionOf('{"data":{"a":"eA"}}', undefined, secret), `${cannot}illegal base64 data at input byte 0`)
   assert.equal(
-    refusal('{"data":{"a":1}}', undefined, secret),
+    rejectionOf('{"data":{"a":1}}', undefined, secret),
     `${cannot}json: cannot unmarshal number into Go struct field Secret.data of type []uint8`,
   )
   assert.deepEqual(decode('{"data":{"a":"eR=="}}', undefined, secret).object['data'], { a: 'eQ==' })
@@ -145,8 +145,12 @@ test('a body may omit what the path specifies', () => {
     '{"kind":"Pod","apiVersion":"v1","metadata":{},"spec":{"containers":null},"status":{}}',
   )
   const options = { apiVersion: 'v1', kind: 'DeleteOptions' }
-  const said = decode('{"kind":"DeleteOptions","apiVersion":"apps/v1","orphanDependents":false}', undefined, options)
-  assert.equal(said.object['orphanDependents'], false)
+  const declared = decode(
+    '{"kind":"DeleteOptions","apiVersion":"apps/v1","orphanDependents":false}',
+    undefined,
+    options,
+  )
+  assert.equal(declared.object['orphanDependents'], false)
 })
 
 test('unknown and duplicate fields are reported', () => {
@@ -178,13 +182,13 @@ test('custom resources are taken as they are, but for their metadata', () => {
     JSON.stringify(fine.object),
     '{"kind":"Foo","apiVersion":"x.io/v1","metadata":{"name":"c"},"a":null,"b":9007199254740993}',
   )
-  const no = (text: string): string => refusal(text, undefined, FOO)
+  const no = (text: string): string => rejectionOf(text, undefined, FOO)
   assert.equal(
     no('{"kind":"Bar","apiVersion":"x.io/v1","metadata":{"name":"a"}}'),
     '422 Invalid: Bar.x.io "a" is invalid: kind: Invalid value: "Bar": must be Foo',
   )
-  const version = (said: string): string =>
-    `400 BadRequest: the API version in the data (${said}) does not match the expected API version (x.io/v1)`
+  const version = (declared: string): string =>
+    `400 BadRequest: the API version in the data (${declared}) does not match the expected API version (x.io/v1)`
   assert.equal(no('{"kind":"Foo","apiVersion":"x.io/v2"}'), version('x.io/v2'))
   assert.equal(no('{"kind":"Foo"}'), version(''))
   assert.equal(

@@ -83,20 +83,20 @@ class BodyDecoder {
       if (this.format === 'protobuf') return this.fromProtobuf(this.type!)
       return this.format === 'json' && this.type !== undefined ? this.fromJson(this.type) : this.fromText()
     } catch (error) {
-      if (error instanceof DecodeError) throw this.refuse(error.message)
+      if (error instanceof DecodeError) throw this.decodeError(error.message)
       throw error
     }
   }
 
   private fromText(): DecodedBody {
     const { value, problems } = this.read()
-    const said = this.typeMeta(value)
-    if (this.type === undefined) return this.custom(value, said, problems)
-    return this.builtin(value, said, problems, this.type)
+    const declared = this.typeMeta(value)
+    if (this.type === undefined) return this.custom(value, declared, problems)
+    return this.builtin(value, declared, problems, this.type)
   }
 
-  private builtin(value: unknown, said: ExpectedKind, problems: readonly string[], type: TypeInfo): DecodedBody {
-    this.accept(said)
+  private builtin(value: unknown, declared: ExpectedKind, problems: readonly string[], type: TypeInfo): DecodedBody {
+    this.accept(declared)
     const input = (value ?? {}) as JsonObject
     // Set first, so that they are in the order of the type.
     input['apiVersion'] = this.expected.apiVersion
@@ -180,9 +180,9 @@ class BodyDecoder {
   }
 
   /** @throws StatusError when the kind is another than the expected one. */
-  private accept(said: { apiVersion: string; kind: string }): void {
-    const kind = said.kind === '' ? this.expected.kind : said.kind
-    const apiVersion = said.apiVersion === '' ? this.expected.apiVersion : said.apiVersion
+  private accept(declared: { apiVersion: string; kind: string }): void {
+    const kind = declared.kind === '' ? this.expected.kind : declared.kind
+    const apiVersion = declared.apiVersion === '' ? this.expected.apiVersion : declared.apiVersion
     const gv = parseApiVersion(apiVersion)
     if (gv === undefined) throw new DecodeError(`unexpected GroupVersion string: ${apiVersion}`)
     this.actual = { apiVersion, kind }
@@ -208,17 +208,17 @@ class BodyDecoder {
   }
 
   /** For a custom resource, upstream knows only the type of `metadata` and requires the kind to be declared. */
-  private custom(value: unknown, said: ExpectedKind, problems: readonly string[]): DecodedBody {
-    if (said.kind === '') throw new DecodeError(`Object 'Kind' is missing in '${this.bytes.toString('utf8')}'`)
-    this.actual = said
+  private custom(value: unknown, declared: ExpectedKind, problems: readonly string[]): DecodedBody {
+    if (declared.kind === '') throw new DecodeError(`Object 'Kind' is missing in '${this.bytes.toString('utf8')}'`)
+    this.actual = declared
     const object = value as JsonObject
     const metadata = normalize(object['metadata'] ?? null, typeTable.type(OBJECT_META))
     object['metadata'] = metadata.object
-    if (said.apiVersion !== this.expected.apiVersion) throw this.wrongVersion(said.apiVersion)
-    if (said.kind !== this.expected.kind) {
-      const group = parseApiVersion(said.apiVersion)!.group
-      const why = invalid('kind', said.kind, `must be ${this.expected.kind}`)
-      throw errors.invalid({ group, kind: said.kind }, textOf(metadata.object['name']), [why])
+    if (declared.apiVersion !== this.expected.apiVersion) throw this.wrongVersion(declared.apiVersion)
+    if (declared.kind !== this.expected.kind) {
+      const group = parseApiVersion(declared.apiVersion)!.group
+      const why = invalid('kind', declared.kind, `must be ${this.expected.kind}`)
+      throw errors.invalid({ group, kind: declared.kind }, textOf(metadata.object['name']), [why])
     }
     const unknownMetadata = metadata.unknown.map((path) => `metadata.${path}`)
     const decoded = { object: object as KubeObject, problems, unknownMetadata }
@@ -226,7 +226,7 @@ class BodyDecoder {
     return { ...decoded, emptied: metadata.emptied.map((e) => ({ ...e, path: ['metadata', ...e.path] })) }
   }
 
-  private refuse(why: string): StatusError {
+  private decodeError(why: string): StatusError {
     if (this.expected.options !== undefined) return errors.badRequest(why)
     if (this.actual !== undefined) {
       const version = this.actual.apiVersion.split('/').at(-1)!

@@ -84,8 +84,8 @@ export class ExactParser {
       this.at++
       const where = childPath(path, key)
       const skip = this.unknown.has(where)
-      if (skip) this.tell(unknownField(where))
-      else if (Object.hasOwn(out, key)) this.tell(duplicateField(where))
+      if (skip) this.reportProblem(unknownField(where))
+      else if (Object.hasOwn(out, key)) this.reportProblem(duplicateField(where))
       if (skip) this.skipping++
       setOwn(out, key, this.value(where))
       if (skip) this.skipping--
@@ -97,7 +97,7 @@ export class ExactParser {
     }
   }
 
-  private tell(problem: string): void {
+  private reportProblem(problem: string): void {
     if (this.skipping === 0 && this.problems.size < MAX_PROBLEMS) this.problems.add(problem)
   }
 

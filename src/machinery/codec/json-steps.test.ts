@@ -26,9 +26,9 @@ describe('JSON in steps', () => {
     fc.assert(
       fc.property(json, (value) => {
         const text = JSON.stringify(value)
-        const made = finish(parseInSteps(text))
-        assert.deepEqual(made, decodeJson(text).value)
-        assert.equal(JSON.stringify(made), text)
+        const parsed = finish(parseInSteps(text))
+        assert.deepEqual(parsed, decodeJson(text).value)
+        assert.equal(JSON.stringify(parsed), text)
       }),
       { numRuns: 500 },
     )
@@ -60,14 +60,14 @@ describe('JSON in steps', () => {
     const many = Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`k${i}`, '']))
     const fields = [{ fieldsV1: many }]
     const text = JSON.stringify({ ...many, metadata: { ...many, labels: many, fields }, data: many, few: { a: '' } })
-    const made = finish(parseInSteps(text)) as any // oxlint-disable-line typescript/no-explicit-any
-    const { metadata, data, few } = made
-    const closed = [made, metadata, metadata.labels, metadata.fields[0].fieldsV1, data, few].map((one) => !Object.isExtensible(one)) // prettier-ignore
+    const parsed = finish(parseInSteps(text)) as any // oxlint-disable-line typescript/no-explicit-any
+    const { metadata, data, few } = parsed
+    const closed = [parsed, metadata, metadata.labels, metadata.fields[0].fieldsV1, data, few].map((one) => !Object.isExtensible(one)) // prettier-ignore
     assert.deepEqual(closed, [false, false, false, true, true, false])
-    made.later = metadata.later = metadata.labels.later = 1
+    parsed.later = metadata.later = metadata.labels.later = 1
     delete data.k7
-    const again = JSON.stringify(made)
-    assert.equal(finish(stringifyInSteps(made)), again)
+    const again = JSON.stringify(parsed)
+    assert.equal(finish(stringifyInSteps(parsed)), again)
     assert.equal(Object.keys(JSON.parse(again).data).length, 4999)
   })
 

@@ -93,15 +93,15 @@ export function* parseInSteps(text: string): Steps<unknown> {
     if (count % STRIDE === 0) yield
     const c = text.charCodeAt(at)
     if (c === OPEN_OBJECT || c === OPEN_LIST) {
-      const made: Container = c === OPEN_OBJECT ? {} : []
+      const container: Container = c === OPEN_OBJECT ? {} : []
       at++
       if (text.charCodeAt(at) !== c + 2) {
         if (frame !== undefined) open.push(frame)
-        frame = { value: made, name: c === OPEN_OBJECT ? key() : '', count: 0, keys: undefined }
+        frame = { value: container, name: c === OPEN_OBJECT ? key() : '', count: 0, keys: undefined }
         continue
       }
       at++
-      value = made
+      value = container
     } else value = c === QUOTE ? string() : scalar()
 
     for (;;) {
@@ -168,7 +168,7 @@ export function* stringifyInSteps(root: unknown): Steps<string> {
   }
   const stack: Frame[] = []
   /** Writes a scalar or opens a container. A long string is returned for the caller to write. */
-  const begin = (before: string, value: unknown): string | undefined => {
+  const startValue = (before: string, value: unknown): string | undefined => {
     if (typeof value === 'string' && value.length > JOINED) {
       put(before)
       return value
@@ -190,7 +190,7 @@ export function* stringifyInSteps(root: unknown): Steps<string> {
     }
     put('"')
   }
-  let left = begin('', root)
+  let left = startValue('', root)
   if (left !== undefined) yield* long(left)
   for (let count = 1; stack.length > 0; count++) {
     if (count % STRIDE === 0) yield
@@ -199,7 +199,7 @@ export function* stringifyInSteps(root: unknown): Steps<string> {
     const at = frame.at++
     if (keys === undefined) {
       const list = value as unknown[]
-      if (at < list.length) left = begin(at === 0 ? '' : ',', list[at] ?? null)
+      if (at < list.length) left = startValue(at === 0 ? '' : ',', list[at] ?? null)
       else {
         put(']')
         stack.pop()
@@ -207,7 +207,7 @@ export function* stringifyInSteps(root: unknown): Steps<string> {
     } else if (at < keys.length) {
       const item = (value as Record<string, unknown>)[keys[at]!]
       if (item === undefined) continue
-      left = begin(`${frame.first ? '' : ','}${JSON.stringify(keys[at])}:`, item)
+      left = startValue(`${frame.first ? '' : ','}${JSON.stringify(keys[at])}:`, item)
       frame.first = false
     } else {
       put('}')

@@ -43,20 +43,20 @@ export class ReverseWriter {
       return
     }
     if (value < 0x80) {
-      const at = this.#room(1)
+      const at = this.#reserve(1)
       this.#bytes[at] = value
       return
     }
     let length = 1
     for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) length++
-    let at = this.#room(length)
+    let at = this.#reserve(length)
     let rest = value
     for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.#bytes[at++] = (rest % 0x80) | 0x80
     this.#bytes[at] = rest
   }
 
   double(value: number): void {
-    const at = this.#room(8)
+    const at = this.#reserve(8)
     this.#bytes.writeDoubleLE(value, at)
   }
 
@@ -65,7 +65,7 @@ export class ReverseWriter {
     const { length } = value
     if (length > SHORT || !this.#ascii(value, length)) {
       const size = Buffer.byteLength(value)
-      const at = this.#room(size)
+      const at = this.#reserve(size)
       this.#bytes.write(value, at, 'utf8')
       this.varint(size)
     } else this.varint(length)
@@ -73,7 +73,7 @@ export class ReverseWriter {
 
   /** Bytes as they are. */
   bytes(value: Buffer): void {
-    const at = this.#room(value.length)
+    const at = this.#reserve(value.length)
     this.#bytes.set(value, at)
   }
 
@@ -85,7 +85,7 @@ export class ReverseWriter {
 
   /** Writes a text that has nothing but ASCII; false: nothing was written. */
   #ascii(value: string, length: number): boolean {
-    const at = this.#room(length)
+    const at = this.#reserve(length)
     const bytes = this.#bytes
     for (let i = 0; i < length; i++) {
       const code = value.charCodeAt(i)
@@ -103,12 +103,12 @@ export class ReverseWriter {
     let rest = value
     for (; rest >= 0x80n; rest >>= 7n) out.push(Number(rest & 0x7fn) | 0x80)
     out.push(Number(rest))
-    const at = this.#room(out.length)
+    const at = this.#reserve(out.length)
     for (const [i, byte] of out.entries()) this.#bytes[at + i] = byte
   }
 
   /** Reserves space at the front and returns its offset. This may replace the buffer. */
-  #room(length: number): number {
+  #reserve(length: number): number {
     if (this.#at < length) {
       const { size } = this
       const grown = Buffer.allocUnsafeSlow(Math.max(this.#bytes.length * 2, size + length))

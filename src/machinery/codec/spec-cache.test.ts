@@ -19,11 +19,11 @@ test('an object is the same whether its spec came before or not', () => {
   const bodies = ['one', 'two', 'three', 'four'].map(
     (name) => `{"status":{"phase":"Running"}, "spec": ${spec},"metadata":{"name":"${name}"}}`,
   )
-  const told = bodies.map((body) => textOf(body))
-  for (const [i, text] of told.entries())
-    assert.equal(text.replace(/one|two|three|four/, ''), told[0]!.replace('one', ''), bodies[i]!)
+  const texts = bodies.map((body) => textOf(body))
+  for (const [i, text] of texts.entries())
+    assert.equal(text.replace(/one|two|three|four/, ''), texts[0]!.replace('one', ''), bodies[i]!)
   assert.equal(
-    told[3],
+    texts[3],
     '{"object":{"kind":"Pod","apiVersion":"v1","metadata":{"name":"four"},"spec":{"containers":[{"name":"a","image":"i","resources":{"limits":{"cpu":"500m"}}}],"nodeSelector":{"a":"\\"","b":"]}"}},"status":{"phase":"Running"}},"problems":[],"unknownMetadata":[]}',
   )
 })
@@ -72,10 +72,10 @@ test('messages, too', () => {
       ),
     ])
   const spec = text(10, 'node')
-  const told = ['a', 'b', 'c'].map((name) => textOf(pod(name, spec), PROTOBUF))
+  const texts = ['a', 'b', 'c'].map((name) => textOf(pod(name, spec), PROTOBUF))
   for (const [i, name] of ['a', 'b', 'c'].entries())
-    assert.equal(told[i], told[0]!.replace('"name":"a"', `"name":"${name}"`))
-  assert.match(told[2]!, /"metadata":\{"name":"c".*"spec":\{.*"nodeName":"node".*\},"status":\{"phase":"Pending"/)
+    assert.equal(texts[i], texts[0]!.replace('"name":"a"', `"name":"${name}"`))
+  assert.match(texts[2]!, /"metadata":\{"name":"c".*"spec":\{.*"nodeName":"node".*\},"status":\{"phase":"Pending"/)
   for (let i = 0; i < 3; i++) assert.match(textOf(pod('a', text(10, 'x'), text(10, 'y')), PROTOBUF), /"nodeName":"y"/)
 })
 
@@ -94,7 +94,7 @@ test('a message that looks like a text is not taken for it', () => {
 })
 
 test('defaults are the same the first time and later', () => {
-  const made = (): KubeObject => {
+  const build = (): KubeObject => {
     const { object } = decode('{"spec":{"containers":[{"name":"a","image":"b"}]},"status":{"podIP":"10.0.0.1"}}')
     withKnownDefaults(
       object,
@@ -103,10 +103,10 @@ test('defaults are the same the first time and later', () => {
     )
     return object
   }
-  const first = JSON.stringify(made())
+  const first = JSON.stringify(build())
   assert.match(first, /"imagePullPolicy":"Always".*"podIPs":/)
   for (let i = 0; i < 3; i++) {
-    const object = made()
+    const object = build()
     assert.equal(JSON.stringify(object), first)
     ;(object['spec'] as { dnsPolicy?: string }).dnsPolicy = 'changed'
   }

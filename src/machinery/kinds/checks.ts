@@ -44,8 +44,8 @@ export function isUnixId(value: number): string[] {
   return isInRange(value, 0, 2147483647)
 }
 
-export function immutable(now: Json, old: Json, path: string, out: Errors, shown: Json = now): void {
-  if (!same(now, old)) out.push(invalid(path, shown ?? null, 'field is immutable'))
+export function immutable(now: Json, old: Json, path: string, out: Errors, errorValue: Json = now): void {
+  if (!same(now, old)) out.push(invalid(path, errorValue ?? null, 'field is immutable'))
 }
 
 /** A required value out of a closed set. `values` appear in the message in this order. */

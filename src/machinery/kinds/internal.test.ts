@@ -43,8 +43,8 @@ test('embedded metadata has the names of JSON and stands with the other fields',
 
 test('maps are sorted; a type without an internal one is shown as it is', () => {
   const spec = { nodeSelector: { b: '2', a: '1' }, affinity: { podAffinity: {} } }
-  const shown = toInternalValue(core('PodSpec'), spec) as Record<string, unknown>
-  assert.equal(JSON.stringify(shown['NodeSelector']), '{"a":"1","b":"2"}')
+  const internal = toInternalValue(core('PodSpec'), spec) as Record<string, unknown>
+  assert.equal(JSON.stringify(internal['NodeSelector']), '{"a":"1","b":"2"}')
   const selector = { matchLabels: { a: 'b' } }
   assert.equal(toInternalValue('io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector', selector), selector)
   assert.equal(toInternalList(core('PodSpec'), undefined), null)

@@ -28,7 +28,7 @@ export function toInternalValue(type: string, value: Json): Json {
   const out: Json = {}
   for (const { name, pointer, published } of fields) {
     if (published === undefined) Object.assign(out, value?.metadata)
-    else out[name] = shownField(published, pointer, value?.[published.name])
+    else out[name] = toInternalField(published, pointer, value?.[published.name])
   }
   return out
 }
@@ -38,21 +38,21 @@ export function toInternalList(type: string, list: Json): Json {
   return isSet(list) ? list.map((item: Json) => toInternalValue(type, item)) : null
 }
 
-function shownField(field: FieldInfo, pointer: boolean, value: Json): Json {
+function toInternalField(field: FieldInfo, pointer: boolean, value: Json): Json {
   const { container, type } = field
   if (container === 'none') {
     if (!isSet(value) && pointer) return null
-    return type === undefined ? (value ?? zeroOf(field)) : shownObject(type, value)
+    return type === undefined ? (value ?? zeroOf(field)) : toInternalObject(type, value)
   }
   if (!isSet(value)) return null
   if (type === undefined) return container === 'map' ? sortedMap(value) : value
-  if (container === 'list') return value.map((item: Json) => shownObject(type, item))
+  if (container === 'list') return value.map((item: Json) => toInternalObject(type, item))
   const out: Json = {}
-  for (const [key, item] of entriesOf(sortedMap(value))) setEntry(out, key, shownObject(type, item))
+  for (const [key, item] of entriesOf(sortedMap(value))) setEntry(out, key, toInternalObject(type, item))
   return out
 }
 
-function shownObject(type: string, value: Json): Json {
+function toInternalObject(type: string, value: Json): Json {
   if (fieldsOf(type) !== undefined) return toInternalValue(type, value)
   if (isSet(value)) return value
   switch (typeTable.type(type).special) {

@@ -20,18 +20,20 @@ export function cidrWarnings(value: string, path: string): string[] {
   // Mapped addresses are shown, and counted, as IPv4.
   const bits = address.mapped ? Math.max(0, prefix.bits - 96) : prefix.bits
   const net = maskAddress(address.bytes, bits)
-  const shown = `${formatAddress(net)}/${bits}`
+  const formatted = `${formatAddress(net)}/${bits}`
   const out: string[] = []
   if (net.some((byte, i) => byte !== address.bytes[i])) {
     const single = `${formatAddress(address.bytes)}/${8 * address.bytes.length}`
-    const or = `should be ${goQuote(shown)} or ${goQuote(single)}?`
+    const or = `should be ${goQuote(formatted)} or ${goQuote(single)}?`
     out.push(`${path}: CIDR value ${goQuote(value)} is ambiguous in this context (${or})`)
   }
   if (prefix.sloppy || address.mapped) {
-    out.push(`${path}: non-standard CIDR value ${goQuote(value)} is invalid: use ${goQuote(shown)}`)
+    out.push(`${path}: non-standard CIDR value ${goQuote(value)} is invalid: use ${goQuote(formatted)}`)
   }
-  if (out.length === 0 && shown !== value) {
-    out.push(`${path}: IPv6 CIDR value ${goQuote(value)} should be in RFC 5952 canonical format (${goQuote(shown)})`)
+  if (out.length === 0 && formatted !== value) {
+    out.push(
+      `${path}: IPv6 CIDR value ${goQuote(value)} should be in RFC 5952 canonical format (${goQuote(formatted)})`,
+    )
   }
   return out
 }

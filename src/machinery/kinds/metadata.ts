@@ -57,8 +57,8 @@ export function validateMetadata(meta: ObjectMeta, rules: MetadataRules): FieldE
   const rule = rules.nameRule ?? 'dns1123subdomain'
   const check = typeof rule === 'function' ? rule : NAME_CHECKS[rule]
   if (meta.generateName && rule !== 'longname') {
-    const shown = meta.generateName
-    each(check(rule === 'path' ? shown : maskTrailingDash(shown)), 'metadata.generateName', shown, out)
+    const errorValue = meta.generateName
+    each(check(rule === 'path' ? errorValue : maskTrailingDash(errorValue)), 'metadata.generateName', errorValue, out)
   }
   if (!meta.name) out.push(required('metadata.name', 'name or generateName is required'))
   else each(check(meta.name), 'metadata.name', meta.name, out)
@@ -165,20 +165,20 @@ function ownerReferences(list: readonly OwnerReference[], path: string, out: Err
     if (!reference.name) out.push(required(child(at, 'name'), 'must not be empty'))
     if (!reference.uid) out.push(required(child(at, 'uid'), 'must not be empty'))
     if (reference.apiVersion === 'v1' && reference.kind === 'Event') {
-      out.push(invalid(at, shownReference(reference), '/v1, Kind=Event is disallowed from being an owner'))
+      out.push(invalid(at, referenceErrorValue(reference), '/v1, Kind=Event is disallowed from being an owner'))
     }
     if (reference.controller !== true) return
     const current = `${reference.kind}/${reference.name}`
     if (first === '') first = current
     else {
       const detail = `Only one reference can have Controller set to true. Found "true" in references for ${first} and ${current}`
-      out.push(invalid(path, list.map(shownReference), detail))
+      out.push(invalid(path, list.map(referenceErrorValue), detail))
     }
   })
 }
 
 /** In the field order that Go writes. */
-function shownReference(reference: OwnerReference): OwnerReference {
+function referenceErrorValue(reference: OwnerReference): OwnerReference {
   const { apiVersion, kind, name, uid, controller, blockOwnerDeletion } = reference
   return {
     apiVersion,
@@ -237,8 +237,8 @@ export function finalizerWarnings(
 function noNewFinalizers(list: readonly string[], old: readonly string[], out: Errors): void {
   const extra = [...new Set(list)].filter((finalizer) => !old.includes(finalizer)).sort()
   if (extra.length === 0) return
-  const shown = `[]string{${extra.map((f) => JSON.stringify(f)).join(', ')}}`
-  const detail = `no new finalizers can be added if the object is being deleted, found new finalizers ${shown}`
+  const errorValue = `[]string{${extra.map((f) => JSON.stringify(f)).join(', ')}}`
+  const detail = `no new finalizers can be added if the object is being deleted, found new finalizers ${errorValue}`
   out.push(forbidden('metadata.finalizers', detail))
 }
 

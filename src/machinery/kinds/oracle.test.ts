@@ -77,7 +77,7 @@ function contentErrors(rules: KindRules, object: KubeObject, old?: KubeObject): 
   return rules.validate?.(object, old) ?? []
 }
 
-function answerOf(recorded: Recorded): { object: KubeObject; errors: FieldError[] } {
+function expectedResult(recorded: Recorded): { object: KubeObject; errors: FieldError[] } {
   const object = normalized(recorded.object)
   const rules = rulesFor(groupOf(object), object.kind ?? '')
   if (!CLUSTER.has(object.kind ?? '')) object.metadata.namespace ??= 'default'
@@ -145,8 +145,8 @@ function comparable(value: Json, service: boolean): Json {
 }
 
 /** The messages of a recorded failure; pod updates' diffs differ in form. */
-function expected(answer: Json): string[] {
-  return (answer.details?.causes ?? []).map((cause: Json) => line(cause.field ?? '', cause.reason, cause.message))
+function expected(recorded: Json): string[] {
+  return (recorded.details?.causes ?? []).map((cause: Json) => line(cause.field ?? '', cause.reason, cause.message))
 }
 
 function line(field: string, type: string, message: string): string {
@@ -184,7 +184,7 @@ for (const file of readdirSync(folder).filter((name) => name.endsWith('.json')))
   for (const recorded of cases) {
     const name = `${file.replace('.json', '')}: ${recorded.name}`
     test(name, () => {
-      const { object, errors } = answerOf(recorded)
+      const { object, errors } = expectedResult(recorded)
       const lines = errors.map((e) => line(e.field === '' ? '<nil>' : e.field, e.type, e.message))
       if (recorded.code >= 400) {
         assert.equal(recorded.code, 422, recorded.answer.message)

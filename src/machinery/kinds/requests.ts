@@ -39,8 +39,8 @@ export function validateTokenRequest(request: Json): FieldError[] {
   }
   const audiences = listOf(spec.audiences)
   if (audiences.length !== 1) {
-    const shown = audiences.length === 0 ? null : audiences
-    out.push(invalid('spec.audiences', shown, 'must be length 1 when bound to a webhook config'))
+    const errorValue = audiences.length === 0 ? null : audiences
+    out.push(invalid('spec.audiences', errorValue, 'must be length 1 when bound to a webhook config'))
   }
   if (attestations.length !== 1) {
     const detail = 'webhook bound requests require exactly one admissionReviewAPIGroups attestation'

@@ -30,7 +30,7 @@ export function signerName(name: string, path: string, out: Errors): void {
 function firstBad(
   labels: readonly string[],
   check: (label: string) => string[],
-  shown: string,
+  errorValue: string,
   path: string,
   out: Errors,
 ): void {
@@ -38,7 +38,7 @@ function firstBad(
     const messages = check(label)
     if (messages.length === 0) continue
     for (const message of messages) {
-      out.push(invalid(path, shown, `validating label ${JSON.stringify(label)}: ${message}`))
+      out.push(invalid(path, errorValue, `validating label ${JSON.stringify(label)}: ${message}`))
     }
     return
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { typeTable } from '../types/index.ts'
 import { partsV2 } from './index.ts'
 
-interface Told {
+interface DescribedSchema {
   readonly description?: string
   readonly properties?: Readonly<Record<string, { readonly description?: string }>>
   readonly 'x-kubernetes-group-version-kind'?: readonly { readonly kind: string }[]
@@ -15,7 +15,7 @@ test('explain tells of every kind and of every field that is served', () => {
     typeTable.resources.map((info) => ({ info })),
   )
   const silent: string[] = []
-  for (const [type, schema] of Object.entries(schemas as Record<string, Told>)) {
+  for (const [type, schema] of Object.entries(schemas as Record<string, DescribedSchema>)) {
     const kinds = schema['x-kubernetes-group-version-kind'] ?? []
     if (schema.description === undefined && kinds.some(({ kind }) => !kind.endsWith('List'))) silent.push(type)
     for (const [field, { description }] of Object.entries(schema.properties ?? {}))

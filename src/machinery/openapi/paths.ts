@@ -62,7 +62,7 @@ interface Operation {
   readonly body?: string | undefined
   readonly types?: readonly string[]
   /** Name of the schema of the response. */
-  readonly answer?: string | undefined
+  readonly responseSchema?: string | undefined
 }
 
 /** The resource that a path's operations act on. */
@@ -111,7 +111,7 @@ function operation(op: Operation, operationId: string, dialect: Dialect): Schema
     return {
       ...(op.types === undefined ? {} : { consumes: op.types }),
       parameters: [...body, ...parameters],
-      responses: { 200: { description: 'OK', schema: ref(op.answer) } },
+      responses: { 200: { description: 'OK', schema: ref(op.responseSchema) } },
       ...common,
     }
   }
@@ -119,7 +119,7 @@ function operation(op: Operation, operationId: string, dialect: Dialect): Schema
   return {
     ...(parameters.length === 0 ? {} : { parameters }),
     ...(bodied ? { requestBody: { content: Object.fromEntries(content) as Schema } } : {}),
-    responses: { 200: { description: 'OK', content: { 'application/json': { schema: ref(op.answer) } } } },
+    responses: { 200: { description: 'OK', content: { 'application/json': { schema: ref(op.responseSchema) } } } },
     ...common,
   }
 }
@@ -151,20 +151,20 @@ export function addPaths(
   const { object, list } = names
 
   const collection: Record<string, Operation> = {}
-  if (has('list')) collection['get'] = { action: 'list', kind, parameters: LIST, answer: list }
+  if (has('list')) collection['get'] = { action: 'list', kind, parameters: LIST, responseSchema: list }
   if (has('create'))
-    collection['post'] = { action: 'post', kind, parameters: WRITE, body: object, types, answer: object }
+    collection['post'] = { action: 'post', kind, parameters: WRITE, body: object, types, responseSchema: object }
   if (has('deletecollection'))
     collection['delete'] = {
       action: 'deletecollection',
       kind,
       parameters: [...DELETE, ...LIST],
-      answer: `${META}Status`,
+      responseSchema: `${META}Status`,
     }
   paths[base] = item(collection, { info }, scope, dialect)
   if (info.namespaced && has('list')) {
     paths[`${root}/${info.resource}`] = item(
-      { get: { action: 'list', kind, parameters: LIST, answer: list } },
+      { get: { action: 'list', kind, parameters: LIST, responseSchema: list } },
       { info, everywhere: true },
       [],
       dialect,
@@ -172,8 +172,9 @@ export function addPaths(
   }
 
   const single: Record<string, Operation> = {}
-  if (has('get')) single['get'] = { action: 'get', kind, parameters: [], answer: object }
-  if (has('update')) single['put'] = { action: 'put', kind, parameters: WRITE, body: object, types, answer: object }
+  if (has('get')) single['get'] = { action: 'get', kind, parameters: [], responseSchema: object }
+  if (has('update'))
+    single['put'] = { action: 'put', kind, parameters: WRITE, body: object, types, responseSchema: object }
   if (has('patch'))
     single['patch'] = {
       action: 'patch',
@@ -181,7 +182,7 @@ export function addPaths(
       parameters: [...WRITE, ...FORCE],
       types: patches,
       body: `${META}Patch`,
-      answer: object,
+      responseSchema: object,
     }
   if (has('delete'))
     single['delete'] = {
@@ -190,7 +191,7 @@ export function addPaths(
       parameters: DELETE,
       body: `${META}DeleteOptions`,
       types,
-      answer: `${META}Status`,
+      responseSchema: `${META}Status`,
     }
   if (Object.keys(single).length > 0) paths[`${base}/{name}`] = item(single, { info }, [...scope, 'name'], dialect)
 
@@ -223,12 +224,13 @@ function subresourceOperation(
   if (method === undefined) return undefined
   const action = connect ? 'connect' : method
   const common = { action, kind: subresource }
-  if (connect || verb === 'get') return [method, { ...common, parameters: [], answer: connect ? undefined : schema }]
+  if (connect || verb === 'get')
+    return [method, { ...common, parameters: [], responseSchema: connect ? undefined : schema }]
   if (verb === 'patch')
     return [
       method,
-      { ...common, parameters: [...WRITE, ...FORCE], types: patches, body: `${META}Patch`, answer: schema },
+      { ...common, parameters: [...WRITE, ...FORCE], types: patches, body: `${META}Patch`, responseSchema: schema },
     ]
-  if (verb === 'delete') return [method, { ...common, parameters: DELETE, answer: schema }]
-  return [method, { ...common, parameters: WRITE, body: schema, types: BODIES, answer: schema }]
+  if (verb === 'delete') return [method, { ...common, parameters: DELETE, responseSchema: schema }]
+  return [method, { ...common, parameters: WRITE, body: schema, types: BODIES, responseSchema: schema }]
 }

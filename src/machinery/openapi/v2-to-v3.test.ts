@@ -26,7 +26,7 @@ const bare = (document: unknown) => {
 }
 
 test("documents become what upstream's conversion makes of them", () => {
-  for (const { document, answer } of cases) assert.deepEqual(whole(document), bare(answer.document))
+  for (const { document, answer: expected } of cases) assert.deepEqual(whole(document), bare(expected.document))
 })
 
 test('all references lead somewhere', () => {
@@ -46,20 +46,20 @@ test('all references lead somewhere', () => {
       pretty: { name: 'pretty', in: 'query', type: 'string' },
     },
   }
-  const led = { $ref: '#/components/schemas/A' }
+  const target = { $ref: '#/components/schemas/A' }
   assert.deepEqual(whole(document), {
     openapi: '3.0.0',
     paths: {
       '/a': {
         post: {
-          requestBody: { content: { 'application/json': { schema: led } } },
+          requestBody: { content: { 'application/json': { schema: target } } },
           parameters: [{ $ref: '#/components/parameters/pretty' }, { $ref: '#/components/parameters/x' }],
           responses: {},
         },
       },
     },
     components: {
-      schemas: { B: { allOf: [led], not: led, anyOf: [{ oneOf: [led] }] } },
+      schemas: { B: { allOf: [target], not: target, anyOf: [{ oneOf: [target] }] } },
       parameters: { pretty: { name: 'pretty', in: 'query', schema: { type: 'string' } } },
     },
   })

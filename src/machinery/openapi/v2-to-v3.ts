@@ -66,7 +66,7 @@ class Conversion {
     for (const method of METHODS) if (isRecord(item[method])) out.set(method, this.#operation(item[method]))
     const { parameters } = item
     if (Array.isArray(parameters)) out.set('parameters', parameters.filter(isRecord).map(parameterV3))
-    return made(out, item)
+    return buildObject(out, item)
   }
 
   #operation(operation: Json): Json {
@@ -83,9 +83,9 @@ class Conversion {
     if (rest.length > 0) out.set('parameters', rest)
     const produces = strings(operation['produces']) ?? this.produces
     const responses = records(operation['responses']).filter(([code]) => code === 'default' || /^\d+$/.test(code))
-    const answers = new Map(responses.map(([code, one]): [string, unknown] => [code, this.response(one, produces)]))
-    out.set('responses', made(answers, operation['responses']))
-    return made(out, operation)
+    const converted = new Map(responses.map(([code, one]): [string, unknown] => [code, this.response(one, produces)]))
+    out.set('responses', buildObject(converted, operation['responses']))
+    return buildObject(out, operation)
   }
 
   /** The schema of a body parameter, including a shared one. In v3, a body is not a parameter. */
@@ -105,8 +105,8 @@ class Conversion {
     const { $ref, schema } = response
     if (typeof $ref === 'string') return { $ref: $ref.replace('#/responses/', '#/components/responses/') }
     const out = new Map(some(response, ['description']))
-    if (!isRecord(schema)) return made(out, response)
-    return { ...made(out, response), ...this.#content(produces, schema) }
+    if (!isRecord(schema)) return buildObject(out, response)
+    return { ...buildObject(out, response), ...this.#content(produces, schema) }
   }
 
   #content(types: readonly string[] | undefined, schema: Json): Json {
@@ -124,7 +124,7 @@ function parameterV3(parameter: Json): Json {
   const out = new Map(some(parameter, ['name', 'in', 'description', 'required', 'allowEmptyValue']))
   const simple = () => Object.fromEntries(some(parameter, ['type', 'format', 'uniqueItems']))
   out.set('schema', isRecord(schema) ? schemaV3(schema) : simple())
-  return made(out, parameter)
+  return buildObject(out, parameter)
 }
 
 function securityScheme(scheme: Json): Json {
@@ -134,7 +134,7 @@ function securityScheme(scheme: Json): Json {
     const urls = some({ authorizationUrl, tokenUrl, scopes }, ['authorizationUrl', 'tokenUrl', 'scopes'])
     out.set('flows', Object.fromEntries([[flow, Object.fromEntries(urls)]]))
   }
-  return made(out, scheme)
+  return buildObject(out, scheme)
 }
 
 type Shape = 'schema' | 'list' | 'map' | 'data'
@@ -163,11 +163,11 @@ function schemaV3(schema: Json): Json {
   const ref = out.get('$ref')
   if (typeof ref === 'string') {
     const at = ref.indexOf('#/definitions/')
-    const led = at < 0 ? ref : `#/components/schemas/${ref.slice(at + '#/definitions/'.length)}`
+    const target = at < 0 ? ref : `#/components/schemas/${ref.slice(at + '#/definitions/'.length)}`
     out.delete('$ref')
     // In version 3 a reference has no sibling fields.
-    if (out.size === 0) return { $ref: led }
-    out.set('allOf', [{ $ref: led }])
+    if (out.size === 0) return { $ref: target }
+    out.set('allOf', [{ $ref: target }])
   }
   return Object.fromEntries(out)
 }
@@ -185,7 +185,7 @@ function some(from: Json, names: readonly string[]): [string, unknown][] {
 }
 
 /** These members, plus the extensions of their source. */
-function made(members: ReadonlyMap<string, unknown>, from: unknown): Json {
+function buildObject(members: ReadonlyMap<string, unknown>, from: unknown): Json {
   const extensions = isRecord(from) ? Object.entries(from).filter(([name]) => name.startsWith('x-')) : []
   return Object.fromEntries([...members, ...extensions])
 }

@@ -160,9 +160,9 @@ function text(operation: Operation, name: 'path' | 'from', verb: string): string
 
 const missing = (verb: string, what: string, path: string): PatchError => {
   // As upstream's library has it, quoted here and not there.
-  const shown = verb === 'add' || verb === 'remove' ? quoted(path) : path
+  const formatted = verb === 'add' || verb === 'remove' ? quoted(path) : path
   return invalid(
-    `${verb} operation does not apply: ${verb === 'test' ? '' : 'doc '}is missing ${what}: ${shown}: missing value`,
+    `${verb} operation does not apply: ${verb === 'test' ? '' : 'doc '}is missing ${what}: ${formatted}: missing value`,
   )
 }
 

@@ -41,32 +41,32 @@ function typeOf({ apiVersion, kind }: Case): string {
 
 test('strategic merge patch does what the library does', () => {
   for (const one of strategic as readonly Case[]) {
-    const { name, document, patch, answer } = frozen(one)
+    const { name, document, patch, answer: expected } = frozen(one)
     const run = () => applyStrategicPatch(document, patch, typeOf(one), typeTable)
-    if ('result' in answer) assert.deepEqual(run(), answer.result, name ?? '')
-    else if (answer.error === undefined) assert.doesNotThrow(run, name)
+    if ('result' in expected) assert.deepEqual(run(), expected.result, name ?? '')
+    else if (expected.error === undefined) assert.doesNotThrow(run, name)
     else {
-      const { error } = answer
+      const { error } = expected
       assert.throws(run, (e: unknown) => e instanceof PatchError && e.message === error, `${name}: ${error}`)
     }
   }
 })
 
 test('merge patch does what the library does', () => {
-  for (const { document, patch, answer } of merge as readonly Case[]) {
+  for (const { document, patch, answer: expected } of merge as readonly Case[]) {
     frozen(document)
     const run = () => applyMergePatch(document, frozen(patch))
     // The library turns an array patch into the document, which then fails to decode.
-    if (answer.error === undefined && !Array.isArray(patch)) {
-      assert.deepEqual(run(), answer.result, JSON.stringify([document, patch]))
+    if (expected.error === undefined && !Array.isArray(patch)) {
+      assert.deepEqual(run(), expected.result, JSON.stringify([document, patch]))
     } else assert.throws(run, PatchError, JSON.stringify([document, patch]))
   }
 })
 
 test('JSON patch does what the library does', () => {
-  for (const { document, patch, answer } of json as readonly Case[]) {
+  for (const { document, patch, answer: expected } of json as readonly Case[]) {
     const run = () => applyJsonPatch(frozen(document), frozen(patch))
-    if ('result' in answer) assert.deepEqual(run(), answer.result, JSON.stringify(patch))
+    if ('result' in expected) assert.deepEqual(run(), expected.result, JSON.stringify(patch))
     else assert.throws(run, PatchError, JSON.stringify(patch))
   }
 })

@@ -117,8 +117,8 @@ test('names that a certificate cannot encode and invalid name bytes are rejected
 
 test('a TLS connection with certificates on both sides', async () => {
   const mine = issueCertificate(ca, { commonName: 's', usage: 'server', ips: ['127.0.0.1'], now: Date.now() })
-  const who = { commonName: 'admin', organizations: ['system:masters', 'ops'] }
-  const yours = issueCertificate(ca, { ...who, usage: 'client', now: Date.now() })
+  const subject = { commonName: 'admin', organizations: ['system:masters', 'ops'] }
+  const yours = issueCertificate(ca, { ...subject, usage: 'client', now: Date.now() })
   const seen = Promise.withResolvers<unknown>()
   const listener = createServer(
     { cert: mine.certificate, key: mine.key, ca: ca.certificate, requestCert: true, rejectUnauthorized: true },
@@ -131,7 +131,7 @@ test('a TLS connection with certificates on both sides', async () => {
   const { port } = listener.address() as { port: number }
   const socket = connect({ port, host: '127.0.0.1', ca: ca.certificate, cert: yours.certificate, key: yours.key })
   socket.on('error', seen.reject)
-  assert.deepEqual(await seen.promise, { ...who, uid: '' })
+  assert.deepEqual(await seen.promise, { ...subject, uid: '' })
   socket.destroy()
   listener.close()
 })

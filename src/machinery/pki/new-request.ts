@@ -85,11 +85,11 @@ export function requestOf(subject: {
     oid('1.2.840.113549.1.9.14'),
     set(sequence(extension('2.5.29.17', false, sequence(...names)))),
   )
-  const who = sequence(
+  const offenderText = sequence(
     ...(subject.organizations ?? []).map((name) => attribute('2.5.4.10', name)),
     attribute('2.5.4.3', subject.commonName),
   )
-  const der = signedRequest(privateKey, who, names.length === 0 ? [] : [wanted])
+  const der = signedRequest(privateKey, offenderText, names.length === 0 ? [] : [wanted])
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string
   return { request: pem(der, 'CERTIFICATE REQUEST'), key }
 }

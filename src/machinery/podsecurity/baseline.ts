@@ -31,15 +31,18 @@ export const appArmor: Check = (pod) => {
   )
   const allowed = (value: string): boolean =>
     value === '' || value === 'runtime/default' || value.startsWith('localhost/')
-  const notes = sorted(
+  const badAnnotations = sorted(
     Object.entries(annotations)
       .filter(([key, value]) => key.startsWith('container.apparmor.security.beta.kubernetes.io/') && !allowed(value))
       .map(([key, value]) => `${key}=${JSON.stringify(value)}`),
   )
-  const who = [offenders(pod, badType), notes.length > 0 ? plural('annotation', notes.length) : undefined]
-  const setting = who.filter((one) => one !== undefined)
+  const subject = [
+    offenders(pod, badType),
+    badAnnotations.length > 0 ? plural('annotation', badAnnotations.length) : undefined,
+  ]
+  const setting = subject.filter((one) => one !== undefined)
   if (setting.length === 0) return undefined
-  const bad = [...values, ...notes]
+  const bad = [...values, ...badAnnotations]
   return {
     reason: plural('forbidden AppArmor profile', bad.length),
     detail: `${setting.join(' and ')} must not set AppArmor profile type to ${quoted(bad)}`,
@@ -90,10 +93,10 @@ export const hostProbes: Check = ({ containers }) => {
   const bad = containers.filter((container) => hosts(container).length > 0)
   if (bad.length === 0) return undefined
   const used = sorted(bad.flatMap(hosts))
-  const who = `${plural('container', bad.length)} ${quoted(sorted(names(bad)))} ${plural('uses', bad.length, 'use')}`
+  const subject = `${plural('container', bad.length)} ${quoted(sorted(names(bad)))} ${plural('uses', bad.length, 'use')}`
   return {
     reason: 'probe or lifecycle host',
-    detail: `${who} ${plural('probe or lifecycle host', used.length)} ${quoted(used)}`,
+    detail: `${subject} ${plural('probe or lifecycle host', used.length)} ${quoted(used)}`,
   }
 }
 
@@ -119,7 +122,7 @@ export function seLinux(types: readonly string[]): Check {
   return (pod) => {
     const kinds: string[] = []
     let [user, role] = [false, false]
-    const who = offenders(pod, ({ seLinuxOptions: options }) => {
+    const subject = offenders(pod, ({ seLinuxOptions: options }) => {
       if (options === undefined || options === null) return false
       const type = String(options.type ?? '')
       const [setsUser, setsRole] = [(options.user ?? '') !== '', (options.role ?? '') !== '']
@@ -128,14 +131,14 @@ export function seLinux(types: readonly string[]): Check {
       role ||= setsRole
       return !types.includes(type) || setsUser || setsRole
     })
-    if (who === undefined) return undefined
+    if (subject === undefined) return undefined
     const bad = sorted(kinds)
     const what = [
       ...(bad.length > 0 ? [`${plural('type', bad.length)} ${quoted(bad)}`] : []),
       ...(user ? ['user may not be set'] : []),
       ...(role ? ['role may not be set'] : []),
     ]
-    const detail = `${who} set forbidden securityContext.seLinuxOptions: ${what.join('; ')}`
+    const detail = `${subject} set forbidden securityContext.seLinuxOptions: ${what.join('; ')}`
     return { reason: 'seLinuxOptions', detail }
   }
 }
@@ -161,12 +164,12 @@ export const hasGoodSeccomp = (context: Context): boolean =>
 
 export const seccomp: Check = (pod) => {
   const badType = (context: Context): boolean => context.seccompProfile !== undefined && !hasGoodSeccomp(context)
-  const who = offenders(pod, badType)
-  if (who === undefined) return undefined
+  const subject = offenders(pod, badType)
+  if (subject === undefined) return undefined
   const values = [pod.spec, ...pod.containers]
     .filter(({ securityContext: context }) => context !== undefined && badType(context))
     .map(({ securityContext: context }) => String(context.seccompProfile.type ?? ''))
-  const detail = `${who} must not set securityContext.seccompProfile.type to ${quoted(sorted(values))}`
+  const detail = `${subject} must not set securityContext.seccompProfile.type to ${quoted(sorted(values))}`
   return { reason: 'seccompProfile', detail }
 }
 
@@ -181,7 +184,7 @@ export function sysctls(allowed: ReadonlySet<string>): Check {
 export const hostProcess: Check = (pod) => {
   const uses = (context: Context): boolean => context?.windowsOptions?.hostProcess === true
   const bad = pod.containers.filter(({ securityContext }) => uses(securityContext))
-  const who = setters(uses(pod.spec.securityContext), bad)
-  if (who === undefined) return undefined
-  return { reason: 'hostProcess', detail: `${who} must not set securityContext.windowsOptions.hostProcess=true` }
+  const subject = setters(uses(pod.spec.securityContext), bad)
+  if (subject === undefined) return undefined
+  return { reason: 'hostProcess', detail: `${subject} must not set securityContext.windowsOptions.hostProcess=true` }
 }

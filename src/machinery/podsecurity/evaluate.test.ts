@@ -146,24 +146,24 @@ for (const [level, pod, expected, minor] of cases) {
 }
 
 test('labels: levels, versions, and that warn follows enforce', () => {
-  const shown = (labels: Record<string, string>): string => {
+  const formatPolicy = (labels: Record<string, string>): string => {
     const { policy, errors } = policyOf(
       Object.fromEntries(Object.entries(labels).map(([key, value]) => [`pod-security.kubernetes.io/${key}`, value])),
     )
     const parts = (['enforce', 'audit', 'warn'] as const).map((mode) => standardText(policy[mode]))
     return [...parts, ...errors.map(({ field, message }) => `${field}: ${message}`)].join(' ')
   }
-  assert.equal(shown({}), 'privileged:latest privileged:latest privileged:latest')
+  assert.equal(formatPolicy({}), 'privileged:latest privileged:latest privileged:latest')
   assert.equal(
-    shown({ enforce: 'baseline', 'enforce-version': 'v1.30' }),
+    formatPolicy({ enforce: 'baseline', 'enforce-version': 'v1.30' }),
     'baseline:v1.30 privileged:latest baseline:v1.30',
   )
   assert.equal(
-    shown({ enforce: 'restricted', warn: 'baseline' }),
+    formatPolicy({ enforce: 'restricted', warn: 'baseline' }),
     'restricted:latest privileged:latest baseline:latest',
   )
   assert.equal(
-    shown({ enforce: 'x', 'audit-version': '1.2' }),
+    formatPolicy({ enforce: 'x', 'audit-version': '1.2' }),
     'restricted:latest privileged:latest privileged:latest ' +
       'metadata.labels[pod-security.kubernetes.io/enforce]: Invalid value: "x": must be one of privileged, baseline, restricted ' +
       'metadata.labels[pod-security.kubernetes.io/audit-version]: Invalid value: "1.2": must be "latest" or "v1.x"',

@@ -29,15 +29,15 @@ export function compareLevels(a: Level, b: Level): number {
 }
 
 /** The policy of a namespace without labels. */
-const SILENT: Asked = { policy: { enforce: OPEN, audit: OPEN, warn: OPEN }, errors: [] }
+const SILENT: CheckOptions = { policy: { enforce: OPEN, audit: OPEN, warn: OPEN }, errors: [] }
 
-interface Asked {
+interface CheckOptions {
   readonly policy: Policy
   readonly errors: readonly FieldError[]
 }
 
 /** A level that cannot be read is the strictest for `enforce`, and none for the others. */
-export function policyOf(labels: StringMap | undefined): Asked {
+export function policyOf(labels: StringMap | undefined): CheckOptions {
   if (labels === undefined || !Object.keys(labels).some((label) => label.startsWith(PREFIX))) return SILENT
   const errors: FieldError[] = []
   const read = (name: string): string | undefined => {

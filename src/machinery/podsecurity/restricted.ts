@@ -48,17 +48,17 @@ export const volumes: Check = ({ spec }) => {
   )
   if (bad.length === 0) return undefined
   const types = sorted(bad.map((volume) => OTHER_VOLUMES.find((type) => volume[type] !== undefined) ?? 'unknown'))
-  const who = `${plural('volume', bad.length)} ${quoted(names(bad))} ${plural('uses', bad.length, 'use')}`
+  const subject = `${plural('volume', bad.length)} ${quoted(names(bad))} ${plural('uses', bad.length, 'use')}`
   return {
     reason: 'restricted volume types',
-    detail: `${who} ${plural('restricted volume type', types.length)} ${quoted(types)}`,
+    detail: `${subject} ${plural('restricted volume type', types.length)} ${quoted(types)}`,
   }
 }
 
 export const runAsNonRoot: Check = (pod) => {
   const reason = 'runAsNonRoot != true'
-  const who = offenders(pod, (context) => context.runAsNonRoot === false)
-  if (who !== undefined) return { reason, detail: `${who} must not set securityContext.runAsNonRoot=false` }
+  const subject = offenders(pod, (context) => context.runAsNonRoot === false)
+  if (subject !== undefined) return { reason, detail: `${subject} must not set securityContext.runAsNonRoot=false` }
   if (pod.spec.securityContext?.runAsNonRoot === true) return undefined
   const silent = pod.containers.filter(({ securityContext }) => securityContext?.runAsNonRoot !== true)
   if (silent.length === 0) return undefined
@@ -66,8 +66,8 @@ export const runAsNonRoot: Check = (pod) => {
 }
 
 export const runAsUser: Check = (pod) => {
-  const who = offenders(pod, (context) => context.runAsUser === 0)
-  return who === undefined ? undefined : { reason: 'runAsUser=0', detail: `${who} must not set runAsUser=0` }
+  const subject = offenders(pod, (context) => context.runAsUser === 0)
+  return subject === undefined ? undefined : { reason: 'runAsUser=0', detail: `${subject} must not set runAsUser=0` }
 }
 
 export const restrictedSeccomp: Check = (pod) => {

@@ -9,7 +9,7 @@ import { negatives, type Evaluator } from './usage.ts'
 
 export type Charge =
   /** The reason for the rejection, as a message. */
-  | { readonly refused: string }
+  | { readonly rejected: string }
   /** Quotas with new `status.used`; those that the write does not touch are left out. */
   | { readonly quotas: readonly KubeObject[] }
 
@@ -32,13 +32,13 @@ export function charge(
   const about = quotas.filter((quota) => quotaAppliesTo(quota, evaluator, object))
   if (about.length === 0) return { quotas: [] }
   for (const quota of about) {
-    const refused = unready(quota, evaluator, object)
-    if (refused !== undefined) return { refused }
+    const rejected = unready(quota, evaluator, object)
+    if (rejected !== undefined) return { rejected }
   }
   const usage = evaluator.usage(object, now)
   const negative = negatives(usage)
   if (negative.length > 0) {
-    return { refused: `quota usage is negative for resource(s): ${negative.toSorted().join(',')}` }
+    return { rejected: `quota usage is negative for resource(s): ${negative.toSorted().join(',')}` }
   }
   const more = old === undefined ? usage : increase(usage, evaluator.usage(old, now))
   const changed: KubeObject[] = []
@@ -46,7 +46,7 @@ export function charge(
     // An object that the quota did not cover before is charged in full.
     const delta = old === undefined || quotaAppliesTo(quota, evaluator, old) ? more : usage
     const next = chargeOne(quota, delta)
-    if (typeof next === 'string') return { refused: next }
+    if (typeof next === 'string') return { rejected: next }
     if (next !== undefined) changed.push(next)
   }
   return { quotas: changed }
@@ -71,11 +71,11 @@ function chargeOne(quota: KubeObject, delta: Quantities): KubeObject | string | 
   const used = named(status?.used, delta)
   const next = new Map<string, Quantity>()
   const exceeded: string[] = []
-  const asked = new Map<string, Quantity>()
+  const requested = new Map<string, Quantity>()
   for (const [name, amount] of delta) {
     const limit = hard.get(name)
     if (limit === undefined || signOf(amount) === 0) continue
-    asked.set(name, amount)
+    requested.set(name, amount)
     const known = used.get(name)
     const sum = known === undefined ? amount : addQuantities(known, amount)
     next.set(name, sum)
@@ -88,9 +88,9 @@ function chargeOne(quota: KubeObject, delta: Quantities): KubeObject | string | 
         .flatMap((name) => (amounts.has(name) ? [`${name}=${formatQuantity(amounts.get(name)!)}`] : []))
         .join(',')
     const { name } = quota.metadata
-    return `exceeded quota: ${name}, requested: ${show(asked)}, used: ${show(used)}, limited: ${show(hard)}`
+    return `exceeded quota: ${name}, requested: ${show(requested)}, used: ${show(used)}, limited: ${show(hard)}`
   }
-  if (asked.size === 0) return undefined
+  if (requested.size === 0) return undefined
   return { ...quota, status: { ...status, used: { ...status?.used, ...written(next) } } }
 }
 

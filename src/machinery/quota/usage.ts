@@ -67,7 +67,7 @@ function counter(group: string, resource: string): Evaluator {
   const names = group === '' && ALIASES.has(resource) ? [name, resource] : [name]
   const usage = new Map(names.map((one) => [one, ONE]))
   return {
-    covers: (asked) => names.includes(asked),
+    covers: (requested) => names.includes(requested),
     usage: () => usage,
     alike: true,
     fits: no,
@@ -119,9 +119,9 @@ const PODS: Evaluator = {
     const wanted = DEMANDED.filter((name) => names.has(name)).toSorted()
     const by = new Map<string, Set<string>>()
     for (const { name: container, resources } of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) {
-      const said = computeUsage(quantities(resources?.requests), quantities(resources?.limits))
+      const declared = computeUsage(quantities(resources?.requests), quantities(resources?.limits))
       for (const name of wanted) {
-        if (!said.has(name)) by.set(name, (by.get(name) ?? new Set<string>()).add(container as string))
+        if (!declared.has(name)) by.set(name, (by.get(name) ?? new Set<string>()).add(container as string))
       }
     }
     if (by.size === 0) return undefined
@@ -224,10 +224,10 @@ const CLAIMS: Evaluator = {
 
 /** The requested size, or the allocated size if that is larger, in whole bytes. */
 function claimStorage(claim: KubeObject): Quantity | undefined {
-  const asked = parseQuantity(String(claim['spec']?.resources?.requests?.storage ?? ''))
-  if (asked === undefined) return undefined
+  const requested = parseQuantity(String(claim['spec']?.resources?.requests?.storage ?? ''))
+  if (requested === undefined) return undefined
   const allocated = parseQuantity(String(claim['status']?.allocatedResources?.storage ?? ''))
-  const most = allocated !== undefined && allocated.nanos > asked.nanos ? allocated : asked
+  const most = allocated !== undefined && allocated.nanos > requested.nanos ? allocated : requested
   return most.nanos % 1_000_000_000n === 0n ? most : quantityOf(quantityValue(most), most.format)
 }
 

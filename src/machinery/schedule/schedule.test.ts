@@ -106,19 +106,19 @@ test('is what a search minute by minute finds', () => {
       const text = `${minute.text} ${hour.text} ${day.text} * ${weekday.text}`
       const found = nextTime(schedule(text), after, zone)
       const horizon = after + 36 * 3_600_000
-      let twin: number | undefined
+      let reference: number | undefined
       for (let time = Math.floor(after / 60_000) * 60_000 + 60_000; time <= horizon; time += 60_000) {
         const local = new Date(time + offsetAt(zone, time))
         const onDay = day.has(local.getUTCDate())
         const onWeekday = weekday.has(local.getUTCDay())
         const dayFits = day.any || weekday.any ? onDay && onWeekday : onDay || onWeekday
         if (dayFits && hour.has(local.getUTCHours()) && minute.has(local.getUTCMinutes())) {
-          twin = time
+          reference = time
           break
         }
       }
-      if (twin === undefined) assert.ok(found === undefined || found > horizon, text)
-      else assert.equal(found, twin, `${text} in ${zone} after ${new Date(after).toISOString()}`)
+      if (reference === undefined) assert.ok(found === undefined || found > horizon, text)
+      else assert.equal(found, reference, `${text} in ${zone} after ${new Date(after).toISOString()}`)
     },
   )
   fc.assert(property, { numRuns: 150 })

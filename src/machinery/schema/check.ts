@@ -126,7 +126,7 @@ function rangeOf(schema: SchemaProps): { holds(n: number): boolean; name: string
 }
 
 /** Formats a bound for a message: as an integer if both the bound and the value are integers. */
-const shownBound = (bound: number, n: number): string =>
+const formatBound = (bound: number, n: number): string =>
   Number.isInteger(bound) && Number.isInteger(n) ? String(BigInt(bound)) : goFloat(bound)
 
 function numberCheck(schema: SchemaProps): Part {
@@ -138,7 +138,7 @@ function numberCheck(schema: SchemaProps): Part {
   const under = schema.exclusiveMinimum === true
   return (value, _old, path, errors) => {
     const n = numeric(value)
-    const say = (text: string) => errors.push(invalid(trim(path), value, body(path, text)))
+    const addError = (text: string) => errors.push(invalid(trim(path), value, body(path, text)))
     // A bound outside the format's range is reported for every value.
     const range = (what: string, one: number) => {
       if (inRange === undefined || inRange.holds(one)) return
@@ -148,17 +148,17 @@ function numberCheck(schema: SchemaProps): Part {
     if (multipleOf !== undefined) {
       range('MultipleOf', multipleOf)
       if (!Number.isInteger(multipleOf < 1 ? (1 / multipleOf) * n : n / multipleOf))
-        say(`should be a multiple of ${shownBound(multipleOf, n)}`)
+        addError(`should be a multiple of ${formatBound(multipleOf, n)}`)
     }
     if (minimum !== undefined) {
       range('Minimum boundary', minimum)
       if (under ? n <= minimum : n < minimum)
-        say(`should be greater than ${under ? '' : 'or equal to '}${shownBound(minimum, n)}`)
+        addError(`should be greater than ${under ? '' : 'or equal to '}${formatBound(minimum, n)}`)
     }
     if (maximum !== undefined) {
       range('Maximum boundary', maximum)
       if (over ? n >= maximum : n > maximum)
-        say(`should be less than ${over ? '' : 'or equal to '}${shownBound(maximum, n)}`)
+        addError(`should be less than ${over ? '' : 'or equal to '}${formatBound(maximum, n)}`)
     }
   }
 }
@@ -168,11 +168,11 @@ function enumCheck(schema: SchemaProps): Part {
   if (values === undefined || values.length === 0) return undefined
   const scalars = new Set(values.filter((v) => typeof v !== 'object'))
   const objects = values.filter((v) => typeof v === 'object')
-  const shown = values.map((v) => (typeof v === 'string' ? v : JSON.stringify(v)))
+  const formatted = values.map((v) => (typeof v === 'string' ? v : JSON.stringify(v)))
   return (value, _old, path, errors) => {
     // Upstream never matches null against an enum, even if the enum lists null.
     if (value !== null && (scalars.has(value) || objects.some((v) => equalJson(v, value)))) return
-    errors.push(notSupported(trim(path), value, shown))
+    errors.push(notSupported(trim(path), value, formatted))
   }
 }
 

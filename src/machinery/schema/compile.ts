@@ -71,9 +71,9 @@ const NOT_CHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
 /** Built once, on first use. */
-function lazy<T>(make: () => T): () => T {
-  let made: { readonly value: T } | undefined
-  return () => (made ??= { value: make() }).value
+function lazy<T>(compute: () => T): () => T {
+  let cached: { readonly value: T } | undefined
+  return () => (cached ??= { value: compute() }).value
 }
 
 function compile(schema: SchemaProps): CompiledSchema {

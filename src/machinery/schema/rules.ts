@@ -143,11 +143,11 @@ class Run {
   }
 
   *#own(tree: RuleTree, path: string, value: unknown, old: unknown, place: Place): Steps<void> {
-    const shown = path === '' ? '<nil>' : path
+    const formatted = path === '' ? '<nil>' : path
     const type = tree.schema.type ?? ''
-    const say = (detail: string): void => this.#report.push(invalid(shown, type, detail))
+    const addError = (detail: string): void => this.#report.push(invalid(formatted, type, detail))
     if (this.#budget.left <= 0) {
-      say(OUT_OF_BUDGET)
+      addError(OUT_OF_BUDGET)
       this.#over = true
       return
     }
@@ -156,7 +156,7 @@ class Run {
       const rule = tree.compiled?.[i] ?? (yield* compiledAt(tree, i))
       const { program, source } = rule
       if (rule.error !== undefined) {
-        say(`rule compile error: ${rule.error}`)
+        addError(`rule compile error: ${rule.error}`)
         continue
       }
       if (program === undefined) continue
@@ -167,12 +167,12 @@ class Run {
       if (!result.ok) {
         const text = source.message?.trim() || source.rule.trim()
         if (result.kind === 'budget') {
-          say(OUT_OF_BUDGET)
+          addError(OUT_OF_BUDGET)
           this.#over = true
           return
         }
         if (result.kind === 'cost') {
-          say(
+          addError(
             `'${result.error}': no further validation rules will be run due to call cost exceeds limit for rule: ${text}`,
           )
           this.#over = true
@@ -180,12 +180,12 @@ class Run {
         }
         if (result.error.startsWith('no such overload')) {
           const why = 'call arguments did not match a supported operator, function or macro signature for rule'
-          say(`'${result.error}': ${why}: ${text}`)
-        } else say(`${result.error} evaluating rule: ${text}`)
+          addError(`'${result.error}': ${why}: ${text}`)
+        } else addError(`${result.error} evaluating rule: ${text}`)
         continue
       }
       if (result.value === true) continue
-      this.#failed(tree, rule, shown, value, old, place)
+      this.#failed(tree, rule, formatted, value, old, place)
       if (this.#over) return
     }
   }

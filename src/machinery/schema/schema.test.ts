@@ -94,8 +94,8 @@ describe('pruning and defaulting', () => {
 })
 
 test('equal schemas are compiled once', () => {
-  const make = (): SchemaProps => ({ type: 'object', properties: { once: { type: 'string', maxLength: 5 } } })
-  assert.equal(compileSchema(make()), compileSchema(make()))
+  const build = (): SchemaProps => ({ type: 'object', properties: { once: { type: 'string', maxLength: 5 } } })
+  assert.equal(compileSchema(build()), compileSchema(build()))
 })
 
 test('on an update, what was wrong and has not changed is let through', () => {
@@ -165,8 +165,8 @@ describe('hostile patterns', () => {
     const { longest, errors } = longestStep(large.validate({ l: Array.from({ length: 100 }, () => `${text}!`) }))
     assert.equal(errors, 100)
     assert.ok(longest < 250 * slowness(), `${longest} ms`)
-    const [refused] = finish(large.validate({ s: 'a'.repeat(100_000) }))
-    assert.equal(refused?.message, 'Invalid value: is too long to be matched against its pattern')
+    const [rejected] = finish(large.validate({ s: 'a'.repeat(100_000) }))
+    assert.equal(rejected?.message, 'Invalid value: is too long to be matched against its pattern')
     // An unchanged value is accepted.
     const old = { s: 'a'.repeat(100_000) }
     assert.deepEqual(finish(large.validate(old, { old })), [])
@@ -174,8 +174,8 @@ describe('hostile patterns', () => {
 
   test('patterns that take long to compile are none', () => {
     for (const pattern of ['x'.repeat(5000), `(?i)${'\\pL'.repeat(1000)}`, '(a{1000}){1000}', '(a{200}){200}']) {
-      const refused = (): void => assert.throws(() => compilePattern(pattern), /error parsing regexp/)
-      assert.ok(leastTime(50, refused) < 50)
+      const rejected = (): void => assert.throws(() => compilePattern(pattern), /error parsing regexp/)
+      assert.ok(leastTime(50, rejected) < 50)
     }
   })
 
@@ -206,24 +206,24 @@ test('a wrong type is reported by its format where one fits, as in kube-apiserve
     either: { 'x-kubernetes-int-or-string': true },
   }
   const schema = compileSchema({ type: 'object', properties })
-  const said = (value: Record<string, unknown>) => finish(schema.validate(value)).map((e) => e.message)
-  const wrong = (shown: string, path: string, type: string) => [
-    `Invalid value: "${shown}": ${path} in body must be of type ${type}: "${shown}"`,
+  const errorsOf = (value: Record<string, unknown>) => finish(schema.validate(value)).map((e) => e.message)
+  const wrong = (formatted: string, path: string, type: string) => [
+    `Invalid value: "${formatted}": ${path} in body must be of type ${type}: "${formatted}"`,
   ]
-  assert.deepEqual(said({ int: true }), wrong('', 'int', 'int32'))
-  assert.deepEqual(said({ int: {} }), wrong('', 'int', 'int32'))
-  assert.deepEqual(said({ int: 'x' }), wrong('string', 'int', 'integer'))
-  assert.deepEqual(said({ int: [] }), wrong('array', 'int', 'integer'))
-  assert.deepEqual(said({ int: 1.5 }), [
+  assert.deepEqual(errorsOf({ int: true }), wrong('', 'int', 'int32'))
+  assert.deepEqual(errorsOf({ int: {} }), wrong('', 'int', 'int32'))
+  assert.deepEqual(errorsOf({ int: 'x' }), wrong('string', 'int', 'integer'))
+  assert.deepEqual(errorsOf({ int: [] }), wrong('array', 'int', 'integer'))
+  assert.deepEqual(errorsOf({ int: 1.5 }), [
     ...wrong('float64', 'int', 'int32'),
     'Invalid value: "": Checked value must be of type integer with format int32 in int',
   ])
-  assert.deepEqual(said({ double: true }), wrong('', 'double', 'double'))
-  assert.deepEqual(said({ double: 'x' }), wrong('string', 'double', 'number'))
-  assert.deepEqual(said({ date: 1 }), wrong('int64', 'date', 'date'))
-  assert.deepEqual(said({ bool: 'x' }), wrong('string', 'bool', 'boolean'))
-  assert.deepEqual(said({ odd: true }), wrong('boolean', 'odd', 'integer'))
-  assert.deepEqual(said({ either: true }), wrong('boolean', 'either', 'integer,string'))
+  assert.deepEqual(errorsOf({ double: true }), wrong('', 'double', 'double'))
+  assert.deepEqual(errorsOf({ double: 'x' }), wrong('string', 'double', 'number'))
+  assert.deepEqual(errorsOf({ date: 1 }), wrong('int64', 'date', 'date'))
+  assert.deepEqual(errorsOf({ bool: 'x' }), wrong('string', 'bool', 'boolean'))
+  assert.deepEqual(errorsOf({ odd: true }), wrong('boolean', 'odd', 'integer'))
+  assert.deepEqual(errorsOf({ either: true }), wrong('boolean', 'either', 'integer,string'))
 })
 
 test('a bound that does not fit the type is reported with each value, as in kube-apiserver 1.37', () => {
@@ -232,28 +232,28 @@ test('a bound that does not fit the type is reported with each value, as in kube
     half: { type: 'integer', minimum: 1.5 },
   }
   const schema = compileSchema({ type: 'object', properties })
-  const said = (value: Record<string, unknown>) => finish(schema.validate(value)).map((e) => e.message)
-  assert.deepEqual(said({ long: 1 }), [
+  const errorsOf = (value: Record<string, unknown>) => finish(schema.validate(value)).map((e) => e.message)
+  assert.deepEqual(errorsOf({ long: 1 }), [
     'Invalid value: "": Maximum boundary value must be of type integer with format int64 in long',
   ])
-  assert.deepEqual(said({ half: 2 }), [
+  assert.deepEqual(errorsOf({ half: 2 }), [
     'Invalid value: "": Minimum boundary value must be of type integer (default format) in half',
   ])
 })
 
 test('a default is checked by any format, and may have any type for int-or-string', () => {
-  const said = (p: SchemaProps) =>
+  const errorsOf = (p: SchemaProps) =>
     finish(defaultErrors({ type: 'object', properties: { p } }, 's', false)).map((e) => e.message)
-  const wrong = (shown: string, type: string) => [
-    `Invalid value: "${shown}":  in body must be of type ${type}: "${shown}"`,
+  const wrong = (formatted: string, type: string) => [
+    `Invalid value: "${formatted}":  in body must be of type ${type}: "${formatted}"`,
   ]
   // The responses of kube-apiserver 1.37 to the same input.
-  assert.deepEqual(said({ type: 'integer', format: 'odd', default: true }), wrong('', 'odd'))
-  assert.deepEqual(said({ type: 'boolean', format: 'int32', default: 1 }), wrong('int64', 'int32'))
-  assert.deepEqual(said({ type: 'string', format: 'odd', default: true }), wrong('', 'odd'))
-  assert.deepEqual(said({ type: 'integer', default: true }), wrong('boolean', 'integer'))
-  assert.deepEqual(said({ 'x-kubernetes-int-or-string': true, default: true }), [])
-  assert.deepEqual(said({ 'x-kubernetes-int-or-string': true, default: { a: 1 } }), [
+  assert.deepEqual(errorsOf({ type: 'integer', format: 'odd', default: true }), wrong('', 'odd'))
+  assert.deepEqual(errorsOf({ type: 'boolean', format: 'int32', default: 1 }), wrong('int64', 'int32'))
+  assert.deepEqual(errorsOf({ type: 'string', format: 'odd', default: true }), wrong('', 'odd'))
+  assert.deepEqual(errorsOf({ type: 'integer', default: true }), wrong('boolean', 'integer'))
+  assert.deepEqual(errorsOf({ 'x-kubernetes-int-or-string': true, default: true }), [])
+  assert.deepEqual(errorsOf({ 'x-kubernetes-int-or-string': true, default: { a: 1 } }), [
     'Invalid value: {"a":1}: must not have unknown fields',
   ])
 })

@@ -11,9 +11,9 @@ interface Case {
 }
 
 test('field selectors are read and rejected as upstream', () => {
-  for (const { text, answer } of cases as readonly Case[]) {
-    const { error } = answer
-    if (error === undefined) assert.deepEqual(parseFieldSelector(text), answer.requirements, text)
+  for (const { text, answer: expected } of cases as readonly Case[]) {
+    const { error } = expected
+    if (error === undefined) assert.deepEqual(parseFieldSelector(text), expected.requirements, text)
     else {
       assert.throws(
         () => parseFieldSelector(text),

@@ -26,10 +26,10 @@ const isSelectorError = (message: string) => (error: unknown) => {
 }
 
 test('selectors are read and rejected as upstream', () => {
-  for (const { ask, text, document, answer } of cases as readonly Case[]) {
-    const read = () => (ask === 'labels' ? parseLabelSelector(text!) : labelSelectorOf(document))
-    if (answer.error === undefined) assert.equal(formatLabelSelector(read()), answer.text, text ?? '')
-    else assert.throws(read, isSelectorError(answer.error), `${text} ${JSON.stringify(document)}`)
+  for (const { ask: operation, text, document, answer: expected } of cases as readonly Case[]) {
+    const read = () => (operation === 'labels' ? parseLabelSelector(text!) : labelSelectorOf(document))
+    if (expected.error === undefined) assert.equal(formatLabelSelector(read()), expected.text, text ?? '')
+    else assert.throws(read, isSelectorError(expected.error), `${text} ${JSON.stringify(document)}`)
   }
 })
 

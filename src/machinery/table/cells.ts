@@ -60,9 +60,9 @@ export function containerCells(podSpec: { readonly containers?: readonly Contain
 
 /** The first items, and how many more there are. */
 export function firstOf(items: readonly string[], max: number, none: string): string {
-  const shown = items.slice(0, max).join(',')
-  if (items.length > max) return `${shown} + ${items.length - max} more...`
-  return shown === '' ? none : shown
+  const listed = items.slice(0, max).join(',')
+  if (items.length > max) return `${listed} + ${items.length - max} more...`
+  return listed === '' ? none : listed
 }
 
 export interface Condition {

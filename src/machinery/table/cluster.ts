@@ -9,14 +9,14 @@ import type { TableDefinition } from './contract.ts'
 import { ingressText } from './core.ts'
 
 function hosts(rules: readonly { readonly host?: string }[]): string {
-  const shown: string[] = []
+  const listed: string[] = []
   let more = false
   for (const { host } of rules) {
-    if (shown.length === 3) more = true
-    if (!more && text(host) !== '') shown.push(host!)
+    if (listed.length === 3) more = true
+    if (!more && text(host) !== '') listed.push(host!)
   }
-  if (shown.length === 0) return '*'
-  return more ? `${shown.join(',')} + ${rules.length - 3} more...` : shown.join(',')
+  if (listed.length === 0) return '*'
+  return more ? `${listed.join(',')} + ${rules.length - 3} more...` : listed.join(',')
 }
 
 export const ingressTable: TableDefinition = {

@@ -193,8 +193,8 @@ export const eventTable: TableDefinition = {
       (event['firstTimestamp'] ?? event['deprecatedFirstTimestamp'] ?? event['eventTime']) as string | null | undefined,
     )
     const series = event['series'] as { count?: number; lastObservedTime?: string } | null | undefined
-    const told = event['lastTimestamp'] ?? event['deprecatedLastTimestamp']
-    const last = text((series?.lastObservedTime ?? told ?? first) as string | null)
+    const timestamp = event['lastTimestamp'] ?? event['deprecatedLastTimestamp']
+    const last = text((series?.lastObservedTime ?? timestamp ?? first) as string | null)
     const object = (event['involvedObject'] ?? event['regarding'] ?? {}) as Record<string, string | undefined>
     const source = (event['source'] ?? event['deprecatedSource'] ?? {}) as { component?: string; host?: string }
     const component =

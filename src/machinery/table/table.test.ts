@@ -21,18 +21,18 @@ function definitionOf({ apiVersion = '', kind = '' }: KubeObject) {
 }
 
 test('columns and cells are those of the printers', () => {
-  for (const { document, answer } of cases as unknown as readonly Case[]) {
+  for (const { document, answer: expected } of cases as unknown as readonly Case[]) {
     const definition = definitionOf(document)
     const what = `${document.kind} ${document.metadata.name}`
     assert.deepEqual(
       definition.columns.map(({ name, type, format, priority }) => ({ name, type, format, priority })),
-      answer.columns,
+      expected.columns,
       what,
     )
-    assert.deepEqual(definition.cells(document, 0), answer.cells, what)
+    assert.deepEqual(definition.cells(document, 0), expected.cells, what)
     assert.deepEqual(
       (definition.conditions?.(document) ?? []).map((one) => ({ ...one })),
-      answer.conditions ?? [],
+      expected.conditions ?? [],
       what,
     )
   }
@@ -68,12 +68,12 @@ test('ages', () => {
   }
   const cells = definitionOf({ apiVersion: 'v1', kind: 'Event', metadata }).cells(event, now)
   assert.deepEqual([cells[0], cells[7]], ['30s', '59s'])
-  const told = {
+  const expected = {
     metadata,
     deprecatedFirstTimestamp: '2030-01-01T23:58:00Z',
     deprecatedLastTimestamp: '2030-01-01T23:59:50Z',
   }
-  const newer = definitionOf({ apiVersion: 'events.k8s.io/v1', kind: 'Event', metadata }).cells(told, now)
+  const newer = definitionOf({ apiVersion: 'events.k8s.io/v1', kind: 'Event', metadata }).cells(expected, now)
   assert.deepEqual([newer[0], newer[7]], ['10s', '2m'])
   const job = { metadata, status: { startTime: '2030-01-01T23:59:00Z' } }
   assert.equal(definitionOf({ apiVersion: 'batch/v1', kind: 'Job', metadata }).cells(job, now)[3], '60s')
@@ -81,8 +81,12 @@ test('ages', () => {
 
 test('the newest default StorageClass is the default', () => {
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
-  const make = (name: string, creationTimestamp: string) => ({ metadata: { name, creationTimestamp, annotations } })
-  const all = [make('a', '2020-01-01T00:00:00Z'), make('c', '2021-01-01T00:00:00Z'), make('b', '2021-01-01T00:00:00Z')]
+  const build = (name: string, creationTimestamp: string) => ({ metadata: { name, creationTimestamp, annotations } })
+  const all = [
+    build('a', '2020-01-01T00:00:00Z'),
+    build('c', '2021-01-01T00:00:00Z'),
+    build('b', '2021-01-01T00:00:00Z'),
+  ]
   const { cells } = tableFor('storage.k8s.io', 'StorageClass')!
   assert.deepEqual(
     all.map((one) => cells(one, now, all)[0]),

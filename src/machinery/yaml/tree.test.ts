@@ -10,21 +10,21 @@ import { readDocument, type Node } from './tree.ts'
 const MAX_DEPTH = 500
 
 /** Documents with the errors of a real kube-apiserver 1.37; null where it accepted them. */
-const answers = JSON.parse(readFileSync(`${import.meta.dirname}/testdata/answers.json`, 'utf8')) as [
+const recorded = JSON.parse(readFileSync(`${import.meta.dirname}/testdata/answers.json`, 'utf8')) as [
   string,
   string | null,
 ][]
 
-for (const [text, problem] of answers) {
+for (const [text, problem] of recorded) {
   test(`${problem === null ? 'reads' : 'rejects'} ${JSON.stringify(text)}`, () => {
-    let said: string | null = null
+    let message: string | null = null
     try {
       readDocument(text, MAX_DEPTH)
     } catch (error) {
       assert.ok(error instanceof YamlError)
-      said = error.message
+      message = error.message
     }
-    assert.equal(said, problem)
+    assert.equal(message, problem)
   })
 }
 

@@ -19,11 +19,11 @@ interface OpenHost {
 export class RemoteHosts {
   readonly #open = new Map<string, OpenHost>()
   #closed = false
-  readonly #begin: (client: Client) => readonly [client: Client, end: () => void]
+  readonly #connect: (client: Client) => readonly [client: Client, end: () => void]
 
-  /** @param begin is called for each new host, and returns the client to use and a function that stops its watches */
-  constructor(begin: (client: Client) => readonly [client: Client, end: () => void]) {
-    this.#begin = begin
+  /** @param connect is called for each new host, and returns the client to use and a function that stops its watches */
+  constructor(connect: (client: Client) => readonly [client: Client, end: () => void]) {
+    this.#connect = connect
   }
 
   /** Returns the client for a kubeconfig, and releases the host that `user` used before. @throws Error */
@@ -34,7 +34,7 @@ export class RemoteHosts {
       if (this.#closed) throw new Error('the manager is stopping')
       rejectFileReferences(kubeconfig)
       const inner = new HttpsClient(parseKubeconfig(kubeconfig))
-      const [client, end] = this.#begin(new MultiNamespaceClient(inner, [namespace]))
+      const [client, end] = this.#connect(new MultiNamespaceClient(inner, [namespace]))
       host = {
         client,
         users: new Set(),

@@ -18,28 +18,28 @@ const settle = () => new Promise((resolve) => setTimeout(resolve, 50))
 
 test('ConfigReferences reads a referenced key and reports its changes', async () => {
   await using host = await createCluster({ nodes: 0, controllers: 'none' })
-  const told: string[] = []
-  const references = new ConfigReferences(host.client, (uid) => told.push(uid))
-  const isTold = async (uid: string) => {
-    await eventually('it is told', () => told.length > 0)
+  const notified: string[] = []
+  const references = new ConfigReferences(host.client, (uid) => notified.push(uid))
+  const wasNotified = async (uid: string) => {
+    await eventually('it is told', () => notified.length > 0)
     await settle()
-    assert.deepEqual(told.splice(0), [uid])
+    assert.deepEqual(notified.splice(0), [uid])
   }
   const map = { configMapKeyRef: { name: 'auth', key: 'a' } }
   await assert.rejects(references.read(U, 'default', map), { message: 'ConfigMap "auth" not found' })
   await host.client.create(resources.configmaps, object('ConfigMap', 'auth', { b: 'x' }), NAMESPACE)
   await settle()
   // The key is still missing: nothing has changed.
-  assert.deepEqual(told, [])
+  assert.deepEqual(notified, [])
   await assert.rejects(references.read(U, 'default', map), { message: 'ConfigMap "auth" has no key "a"' })
   const change = (data: object) =>
     host.client.patch(resources.configmaps, 'auth', { type: 'merge', body: { data } }, NAMESPACE)
   await change({ a: 'one' })
-  await isTold(U)
+  await wasNotified(U)
   assert.equal(await references.read(U, 'default', map), 'one')
   await change({ b: 'y' })
   await settle()
-  assert.deepEqual(told, [])
+  assert.deepEqual(notified, [])
 
   const secret = { secretKeyRef: { name: 'auth', key: 'a' } }
   const data = { a: Buffer.from('secret').toString('base64') }
@@ -48,9 +48,9 @@ test('ConfigReferences reads a referenced key and reports its changes', async ()
   await change({ a: 'two' })
   await settle()
   // The previous reference is no longer watched.
-  assert.deepEqual(told, [])
+  assert.deepEqual(notified, [])
   await host.client.delete(resources.secrets, 'auth', NAMESPACE)
-  await isTold(U)
+  await wasNotified(U)
   references.close()
   await assert.rejects(references.read('v' as ObjectUid, 'default', { ...map, ...secret }), /exactly one of/)
 })

@@ -23,12 +23,12 @@ export async function reportExceededQuota(tenant: Client, hard: Amounts, now: nu
   const where = { namespace: 'default' }
   for (let poll = 0; poll < MAX_POLLS; poll++) {
     await sleep(POLL_MS, undefined, { ref: false })
-    const shown = await ignoreNotFound(tenant.get(resources.resourcequotas, CLUSTER_QUOTA_NAME, where))
-    if (shown === undefined || !isMirroredFromHost(shown) || !equalJson(shown['status']?.hard, hard)) continue
-    const message = describeExcess(hard, shown['status'].used ?? {})
+    const mirrored = await ignoreNotFound(tenant.get(resources.resourcequotas, CLUSTER_QUOTA_NAME, where))
+    if (mirrored === undefined || !isMirroredFromHost(mirrored) || !equalJson(mirrored['status']?.hard, hard)) continue
+    const message = describeExcess(hard, mirrored['status'].used ?? {})
     if (message === undefined) return undefined
     await tenant
-      .create(resources.events, buildWarningEvent(shown, 'QuotaExceeded', message, now), where)
+      .create(resources.events, buildWarningEvent(mirrored, 'QuotaExceeded', message, now), where)
       .catch((error: unknown) => {
         if (!isReason(error, 'AlreadyExists')) throw error
       })

@@ -18,27 +18,27 @@ test('StatusWriter writes the right status however late the informer is, and sen
   await installCrd(host, silentLog)
   const at = { namespace: 'default' }
   const first = await host.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'a', ...at }, spec: {} } as VirtualCluster) // prettier-ignore
-  let told = first
+  let reported = first
   const ownership = { identity: 'default' } as ClusterOwnership
-  const notes = new StatusWriter({ host, ownership, virtualClusters: { get: () => told }, now: () => 0 })
+  const statusWriter = new StatusWriter({ host, ownership, virtualClusters: { get: () => reported }, now: () => 0 })
   const now = () => host.get<VirtualCluster>(resources.virtualclusters, 'a', at)
 
-  await notes.updateStatus(first, 'Running', { endpoint: 'https://a' }, [READY])
-  told = await now()
-  notes.observe(told)
+  await statusWriter.updateStatus(first, 'Running', { endpoint: 'https://a' }, [READY])
+  reported = await now()
+  statusWriter.observe(reported)
   // From here on the host is silent.
-  await notes.updateStatus(told, 'Failed', {}, [BROKEN])
-  await notes.updateUsage(told, { used: { pods: '1' }, outdatedPods: 2 })
-  await notes.updateStatus(told, 'Running', { endpoint: 'https://a' }, [READY])
+  await statusWriter.updateStatus(reported, 'Failed', {}, [BROKEN])
+  await statusWriter.updateUsage(reported, { used: { pods: '1' }, outdatedPods: 2 })
+  await statusWriter.updateStatus(reported, 'Running', { endpoint: 'https://a' }, [READY])
   const last = await now()
   const { phase, endpoint, used, outdatedPods, conditions } = last.status!
   assert.deepEqual({ phase, endpoint, used, outdatedPods }, { phase: 'Running', endpoint: 'https://a', used: { pods: '1' }, outdatedPods: 2 }) // prettier-ignore
   assert.deepEqual(conditions?.map(({ type, status }) => [type, status]), [['Ready', 'True']]) // prettier-ignore
 
-  await notes.updateStatus(first, 'Running', { endpoint: 'https://a' }, [READY])
-  await notes.updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })
+  await statusWriter.updateStatus(first, 'Running', { endpoint: 'https://a' }, [READY])
+  await statusWriter.updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })
   assert.equal((await now()).metadata.resourceVersion, last.metadata.resourceVersion)
-  await notes.updateUsage(first, { used: { pods: '0' } })
+  await statusWriter.updateUsage(first, { used: { pods: '0' } })
   const { outdatedPods: _gone, ...rest } = last.status!
   assert.deepEqual((await now()).status, { ...rest, used: { pods: '0' } })
 })

@@ -26,7 +26,8 @@ type Check = (base: Side) => string
 
 const SIDES = ['default', 'old', 'new'] as const
 const TEMPLATE_KIND = kinds.controlPlaneTemplates.kind
-const ASK = 'ask a cluster administrator for the verb "escalate" on virtualclusters.tenantry.dev in this namespace'
+const ESCALATE_HINT =
+  'ask a cluster administrator for the verb "escalate" on virtualclusters.tenantry.dev in this namespace'
 
 const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim()
 const named = (name: string, expression: string): NamedExpression => ({ name, expression: oneLine(expression) })
@@ -192,7 +193,7 @@ function checkExposure(field: string, group: string, resource: string): Validati
     `!${valueOf('new')}.hasValue()
     || ${valueOf('old')}.hasValue() && ${valueOf('old')}.value() == ${valueOf('new')}.value()
     || ${may('create', group, resource)}`,
-    `expose.${field} needs permission to create ${resource} in this namespace. Remove the field, or ${ASK}`,
+    `expose.${field} needs permission to create ${resource} in this namespace. Remove the field, or ${ESCALATE_HINT}`,
   )
 }
 
@@ -205,7 +206,7 @@ const patchesTemplate = (object: string): string => `
     || has(p.external) && [dyn(${object}).spec.?controlPlane.orValue({}), dyn(${object}).spec.?infrastructure.orValue({})]
       .exists(c, c.?templateRef.or(c.?ref).orValue({}).?kind.orValue('') == '${TEMPLATE_KIND}'))`
 
-const TOO_MUCH = `weaker or larger than the defaults of the Tenantry manager allow. Keep to the defaults, or ${ASK}`
+const TOO_MUCH = `weaker or larger than the defaults of the Tenantry manager allow. Keep to the defaults, or ${ESCALATE_HINT}`
 const hostSecret = (side: Side): string => `variables.${side}ControlPlane.?host.?kubeconfigSecret.orValue('')`
 
 export const VALIDATIONS: readonly Validation[] = [
@@ -220,12 +221,12 @@ export const VALIDATIONS: readonly Validation[] = [
   deny(
     `${hostSecret('new')} == '' || ${hostSecret('new')} == ${hostSecret('old')}
     || ${may('get', '', 'secrets', hostSecret('new'))}`,
-    `host.kubeconfigSecret needs permission to get that Secret. Remove the field, or ${ASK}`,
+    `host.kubeconfigSecret needs permission to get that Secret. Remove the field, or ${ESCALATE_HINT}`,
   ),
   // The Cluster API applies patches with its own permissions, which include `escalate`.
   deny(
     `request.kind.kind != 'ClusterClass' || !(${patchesTemplate('object')})
     || oldObject != null && ${patchesOf('object')} == ${patchesOf('oldObject')} && (${patchesTemplate('oldObject')})`,
-    `spec.patches can change the isolation of a ${TEMPLATE_KIND}. Remove these patches, or ${ASK}`,
+    `spec.patches can change the isolation of a ${TEMPLATE_KIND}. Remove these patches, or ${ESCALATE_HINT}`,
   ),
 ]

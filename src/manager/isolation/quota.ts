@@ -43,11 +43,11 @@ function toQuantities(given: object, path: string): Record<string, string> {
   )
 }
 
-function validateAs(rules: KindRules, spec: object, field: string, shown: string): KubeObject['spec'] {
+function validateAs(rules: KindRules, spec: object, field: string, displayName: string): KubeObject['spec'] {
   const object: KubeObject = { metadata: {}, spec }
   rules.defaults?.(object, () => '')
   const errors = (rules.validate?.(object) ?? []) as readonly FieldError[]
   if (errors.length > 0)
-    throw new Error(errors.map(({ field: at, message }) => `${at.replace(field, shown)}: ${message}`).join('; '))
+    throw new Error(errors.map(({ field: at, message }) => `${at.replace(field, displayName)}: ${message}`).join('; '))
   return object['spec']
 }

@@ -31,7 +31,7 @@ function createElector(client: Client = host.client, life = seconds) {
   const clock = { now: Date.now(), steady: 0 }
   const lost: string[] = []
   let returned = 0
-  const made = new LeaderElector({
+  const elector = new LeaderElector({
     host: client,
     clock: { ...systemClock, now: () => clock.now, steady: () => clock.steady },
     seconds: life,
@@ -39,28 +39,28 @@ function createElector(client: Client = host.client, life = seconds) {
     onReturn: async () => void returned++,
     onLost: (reason) => lost.push(reason),
   })
-  return { made, clock, lost, returned: () => returned }
+  return { made: elector, clock, lost, returned: () => returned }
 }
 
 const holding = (place?: string) => ({ namespace: 'default', data: 'one', ...(place !== undefined && { place }) })
 
 test('LeaderElector renews before writing after a suspend or a clock change', async () => {
-  const { made, clock, lost, returned } = createElector()
-  await made.acquire(holding(), never)
+  const { made: elector, clock, lost, returned } = createElector()
+  await elector.acquire(holding(), never)
   for (const which of ['now', 'steady'] as const) {
-    assert.equal(made.isLeader, true)
+    assert.equal(elector.isLeader, true)
     clock[which] += (seconds * 1000 * 5) / 6
-    assert.equal(made.isLeader, false)
-    assert.throws(() => made.guard(), /the leader election Lease has expired/)
+    assert.equal(elector.isLeader, false)
+    assert.throws(() => elector.guard(), /the leader election Lease has expired/)
     const before = returned()
-    assert.equal(await made.runAsLeader(async () => 'written'), 'written')
+    assert.equal(await elector.runAsLeader(async () => 'written'), 'written')
     assert.equal(returned(), before + 1)
   }
   clock.now -= 86_400_000
-  assert.equal(made.isLeader, true)
+  assert.equal(elector.isLeader, true)
   assert.deepEqual(lost, [])
-  await made.release()
-  assert.equal(made.isLeader, false)
+  await elector.release()
+  assert.equal(elector.isLeader, false)
 })
 
 test('LeaderElector acquires at once from a holder of the same place, which stops writing', async () => {
@@ -77,16 +77,16 @@ test('LeaderElector acquires at once from a holder of the same place, which stop
 })
 
 test('LeaderElector does not reacquire a deleted Lease', async () => {
-  const { made, clock, lost } = createElector()
-  await made.acquire(holding(), never)
+  const { made: elector, clock, lost } = createElector()
+  await elector.acquire(holding(), never)
   await host.client.delete(resources.leases, MANAGER_LEASE_NAME, { namespace: 'default' })
   clock.now += seconds * 1000
   await assert.rejects(
-    made.runAsLeader(async () => assert.fail('it has written')),
+    elector.runAsLeader(async () => assert.fail('it has written')),
     /was deleted or cleared/,
   )
   assert.equal(lost.length, 1)
-  await made.release()
+  await elector.release()
 })
 
 test('LeaderElector recognizes its own Lease if the response to the create was lost', async () => {
@@ -109,9 +109,9 @@ test('LeaderElector recognizes its own Lease if the response to the create was l
       return typeof value === 'function' ? (value.bind(target) as unknown) : value
     },
   })
-  const { made } = createElector(client, 1)
+  const { made: elector } = createElector(client, 1)
   await host.client.delete(resources.leases, MANAGER_LEASE_NAME, { namespace: 'default' }).catch(() => undefined)
-  await made.acquire(holding(), never)
+  await elector.acquire(holding(), never)
   assert.equal(lost, 1)
-  await made.release()
+  await elector.release()
 })

@@ -7,7 +7,7 @@ import { StatusError } from '../../machinery/status.ts'
 import { forwardStream } from './forward.ts'
 
 /** Returns what a client receives if the host sends this response instead of an upgrade. */
-async function told(statusCode: number, text: string): Promise<readonly [number, string]> {
+async function forwardError(statusCode: number, text: string): Promise<readonly [number, string]> {
   const response = Object.assign(Readable.from([text]), { statusCode, headers: {}, headersDistinct: {} })
   const streams = { open: async () => ({ response: response as unknown as IncomingMessage, head: Buffer.alloc(0) }) }
   let out: readonly [number, string] | undefined
@@ -25,10 +25,10 @@ async function told(statusCode: number, text: string): Promise<readonly [number,
 }
 
 test('forwardStream relays host errors, except rejections of the manager itself', async () => {
-  assert.deepEqual(await told(400, 'container x is not valid'), [400, 'told: container x is not valid'])
+  assert.deepEqual(await forwardError(400, 'container x is not valid'), [400, 'told: container x is not valid'])
   for (const code of [401, 403]) {
     const text = `Internal error occurred: the host rejected the manager's request for the connection with status ${code}`
-    assert.deepEqual(await told(code, 'User "manager" cannot create resource "pods/exec"'), [500, text])
+    assert.deepEqual(await forwardError(code, 'User "manager" cannot create resource "pods/exec"'), [500, text])
   }
-  assert.deepEqual(await told(200, ''), [500, 'invalid upgrade response: status code 200'])
+  assert.deepEqual(await forwardError(200, ''), [500, 'invalid upgrade response: status code 200'])
 })

@@ -30,8 +30,8 @@ const POD = { metadata: { namespace: 'shop', name: 'web' } }
 const THERE = { metadata: { namespace: 'host-ns', name: 'web-x-shop-x-team' }, spec: { nodeName: 'one' } }
 
 /** The log source of a tenant whose host sends the given response. */
-async function world(t: TestContext, answer: RequestListener, most = 256) {
-  const server = createServer(answer)
+async function world(t: TestContext, handler: RequestListener, most = 256) {
+  const server = createServer(handler)
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   const { port } = server.address() as { port: number }
   const streams = new Streams({ server: `http://127.0.0.1:${port}/base`, token: 'managers' })
@@ -48,9 +48,9 @@ async function world(t: TestContext, answer: RequestListener, most = 256) {
 const NEVER = new AbortController().signal
 
 test("createLogSource requests the host pod's log with exactly the given options", async (t) => {
-  const asked: unknown[] = []
+  const requests: unknown[] = []
   const logs = await world(t, ({ url, headers }, response) => {
-    asked.push([url, headers.authorization])
+    requests.push([url, headers.authorization])
     response.end('line\n')
   })
   const odd = { ...NONE, evil: '&previous=true' }
@@ -62,7 +62,7 @@ test("createLogSource requests the host pod's log with exactly the given options
   const path = '/base/api/v1/namespaces/host-ns/pods/web-x-shop-x-team/log?container=main'
   const all =
     '&follow=true&previous=true&timestamps=true&tailLines=0&limitBytes=1&sinceSeconds=2&sinceTime=2026-01-01T00%3A00%3A00Z'
-  assert.deepEqual(asked, [
+  assert.deepEqual(requests, [
     [path + all, 'Bearer managers'],
     [path, 'Bearer managers'],
     [path, 'Bearer managers'],
@@ -70,7 +70,7 @@ test("createLogSource requests the host pod's log with exactly the given options
 })
 
 test("createLogSource rewrites host errors to name the tenant's pod", async (t) => {
-  const answers: [number, string][] = [
+  const responses: [number, string][] = [
     [404, JSON.stringify({ kind: 'Status', message: 'pods "web-x-shop-x-team" not found', reason: 'NotFound' })],
     [500, 'Get "https://node/containerLogs/host-ns/web-x-shop-x-team/main": refused'],
     [403, 'pods "web-x-shop-x-team" is forbidden: User "manager" cannot'],
@@ -79,22 +79,22 @@ test("createLogSource rewrites host errors to name the tenant's pod", async (t) 
   ]
   let next = 0
   const logs = await world(t, (_, response) => {
-    const [code, text] = answers[next++]!
+    const [code, text] = responses[next++]!
     response.writeHead(code).end(text)
   })
-  const told: unknown[] = []
-  for (const _ of answers) {
+  const reported: unknown[] = []
+  for (const _ of responses) {
     await assert.rejects(
       async () => logs(POD, NONE, undefined, NEVER),
       (error: StatusError) => {
-        told.push([error.code, error.message])
+        reported.push([error.code, error.message])
         return error instanceof StatusError
       },
     )
   }
   const unsaid = (code: number) =>
     `Internal error occurred: the host responded to the manager's request for the log with status ${code}`
-  assert.deepEqual(told, [
+  assert.deepEqual(reported, [
     [404, 'pods "web" not found'],
     [500, 'the server responded with status 500: Get "https://node/containerLogs/shop/web/main": refused'],
     [500, unsaid(403)],

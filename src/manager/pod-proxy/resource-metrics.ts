@@ -56,13 +56,13 @@ export class HostUsage {
       if (until > now) break
       this.#cache.delete(key)
     }
-    let answer = this.#cache.get(path)
-    if (answer === undefined) {
-      answer = { until: now + CACHE_TTL_MS, measured: this.#read(path) }
-      answer.measured.catch(() => this.#cache.delete(path))
-      this.#cache.set(path, answer)
+    let cached = this.#cache.get(path)
+    if (cached === undefined) {
+      cached = { until: now + CACHE_TTL_MS, measured: this.#read(path) }
+      cached.measured.catch(() => this.#cache.delete(path))
+      this.#cache.set(path, cached)
     }
-    return answer.measured
+    return cached.measured
   }
 
   async #read(path: string): Promise<Measured> {

@@ -32,14 +32,14 @@ async function world(t: TestContext, log: PodLog = 'line\n', signals: AbortSigna
     now: Date.now,
   })
   t.after(() => gate.close())
-  const ask = async (path: string, { headers = {}, method = 'GET', as = gate.connection } = {}) => {
+  const send = async (path: string, { headers = {}, method = 'GET', as = gate.connection } = {}) => {
     const streams = new Streams(as)
     t.after(() => streams.close())
     const { signal } = new AbortController()
     const { response } = await streams.open({ method, path, headers, signal })
     return [response.statusCode, await textOf(response)]
   }
-  return { gate, ask, through }
+  return { gate, ask: send, through }
 }
 
 async function textOf(response: IncomingMessage): Promise<string> {
@@ -49,7 +49,7 @@ async function textOf(response: IncomingMessage): Promise<string> {
 }
 
 test('the pod proxy accepts only the client certificate that it issued', async (t) => {
-  const { gate, ask, through } = await world(t)
+  const { gate, ask: send, through } = await world(t)
   const other = await world(t)
   const { server, ca = '' } = gate.connection
   const strangers: Connection[] = [
@@ -58,16 +58,16 @@ test('the pod proxy accepts only the client certificate that it issued', async (
     { ...other.gate.connection, server, ca },
   ]
   for (const as of strangers) {
-    for (const path of [`${POD}/log`, `${POD}/exec?command=a`, '/']) assert.equal((await ask(path, { as }))[0], 401)
-    assert.equal((await ask(`${POD}/exec?command=a`, { as, headers: UPGRADE }))[0], 401)
+    for (const path of [`${POD}/log`, `${POD}/exec?command=a`, '/']) assert.equal((await send(path, { as }))[0], 401)
+    assert.equal((await send(`${POD}/exec?command=a`, { as, headers: UPGRADE }))[0], 401)
   }
   assert.deepEqual(through, [])
-  assert.deepEqual(await ask(`${POD}/log`), [200, 'line\n'])
-  await assert.rejects(ask(`${POD}/log`, { as: { ...other.gate.connection, server } }), /certificate/)
+  assert.deepEqual(await send(`${POD}/log`), [200, 'line\n'])
+  await assert.rejects(send(`${POD}/log`, { as: { ...other.gate.connection, server } }), /certificate/)
 })
 
 test('the pod proxy serves only streams and logs of pods', async (t) => {
-  const { ask, through } = await world(t)
+  const { ask: send, through } = await world(t)
   for (const path of [
     '/',
     '/api/v1/namespaces/shop/secrets/web',
@@ -81,22 +81,22 @@ test('the pod proxy serves only streams and logs of pods', async (t) => {
     '/api/v1/namespaces/shop/pods/..%2Fweb/log',
     '/api/v1/nodes/one/proxy/exec',
   ])
-    for (const headers of [{}, UPGRADE]) assert.equal((await ask(path, { headers }))[0], 404, path)
-  assert.equal((await ask(`${POD}/exec?command=a`, { method: 'DELETE', headers: UPGRADE }))[0], 404)
-  assert.equal((await ask(`${POD}/exec?command=a`))[0], 400)
-  assert.equal((await ask(`${POD}/log?tailLines=1%26previous`))[0], 400)
-  assert.equal((await ask(`${POD}/portforward?ports=x`, { headers: UPGRADE }))[0], 400)
+    for (const headers of [{}, UPGRADE]) assert.equal((await send(path, { headers }))[0], 404, path)
+  assert.equal((await send(`${POD}/exec?command=a`, { method: 'DELETE', headers: UPGRADE }))[0], 404)
+  assert.equal((await send(`${POD}/exec?command=a`))[0], 400)
+  assert.equal((await send(`${POD}/log?tailLines=1%26previous`))[0], 400)
+  assert.equal((await send(`${POD}/portforward?ports=x`, { headers: UPGRADE }))[0], 400)
   assert.deepEqual(through, [])
 })
 
 test('the pod proxy parses and re-encodes options', async (t) => {
-  const { ask, through } = await world(t)
+  const { ask: send, through } = await world(t)
   const headers = UPGRADE
   const exec = `${POD}/exec?container=a%26b%2F..&command=x%26stdin%3Dtrue&command=%2F..%2F&stdout=1&evil=1&pretty=true`
-  assert.deepEqual(await ask(exec, { method: 'POST', headers }), [409, 'refused'])
-  await ask(`${POD}/attach?stdin=true&tty=true&command=x`, { headers })
-  await ask(`${POD}/portforward?ports=80,90`, { headers })
-  await ask(`${POD}/log?container=main&follow=true&sinceTime=2026-01-01T02:00:00%2B02:00&limitBytes=5&evil=1`)
+  assert.deepEqual(await send(exec, { method: 'POST', headers }), [409, 'refused'])
+  await send(`${POD}/attach?stdin=true&tty=true&command=x`, { headers })
+  await send(`${POD}/portforward?ports=80,90`, { headers })
+  await send(`${POD}/log?container=main&follow=true&sinceTime=2026-01-01T02:00:00%2B02:00&limitBytes=5&evil=1`)
   const query = {
     container: 'main',
     follow: true,

@@ -55,7 +55,7 @@ async function resolveToEndpoint(
   { host, random, vacant }: HostServicesOptions,
   service: KubeObject,
   port: number,
-  shown: string,
+  displayName: string,
 ): Promise<Address> {
   const { namespace = '', name = '' } = service.metadata
   const labelSelector = `kubernetes.io/service-name=${name}`
@@ -67,7 +67,7 @@ async function resolveToEndpoint(
     return address
   } catch (error) {
     // The error must name the tenant's Service, not the host's.
-    const message = (error as Error).message.replaceAll(JSON.stringify(name), JSON.stringify(shown))
+    const message = (error as Error).message.replaceAll(JSON.stringify(name), JSON.stringify(displayName))
     throw new Error(message, { cause: error })
   }
 }

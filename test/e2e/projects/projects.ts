@@ -41,7 +41,7 @@ export class ProjectRunner implements Disposable {
   /** The same manifests of the next version. */
   readonly #upgraded = mkdtempSync(join(tmpdir(), 'tenantry-projects-'))
   /** Lines that kubectl wrote, by step. */
-  readonly said = new Map<string, readonly string[]>()
+  readonly outputs = new Map<string, readonly string[]>()
 
   constructor(kubectl: Kubectl) {
     this.#kubectl = kubectl
@@ -110,7 +110,7 @@ export class ProjectRunner implements Disposable {
     const plain = (text: string) =>
       text.replaceAll(this.#manifests, '').replaceAll(this.#upgraded, '').replaceAll(LOGGED, '')
     const lines = plain(`${stdout}${stderr}`).replaceAll(UID, 'UID').trimEnd().split('\n')
-    this.said.set(plain(step), lines)
+    this.outputs.set(plain(step), lines)
   }
 
   [Symbol.dispose](): void {
@@ -130,9 +130,9 @@ const OWN = new Set(['resourceVersion', 'clusterIP', 'clusterIPs', 'nodePort', '
  * A Deployment's condition while its new ReplicaSet scales up: created, found after a conflict, or progressing if the
  * controller saw an intermediate count. Which one appears depends on timing on every server.
  */
-const UNDER_WAY =
+const IN_PROGRESS =
   /"message":"((Created|Found) new replica set \\"[^"]*"|ReplicaSet \\"[^"]*" is progressing\.)","reason":"(NewReplicaSetCreated|FoundNewReplicaSet|ReplicaSetUpdated)"/
-const UNDER_WAY_TEXT = '"reason":"UNDER-WAY"'
+const IN_PROGRESS_TEXT = '"reason":"UNDER-WAY"'
 
 /** Reduces a JSON value to the part that is the same on every server. */
 function steady(key: string, value: unknown): unknown {
@@ -141,5 +141,5 @@ function steady(key: string, value: unknown): unknown {
   if ((key !== 'managedFields' && key !== 'conditions') || !Array.isArray(value)) return value
   // Entries are ordered by time, and the order in which controllers write the status varies.
   const entries = (value as { subresource?: string }[]).filter(({ subresource }) => subresource !== 'status')
-  return entries.map((entry) => JSON.stringify(entry).replace(UNDER_WAY, UNDER_WAY_TEXT)).toSorted()
+  return entries.map((entry) => JSON.stringify(entry).replace(IN_PROGRESS, IN_PROGRESS_TEXT)).toSorted()
 }

@@ -21,21 +21,21 @@ export function findDifferences(cluster: string, tenant: Lists, host: Lists): st
     for (const name of getReferences(pod).secrets) used.add(`${pod.metadata.namespace!}/${name}`)
 
   for (const [kind, objects] of tenant) {
-    const twins = Map.groupBy(
+    const hostObjects = Map.groupBy(
       host.get(kind)!.filter((one) => mark(one, 'cluster') === cluster),
       (one) => `${mark(one, 'namespace')}/${mark(one, 'name')}`,
     )
     for (const object of objects) {
       const key = `${object.metadata.namespace!}/${object.metadata.name!}`
       const what = `${cluster}: ${kind} ${key}`
-      const there = twins.get(key) ?? []
-      twins.delete(key)
+      const there = hostObjects.get(key) ?? []
+      hostObjects.delete(key)
       const wanted =
         kind === 'Pod' || (kind === 'Service' ? key !== 'default/kubernetes' : needed.has(`${kind} ${key}`))
       if (there.length !== (wanted ? 1 : 0)) out.push(`${what} is there ${there.length} times`)
       else if (wanted) out.push(...unlike(object, there[0]!).map((why) => `${what} ${why}`))
     }
-    for (const [key, left] of twins) {
+    for (const [key, left] of hostObjects) {
       const own = key.includes(' ')
       const idle =
         kind === 'Secret' && left.some(({ metadata }) => !used.has(`${metadata.namespace!}/${metadata.name!}`))
@@ -47,15 +47,15 @@ export function findDifferences(cluster: string, tenant: Lists, host: Lists): st
 }
 
 /** Returns the differences between a tenant object and its host object. */
-function unlike(object: KubeObject, twin: KubeObject): string[] {
-  if (mark(twin, 'uid') !== object.metadata.uid) return ['is of the one before']
+function unlike(object: KubeObject, hostObject: KubeObject): string[] {
+  if (mark(hostObject, 'uid') !== object.metadata.uid) return ['is of the one before']
   if (object.kind === 'Pod' || object['spec']?.containers !== undefined) {
-    const phases = [object, twin].map(({ status }) => (status as { phase?: string } | undefined)?.phase)
+    const phases = [object, hostObject].map(({ status }) => (status as { phase?: string } | undefined)?.phase)
     return phases.every((phase) => phase === 'Running') ? [] : [`is ${phases.join(' and ')}`]
   }
-  if (object['spec'] === undefined) return equalJson(object['data'], twin['data']) ? [] : ['has other data']
+  if (object['spec'] === undefined) return equalJson(object['data'], hostObject['data']) ? [] : ['has other data']
   const own = ({ spec }: KubeObject): unknown => [spec.clusterIP, spec.ports.map((port: { port: number }) => port.port)]
-  return equalJson(own(object), own(twin)) ? [] : ['is another Service']
+  return equalJson(own(object), own(hostObject)) ? [] : ['is another Service']
 }
 
 /**

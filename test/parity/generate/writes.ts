@@ -73,7 +73,7 @@ function inTemplate({ path }: Mutation): boolean {
 export function bodies(seed: Seed): Case[] {
   const out: Case[] = []
   const path = collection(seed.resource)
-  const ways: [string, (body: JsonObject) => object][] = [
+  const variants: [string, (body: JsonObject) => object][] = [
     ['JSON', (body) => ({ body })],
     ['YAML', (body) => ({ text: dump(body), type: 'application/yaml' })],
     [
@@ -85,8 +85,8 @@ export function bodies(seed: Seed): Case[] {
     ],
   ]
   for (const [name, object] of seed.objects) {
-    for (const [way, content] of ways) {
-      const id = `${seed.kind} store ${name} as ${way}`
+    for (const [variant, content] of variants) {
+      const id = `${seed.kind} store ${name} as ${variant}`
       out.push({ id, kind: seed.kind, steps: [{ method: 'POST', path, ...content(instance(object, ownName(id))) }] })
     }
   }

@@ -8,7 +8,7 @@ import { slug } from './scenario.ts'
 
 type Json = Record<string, unknown>
 
-export interface Answer {
+export interface StepResult {
   readonly code: number
   readonly warnings?: readonly string[]
   readonly body: unknown
@@ -17,36 +17,39 @@ export interface Answer {
 const GROUP = '/apis/admissionregistration.k8s.io/v1'
 
 /** Returns responses by scenario. Creates all policies first, then waits until the server enforces them. */
-export async function runScenarios(ask: SendRaw, all: readonly Scenario[]): Promise<Record<string, readonly Answer[]>> {
+export async function runScenarios(
+  sendRaw: SendRaw,
+  all: readonly Scenario[],
+): Promise<Record<string, readonly StepResult[]>> {
   for (const scenario of all) {
     const name = slug(scenario.name)
     const labels = { scenario: name }
-    await must(ask, '/api/v1/namespaces', { metadata: { name, labels } })
+    await must(sendRaw, '/api/v1/namespaces', { metadata: { name, labels } })
     for (const request of scenario.setup) {
-      const { code, body } = await send(ask, name, request)
+      const { code, body } = await send(sendRaw, name, request)
       if (code >= 300) throw new Error(`${scenario.name}: setup: ${JSON.stringify(body)}`)
     }
   }
   // The setup may need time to take effect: custom resources, default service accounts.
   await new Promise((resolve) => setTimeout(resolve, 1000))
-  const refused: unknown[] = []
-  for (const scenario of all) await makePolicies(ask, scenario).catch((error: unknown) => refused.push(error))
-  if (refused.length > 0) throw new AggregateError(refused, refused.map(String).join('\n'))
-  await heeded(ask)
-  const out: Record<string, readonly Answer[]> = {}
+  const rejected: unknown[] = []
+  for (const scenario of all) await makePolicies(sendRaw, scenario).catch((error: unknown) => rejected.push(error))
+  if (rejected.length > 0) throw new AggregateError(rejected, rejected.map(String).join('\n'))
+  await heeded(sendRaw)
+  const out: Record<string, readonly StepResult[]> = {}
   for (const { name, requests } of all) {
-    const answers: Answer[] = []
-    for (const request of requests) answers.push(await send(ask, slug(name), request))
-    out[name] = answers
+    const results: StepResult[] = []
+    for (const request of requests) results.push(await send(sendRaw, slug(name), request))
+    out[name] = results
   }
   return out
 }
 
 const RULES = [{ operations: ['CREATE', 'UPDATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }]
 
-async function makePolicies(ask: SendRaw, { name, validating, mutating, loose }: Scenario): Promise<void> {
+async function makePolicies(sendRaw: SendRaw, { name, validating, mutating, loose }: Scenario): Promise<void> {
   const own = slug(name)
-  const make = async (kind: string, policies: readonly Policy[], common: Json, binding: Json): Promise<void> => {
+  const create = async (kind: string, policies: readonly Policy[], common: Json, binding: Json): Promise<void> => {
     const base = `${GROUP}/${kind}admissionpolic`
     for (const { suffix, spec, bindings = [{}] } of policies) {
       const id = suffix === undefined ? own : `${own}-${suffix}`
@@ -56,18 +59,18 @@ async function makePolicies(ask: SendRaw, { name, validating, mutating, loose }:
         ...(spec['matchConstraints'] as Json | undefined),
       }
       const body = replaced({ ...common, ...spec, matchConstraints }, own)
-      await must(ask, `${base}ies`, { metadata: { name: id }, spec: body })
+      await must(sendRaw, `${base}ies`, { metadata: { name: id }, spec: body })
       for (const [i, more] of bindings.entries()) {
         const bound = replaced({ policyName: id, ...binding, ...more }, own)
-        await must(ask, `${base}ybindings`, { metadata: { name: i === 0 ? id : `${id}-${i}` }, spec: bound })
+        await must(sendRaw, `${base}ybindings`, { metadata: { name: i === 0 ? id : `${id}-${i}` }, spec: bound })
       }
     }
   }
-  await make('validating', validating, {}, { validationActions: ['Deny'] })
-  await make('mutating', mutating, { reinvocationPolicy: 'Never' }, {})
+  await create('validating', validating, {}, { validationActions: ['Deny'] })
+  await create('mutating', mutating, { reinvocationPolicy: 'Never' }, {})
   for (const [i, spec] of loose.entries()) {
     const body = replaced({ validationActions: ['Deny'], ...spec }, own)
-    await must(ask, `${GROUP}/validatingadmissionpolicybindings`, {
+    await must(sendRaw, `${GROUP}/validatingadmissionpolicybindings`, {
       metadata: { name: `${own}-loose-${i}` },
       spec: body,
     })
@@ -75,45 +78,45 @@ async function makePolicies(ask: SendRaw, { name, validating, mutating, loose }:
 }
 
 /** Waits for sentinel policies, which are created last and have effects that no other policy has. */
-async function heeded(ask: SendRaw): Promise<void> {
+async function heeded(sendRaw: SendRaw): Promise<void> {
   const match = {
     matchConstraints: { resourceRules: RULES, objectSelector: { matchLabels: { marker: 'true' } } },
   }
   const marker = { metadata: { name: 'zz-marker' } }
-  await must(ask, `${GROUP}/validatingadmissionpolicies`, {
+  await must(sendRaw, `${GROUP}/validatingadmissionpolicies`, {
     ...marker,
     spec: { ...match, validations: [{ expression: 'false' }] },
   })
-  await must(ask, `${GROUP}/validatingadmissionpolicybindings`, {
+  await must(sendRaw, `${GROUP}/validatingadmissionpolicybindings`, {
     ...marker,
     spec: { policyName: 'zz-marker', validationActions: ['Deny'] },
   })
   const expression = 'Object{metadata: Object.metadata{labels: {"seen": "true"}}}'
   const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }]
-  await must(ask, `${GROUP}/mutatingadmissionpolicies`, {
+  await must(sendRaw, `${GROUP}/mutatingadmissionpolicies`, {
     ...marker,
     spec: { ...match, mutations, reinvocationPolicy: 'Never' },
   })
-  await must(ask, `${GROUP}/mutatingadmissionpolicybindings`, { ...marker, spec: { policyName: 'zz-marker' } })
+  await must(sendRaw, `${GROUP}/mutatingadmissionpolicybindings`, { ...marker, spec: { policyName: 'zz-marker' } })
   const trial = { metadata: { name: 'marker', labels: { marker: 'true' } } }
   const path = '/api/v1/namespaces/default/configmaps?dryRun=All'
   await eventually('policies are heeded', async () => {
-    const { code, body } = await send(ask, 'default', { path, body: trial })
+    const { code, body } = await send(sendRaw, 'default', { path, body: trial })
     if (code === 201) return false
     if (!JSON.stringify(body).includes('zz-marker')) throw new Error(JSON.stringify(body))
     return true
   })
   // Mutating ones are read by another loop.
-  await must(ask, '/api/v1/namespaces', { metadata: { name: 'marked' } })
+  await must(sendRaw, '/api/v1/namespaces', { metadata: { name: 'marked' } })
   await new Promise((resolve) => setTimeout(resolve, 2000))
 }
 
-async function must(ask: SendRaw, path: string, body: unknown): Promise<void> {
-  const answer = await send(ask, '', { path, body })
-  if (answer.code !== 201) throw new Error(`${path} ${JSON.stringify(body)}: ${JSON.stringify(answer.body)}`)
+async function must(sendRaw: SendRaw, path: string, body: unknown): Promise<void> {
+  const response = await send(sendRaw, '', { path, body })
+  if (response.code !== 201) throw new Error(`${path} ${JSON.stringify(body)}: ${JSON.stringify(response.body)}`)
 }
 
-async function send(ask: SendRaw, namespace: string, request: Request): Promise<Answer> {
+async function send(sendRaw: SendRaw, namespace: string, request: Request): Promise<StepResult> {
   const { method = 'POST', path = 'configmaps', body, type = 'application/json', user, groups = [] } = request
   const headers: Record<string, string> = { 'content-type': type }
   if (user !== undefined) {
@@ -122,14 +125,16 @@ async function send(ask: SendRaw, namespace: string, request: Request): Promise<
   }
   const url = path.startsWith('/') ? path : `/api/v1/namespaces/$ns/${path}`
   const text = body === undefined ? undefined : JSON.stringify(replaced(body, namespace))
-  const answer = await ask(url.replaceAll('$ns', namespace), {
+  const response = await sendRaw(url.replaceAll('$ns', namespace), {
     method,
     headers,
     ...(text === undefined ? {} : { body: text }),
   })
-  const warnings = [...(answer.headers['warning'] ?? '').matchAll(/299 - "((?:[^"\\]|\\.)*)"/g)].map(([, one]) => one!)
-  const parsed: unknown = JSON.parse(answer.body.toString('utf8'))
-  return { code: answer.status, ...(warnings.length === 0 ? {} : { warnings }), body: stable(parsed) }
+  const warnings = [...(response.headers['warning'] ?? '').matchAll(/299 - "((?:[^"\\]|\\.)*)"/g)].map(
+    ([, one]) => one!,
+  )
+  const parsed: unknown = JSON.parse(response.body.toString('utf8'))
+  return { code: response.status, ...(warnings.length === 0 ? {} : { warnings }), body: stable(parsed) }
 }
 
 /** CSRs for an ordinary user (`$csr`) and for system:masters (`$masters`), and a CA (`$ca`). */

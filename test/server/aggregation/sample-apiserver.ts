@@ -103,12 +103,12 @@ export async function startSampleApiServer({ programs, kubeconfig }: SampleOptio
 function isReady(port: number, ca: string): Promise<boolean> {
   return new Promise((resolve) => {
     const options = { port, host: '127.0.0.1', path: '/livez', ca, servername: 'api.wardle.svc', agent: false }
-    const asked = request(options, (answer) => {
-      answer.resume()
-      resolve(answer.statusCode === 200)
+    const clientRequest = request(options, (respond) => {
+      respond.resume()
+      resolve(respond.statusCode === 200)
     })
-    asked.on('error', () => resolve(false))
-    asked.end()
+    clientRequest.on('error', () => resolve(false))
+    clientRequest.end()
   })
 }
 

@@ -8,29 +8,29 @@ interface Step {
 }
 
 /** kubectl's output and exit code, without the parts that vary between runs. */
-export interface Answer {
+export interface StepResult {
   readonly run: string
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-export const answersFile = new URL('answers.json', import.meta.url)
+export const resultsFile = new URL('answers.json', import.meta.url)
 
-export function readAnswers(): readonly Answer[] {
-  return JSON.parse(readFileSync(answersFile, 'utf8')) as Answer[]
+export function readResults(): readonly StepResult[] {
+  return JSON.parse(readFileSync(resultsFile, 'utf8')) as StepResult[]
 }
 
 /** Runs the steps in order against an API server without controllers. */
-export async function runStory(kubectl: Kubectl): Promise<readonly Answer[]> {
+export async function runStory(kubectl: Kubectl): Promise<readonly StepResult[]> {
   const steps = JSON.parse(readFileSync(new URL('steps.json', import.meta.url), 'utf8')) as Step[]
   await kubectl.run('create serviceaccount default')
-  const answers: Answer[] = []
+  const results: StepResult[] = []
   for (const { run, stdin } of steps) {
     const ran = await kubectl.try(run, { stdin: stdin === undefined ? '' : JSON.stringify(stdin) })
-    answers.push({ run: run.join(' '), code: ran.code, stdout: steady(sorted(ran.stdout)), stderr: steady(ran.stderr) })
+    results.push({ run: run.join(' '), code: ran.code, stdout: steady(sorted(ran.stdout)), stderr: steady(ran.stderr) })
   }
-  return answers
+  return results
 }
 
 /** JSON with the members in one order; other text as it is. */

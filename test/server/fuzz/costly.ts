@@ -24,9 +24,9 @@ const send = (method: string, path: string, value: unknown, headers: Record<stri
 })
 const post = (path: string, value: unknown, headers?: Record<string, string>): Hostile =>
   send('POST', path, value, headers)
-const times = <T>(count: number, make: (n: number) => T): T[] => Array.from({ length: count }, (_, n) => make(n))
-const members = <T>(count: number, make: (n: number) => readonly [string, T]): Record<string, T> =>
-  Object.fromEntries(times(count, make))
+const times = <T>(count: number, build: (n: number) => T): T[] => Array.from({ length: count }, (_, n) => build(n))
+const members = <T>(count: number, build: (n: number) => readonly [string, T]): Record<string, T> =>
+  Object.fromEntries(times(count, build))
 const configMap = (name: string, data: object = {}, labels: object = {}) => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',

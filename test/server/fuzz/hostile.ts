@@ -189,7 +189,7 @@ export const DEFINITION: Buffer = json({
     ],
   },
 })
-const times = <T>(count: number, make: (n: number) => T): T[] => Array.from({ length: count }, (_, n) => make(n))
+const times = <T>(count: number, build: (n: number) => T): T[] => Array.from({ length: count }, (_, n) => build(n))
 const members = (count: number, value = '') => Object.fromEntries(times(count, (n) => [`k${n}`, value]))
 const hugeMap = (name: string, data: object, more: object = {}) => ({
   apiVersion: 'v1',
@@ -217,7 +217,7 @@ const yamlMembers = (name: string, count: number): Buffer =>
   )
 
 /** These requests are too expensive to be picked at random. */
-const inTurn = <T>(i: number, list: readonly T[]): T => list[i % list.length]!
+const cycle = <T>(i: number, list: readonly T[]): T => list[i % list.length]!
 
 /** Families of requests that each take one or two seconds of CPU time. */
 export const huge: ReadonlySet<string> = new Set([
@@ -229,7 +229,7 @@ export const huge: ReadonlySet<string> = new Set([
 ])
 
 export const families: Readonly<Record<string, Family>> = {
-  'huge bodies': (_random, i) => post(...inTurn<() => [string, Buffer, string?]>(i, [
+  'huge bodies': (_random, i) => post(...cycle<() => [string, Buffer, string?]>(i, [
     () => [`${NAMESPACE}/configmaps?${dry(i)}`, json(hugeMap(`h${i}`, members(100_000)))],
     () => [`${NAMESPACE}/configmaps?${dry(i)}`, json(hugeMap(`h${i}`, {}, members(120_000)))],
     () => [`${NAMESPACE}/configmaps?${dry(i)}`, Buffer.from(JSON.stringify(hugeMap(`h${i}`, members(100_000))).replaceAll(/"k\d{2}(\d+)"/g, '"k$1"'))],
@@ -242,8 +242,8 @@ export const families: Readonly<Record<string, Family>> = {
     () => [`${NAMESPACE}/pods?${dry(i)}`, json({ ...pod(`h${i}`), spec: { containers: [{ name: 'c', image: 'i', env: times(60_000, (n) => ({ name: `A${n}` })) }] } })],
     () => [`${NAMESPACE}/configmaps?${dry(i)}`, json({ ...hugeMap(`h${i}`, {}), metadata: { name: `h${i}`, managedFields: [{ manager: 'x', operation: 'Update', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:data': Object.fromEntries(times(100_000, (n) => [`f:k${n}`, {}])) } }] } })],
   ])()),
-  'huge custom resources': (_random, i) => post(`${BIGS}?${dry(i)}`, json(big(`h${i}`, inTurn(i, FIELDS)()))),
-  'huge patches': (_random, i) => inTurn<() => Hostile>(i, [
+  'huge custom resources': (_random, i) => post(`${BIGS}?${dry(i)}`, json(big(`h${i}`, cycle(i, FIELDS)()))),
+  'huge patches': (_random, i) => cycle<() => Hostile>(i, [
     () => patch(`${HUGE_MAP}?${dry(i)}`, 'json-patch+json', json([{ op: 'add', path: '/data/z', value: `${i}` }])),
     () => patch(`${HUGE_MAP}?${dry(i)}`, 'json-patch+json', json(times(10_000, (n) => ({ op: 'add', path: `/data/z${n}`, value: `${i}` })))),
     () => patch(`${HUGE_MAP}?${dry(i)}`, 'merge-patch+json', json({ data: members(60_000, `${i}`) })),
@@ -257,7 +257,7 @@ export const families: Readonly<Record<string, Family>> = {
     () => patch(`${BIGS}/huge/status?${dry(i)}`, 'merge-patch+json', json({ status: members(60_000) })),
     () => ({ method: 'DELETE', path: `${HUGE_MAP}?dryRun=All` }),
   ])(),
-  'huge applies': (_random, i) => inTurn<() => Hostile>(i, [
+  'huge applies': (_random, i) => cycle<() => Hostile>(i, [
     () => patch(`${HUGE_MAP}?fieldManager=f&force=true&${dry(i)}`, 'apply-patch+yaml', json(hugeMap('huge', members(60_000, `${i}`)))),
     () => patch(`${HUGE_MAP}?fieldManager=g&${dry(i)}`, 'apply-patch+yaml', json(hugeMap('huge', members(60_000, `${i}`)))),
     () => patch(`${HUGE_MAP}?fieldManager=f&force=true&${dry(i)}`, 'apply-patch+yaml', yamlMembers('huge', 60_000)),

@@ -65,7 +65,7 @@ setInterval(() => {
   at = until
 }, TICK)
 
-async function tell(): Promise<void> {
+async function report(): Promise<void> {
   // Garbage collections are reported one event-loop tick later.
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
   const found = longest()
@@ -73,13 +73,13 @@ async function tell(): Promise<void> {
   shrinkDecoded()
   ;(globalThis as { gc?: () => void }).gc?.()
   const { heapUsed, external } = process.memoryUsage()
-  const answer = { longest: found, memory: (heapUsed + external) / 2 ** 20, failures: failures.splice(0) }
+  const response = { longest: found, memory: (heapUsed + external) / 2 ** 20, failures: failures.splice(0) }
   steps = []
   collections = []
   // The collection above is not the clients' doing.
   before = process.threadCpuUsage()
   at = performance.now()
-  process.send!(answer)
+  process.send!(response)
 }
-process.on('message', () => void tell())
+process.on('message', () => void report())
 process.on('disconnect', () => process.exit(0))

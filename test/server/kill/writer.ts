@@ -75,16 +75,16 @@ export async function write(
   done: (acknowledged: Acknowledged) => void,
 ): Promise<void> {
   for (let step = 0; ; step++) {
-    let answer: Answer
+    let response: Answer
     try {
-      answer = await send(session, writer, step)
+      response = await send(session, writer, step)
     } catch {
       return
     }
     // A stream that is cut ends without an error, and without all of its body.
-    const object = parsed(answer.text)
-    if (answer.status === 0 || object === undefined) return
-    if (answer.status >= 300) throw new Error(`${actOf(step)} of ${writer.name}: ${answer.status} ${answer.text}`)
+    const object = parsed(response.text)
+    if (response.status === 0 || object === undefined) return
+    if (response.status >= 300) throw new Error(`${actOf(step)} of ${writer.name}: ${response.status} ${response.text}`)
     done({ step, revision: Number(object.metadata?.resourceVersion ?? 0) })
   }
 }

@@ -315,10 +315,10 @@ export interface MetricsResult {
 export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Promise<MetricsResult> {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
   const admin = new Pool(server, { connections: 1, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
-  const nobody = new Pool(server, { connections: 1, connect: { ca: ca! } })
+  const anonymous = new Pool(server, { connections: 1, connect: { ca: ca! } })
   const send = async ({ line, body, headers }: Request) => {
     const [method, path] = line.split(' ') as ['GET', string]
-    const answer = await (headers?.['authorization'] === undefined ? admin : nobody).request({
+    const response = await (headers?.['authorization'] === undefined ? admin : anonymous).request({
       method,
       path,
       headers: {
@@ -328,7 +328,7 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
       },
       ...(body !== undefined && { body: JSON.stringify(body) }),
     })
-    return { code: answer.statusCode, text: await answer.body.text() }
+    return { code: response.statusCode, text: await response.body.text() }
   }
   const read = async () => readExposition((await send({ line: 'GET /metrics' })).text)
   try {
@@ -342,8 +342,8 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
     let before = readings[2]
     for (const request of REQUESTS) {
       const { authorization } = request.headers ?? {}
-      const shown = authorization === undefined ? {} : { authorization: authorization.replace('TOKEN', token) }
-      const { code } = await send({ ...request, headers: { ...request.headers, ...shown } })
+      const credentials = authorization === undefined ? {} : { authorization: authorization.replace('TOKEN', token) }
+      const { code } = await send({ ...request, headers: { ...request.headers, ...credentials } })
       // Some metrics are recorded after the response.
       await sleep(20)
       const after = await read()
@@ -352,7 +352,7 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
     }
     return { families: before, counted }
   } finally {
-    await Promise.all([admin.destroy(), nobody.destroy()])
+    await Promise.all([admin.destroy(), anonymous.destroy()])
   }
 }
 
@@ -360,7 +360,7 @@ async function prepare(
   send: (request: Request) => Promise<{ code: number; text: string }>,
   hooks: WebhookServer,
 ): Promise<string> {
-  const make = async (path: string, body: unknown): Promise<string> => {
+  const create = async (path: string, body: unknown): Promise<string> => {
     const { code, text } = await send({ line: `POST ${path}`, body })
     if (code !== 201) throw new Error(`${path}: ${code} ${text}`)
     return text
@@ -370,15 +370,17 @@ async function prepare(
     kind: 'Namespace',
     metadata: { name, labels },
   })
-  await make('/api/v1/namespaces', namespace('metrics', {}))
-  await make('/api/v1/namespaces', namespace('secure', { 'pod-security.kubernetes.io/enforce': 'baseline' }))
+  await create('/api/v1/namespaces', namespace('metrics', {}))
+  await create('/api/v1/namespaces', namespace('secure', { 'pod-security.kubernetes.io/enforce': 'baseline' }))
   for (const at of [NS, '/api/v1/namespaces/secure'])
-    await make(`${at}/serviceaccounts`, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } })
+    await create(`${at}/serviceaccounts`, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } })
   for (const crd of [definition, gadgets(hooks)])
-    await make('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd)
+    await create('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd)
   for (const object of [...POLICIES, ...configurations(hooks)] as { kind: string }[])
-    await make(collection(object.kind), object)
-  const asked = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} }
-  const made = JSON.parse(await make(`${NS}/serviceaccounts/default/token`, asked)) as { status: { token: string } }
-  return made.status.token
+    await create(collection(object.kind), object)
+  const tokenRequest = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} }
+  const created = JSON.parse(await create(`${NS}/serviceaccounts/default/token`, tokenRequest)) as {
+    status: { token: string }
+  }
+  return created.status.token
 }

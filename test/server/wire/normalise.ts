@@ -28,14 +28,14 @@ export interface NormalisedResponse {
 }
 
 /** `head`: without the body; `pretty`: with its blanks. */
-export function normaliseResponse(answered: RawResponse, head: boolean, pretty: boolean): NormalisedResponse {
+export function normaliseResponse(response: RawResponse, head: boolean, pretty: boolean): NormalisedResponse {
   const headers: Record<string, string> = {}
-  for (const name of COMPARED) if (answered.headers[name] !== undefined) headers[name] = answered.headers[name]
-  for (const name of PRESENT) if (answered.headers[name] !== undefined) headers[name] = 'present'
-  if (head) return { status: answered.status, headers, body: '' }
+  for (const name of COMPARED) if (response.headers[name] !== undefined) headers[name] = response.headers[name]
+  for (const name of PRESENT) if (response.headers[name] !== undefined) headers[name] = 'present'
+  if (head) return { status: response.status, headers, body: '' }
   const type = headers['content-type'] ?? ''
-  if (type.includes('protobuf')) return { status: answered.status, headers, body: binary(answered.body) }
-  let body = answered.body.toString()
+  if (type.includes('protobuf')) return { status: response.status, headers, body: binary(response.body) }
+  let body = response.body.toString()
   // Member order is ignored unless pretty output was requested. Upstream's whitespace in errors is arbitrary.
   if (type.includes('yaml')) body = sorted(JSON.stringify(load(body)))
   else if (type.includes('json') && (!pretty || /^\{\s*"kind": ?"Status"/.test(body))) {
@@ -47,7 +47,7 @@ export function normaliseResponse(answered: RawResponse, head: boolean, pretty: 
       .filter((line) => !line.endsWith('"type":"BOOKMARK"}') || line.includes('initial-events-end'))
       .join('\n')
   }
-  return { status: answered.status, headers, body: text(body) }
+  return { status: response.status, headers, body: text(body) }
 }
 
 function sorted(line: string): string {

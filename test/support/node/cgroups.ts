@@ -10,7 +10,7 @@ export interface Hierarchies {
   /** Where they are mounted. */
   readonly dirs: readonly string[]
   /** A v2 hierarchy mounted alongside v1. It has no controllers, but runc creates cgroups in it too. */
-  readonly beside: readonly string[]
+  readonly others: readonly string[]
 }
 
 /** Finds a machine's effective cgroup hierarchies. Mounted v1 hierarchies own their controllers. */
@@ -22,8 +22,8 @@ export function parseHierarchies(mountinfo: string): Hierarchies {
     if (type === 'cgroup' || type === 'cgroup2') found[type].add(before!.split(' ')[4]!)
   }
   return found.cgroup.size > 0
-    ? { version: 1, dirs: [...found.cgroup], beside: [...found.cgroup2] }
-    : { version: 2, dirs: [...found.cgroup2], beside: [] }
+    ? { version: 1, dirs: [...found.cgroup], others: [...found.cgroup2] }
+    : { version: 2, dirs: [...found.cgroup2], others: [] }
 }
 
 function hierarchies(): Hierarchies {
@@ -64,8 +64,8 @@ function delegate(dir: string): void {
 
 /** Removes the cgroups recursively once their processes have exited. */
 export async function removeCgroups(name: string): Promise<void> {
-  const { dirs, beside } = hierarchies()
-  for (const dir of [...dirs, ...beside]) await remove(join(dir, name))
+  const { dirs, others } = hierarchies()
+  for (const dir of [...dirs, ...others]) await remove(join(dir, name))
 }
 
 async function remove(dir: string): Promise<void> {

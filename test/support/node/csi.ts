@@ -13,8 +13,8 @@ const DEFINITIONS = 'github.com/kubernetes-csi/external-snapshotter/client/v8'
 const module = join(import.meta.dirname, '../../../tools/csi')
 
 /** The driver's sidecars. */
-const BESIDE = ['csi-provisioner', 'csi-resizer', 'csi-snapshotter'] as const
-const PROGRAMS = ['csi-driver', 'snapshot-controller', ...BESIDE] as const
+const SIDECARS = ['csi-provisioner', 'csi-resizer', 'csi-snapshotter'] as const
+const PROGRAMS = ['csi-driver', 'snapshot-controller', ...SIDECARS] as const
 
 /** Whether its programs can be had. */
 export const hasCsi = (): boolean => PROGRAMS.every((name) => goProgram(name) !== undefined)
@@ -58,7 +58,7 @@ export async function startCsi(node: RealNode): Promise<string> {
   const own = ['--registry', join(registry, `${DRIVER}.sock`), '--node', node.name, '--dir', dir]
   start('csi-driver', '--endpoint', socket, ...own)
   start('snapshot-controller', kubeconfig)
-  for (const name of BESIDE) start(name, kubeconfig, `--csi-address=${socket}`)
+  for (const name of SIDECARS) start(name, kubeconfig, `--csi-address=${socket}`)
   await node.run('kubectl', ['create', '-f', '-'], {
     input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
   })

@@ -108,7 +108,7 @@ function rulesLayer(): Layer {
 }
 
 /** Returns the path of an archive, and builds it if it is not cached. */
-export function archiveOf({ name, module, programs, images: make }: Recipe): string {
+export function archiveOf({ name, module, programs, images: build }: Recipe): string {
   const hash = createHash('sha256')
   const sources = ['images.ts', 'archive.ts', '../../../scripts/image/tar.ts']
   for (const file of [module, ...sources.map((one) => join(import.meta.dirname, one))]) hash.update(readFileSync(file))
@@ -117,18 +117,18 @@ export function archiveOf({ name, module, programs, images: make }: Recipe): str
     hash.update(`${file} ${size} ${mtimeMs}\n`)
   }
   const cache = join(cacheDir(), 'images')
-  const made = join(cache, `${name}-${hash.digest('hex').slice(0, 16)}.tar`)
-  if (existsSync(made)) return made
+  const imagePath = join(cache, `${name}-${hash.digest('hex').slice(0, 16)}.tar`)
+  if (existsSync(imagePath)) return imagePath
   mkdirSync(cache, { recursive: true })
   const partial = join(cache, `.${name}.${process.pid}`)
   const out = openSync(partial, 'w')
-  for (const part of archive(make())) writeFileSync(out, part)
+  for (const part of archive(build())) writeFileSync(out, part)
   closeSync(out)
   // Other checkouts may still use older archives, so keep those for a while.
   for (const old of globSync(`${name}-*.tar`, { cwd: cache }))
     if (Date.now() - statSync(join(cache, old)).mtimeMs > DAY) rmSync(join(cache, old), { force: true })
-  renameSync(partial, made)
-  return made
+  renameSync(partial, imagePath)
+  return imagePath
 }
 
 const DAY = 24 * 3600 * 1000

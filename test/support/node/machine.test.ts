@@ -38,12 +38,12 @@ test('nothing is left of machines whose owner is killed', { skip }, async () => 
     owner.stdout.once('data', resolve)
     owner.once('exit', () => reject(new Error('the owner has ended')))
   })
-  const { made, pid } = JSON.parse(line.toString()) as { made: { name: string; dir: string }[]; pid: number }
-  for (const { name } of made) assert.notEqual(cgroupsOf(name).length, 0)
+  const { made: created, pid } = JSON.parse(line.toString()) as { made: { name: string; dir: string }[]; pid: number }
+  for (const { name } of created) assert.notEqual(cgroupsOf(name).length, 0)
   await eventually('it is what it becomes', () => programOf(pid) === 'sleep')
   owner.kill('SIGKILL')
   const gone = ({ name, dir }: { name: string; dir: string }) => !existsSync(dir) && cgroupsOf(name).length === 0
-  await eventually('all is gone', () => made.every(gone) && !existsSync(`/proc/${pid}`))
+  await eventually('all is gone', () => created.every(gone) && !existsSync(`/proc/${pid}`))
 })
 
 test('what a machine mounts and sets is not seen outside', { skip }, async () => {
@@ -67,8 +67,8 @@ test('two machines reach each other, and nothing else', { skip }, async () => {
   const server = first.spawn(process.execPath, ['--eval', listen], { stdio: ['ignore', 'pipe', 'inherit'] })
   await new Promise((resolve) => server.stdout!.once('data', resolve))
   for (const { nodes } of Object.values(NETWORK)) {
-    const ask = `require('node:net').connect(1234, '${nodes[0].address}').pipe(process.stdout)`
-    assert.equal(await second.run(process.execPath, ['--eval', ask]), 'here')
+    const connectScript = `require('node:net').connect(1234, '${nodes[0].address}').pipe(process.stdout)`
+    assert.equal(await second.run(process.execPath, ['--eval', connectScript]), 'here')
   }
   for (const machine of [first, second]) {
     const links = (await machine.run('ip', ['-oneline', 'link'])).matchAll(/^\d+: ([^:@]+)/gm)

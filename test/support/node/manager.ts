@@ -35,8 +35,8 @@ export async function adminKubeconfig(node: RealNode, name: string): Promise<str
   const secret = await get(`secret/${name}-kubeconfig`, '{.data.kubeconfig}')
   const given = parseKubeconfig(Buffer.from(secret, 'base64').toString())
   const { hostname, port } = new URL(given.server)
-  const door = await node.open(await get(`service/${name}`, '{.spec.clusterIP}'), Number(port || 443))
-  return formatKubeconfig(name, { ...given, server: `https://127.0.0.1:${door}`, tlsServerName: hostname })
+  const forwarder = await node.open(await get(`service/${name}`, '{.spec.clusterIP}'), Number(port || 443))
+  return formatKubeconfig(name, { ...given, server: `https://127.0.0.1:${forwarder}`, tlsServerName: hostname })
 }
 
 /** kubectl on this machine for a virtual cluster's admin. */

@@ -74,7 +74,7 @@ interface Parts {
   readonly runtime: ContainerRuntime
   /** Both nodes have these of the first. */
   readonly plane: Plane
-  readonly door: PortForwarder
+  readonly forwarder: PortForwarder
   readonly position: Position
 }
 
@@ -124,11 +124,11 @@ export class RealNode implements AsyncDisposable {
     await bringUp(machine, families)
     if (addOns) await machine.ownFolders()
     const processes = new Processes(machine)
-    const door = new PortForwarder(machine)
+    const forwarder = new PortForwarder(machine)
     const site = {
       launcher: machine,
       dir: machine.dir,
-      open: (port: number) => door.open(address, port, port),
+      open: (port: number) => forwarder.open(address, port, port),
       address,
       services: ranges('services'),
       service: kubernetes,
@@ -139,7 +139,7 @@ export class RealNode implements AsyncDisposable {
       options.controlPlane?.(site) ??
         startControlPlane({ programs: kubernetesDir(), apiserver, frontProxy: true, site }),
     ])
-    const node = new RealNode(options, { machine, processes, runtime, plane, door, position: 0 })
+    const node = new RealNode(options, { machine, processes, runtime, plane, forwarder, position: 0 })
     await node.#register()
     if (!addOns) await node.run('kubectl', ['create', '-f', '-'], { input: JSON.stringify(dnsObjects(dns)) })
     await node.#wait('--for=condition=Available', '--namespace=kube-system', 'deployment/coredns')
@@ -154,7 +154,7 @@ export class RealNode implements AsyncDisposable {
    * @throws Error if a second node already exists
    */
   async join(name = 'node-2', other?: Plane, kubeadm?: string): Promise<RealNode> {
-    const { machine: first, door, position } = this.#parts
+    const { machine: first, forwarder, position } = this.#parts
     const plane = other ?? this.#parts.plane
     if (position !== 0 || this.#second !== undefined) throw new Error('a cluster has two nodes at most')
     const { addOns = other !== undefined } = this.#options
@@ -168,7 +168,7 @@ export class RealNode implements AsyncDisposable {
       if (addOns) await machine.ownFolders()
       const processes = new Processes(machine)
       const runtime = await startRuntime(machine, processes, options, 1)
-      const node = new RealNode(options, { machine, processes, runtime, plane, door, position: 1 })
+      const node = new RealNode(options, { machine, processes, runtime, plane, forwarder, position: 1 })
       await node.#register(kubeadm)
       await node.#wait('--for=condition=Ready', `node/${name}`)
       return node
@@ -307,7 +307,7 @@ export class RealNode implements AsyncDisposable {
 
   /** Forwards a local loopback port to an address on the node, and returns the port. */
   open(host: string, port: number): Promise<number> {
-    return this.#parts.door.open(host, port)
+    return this.#parts.forwarder.open(host, port)
   }
 
   /** Takes the images of an archive (of OCI or Docker). */

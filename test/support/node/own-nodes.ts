@@ -37,7 +37,7 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
       return readFileSync(log, 'utf8').includes(`${name} is ready`)
     })
   }
-  const askOf = async (kubeconfig: string, program: string, ...words: readonly string[]): Promise<string> => {
+  const runAgainst = async (kubeconfig: string, program: string, ...words: readonly string[]): Promise<string> => {
     const given = [...words, '--kubeconfig', kubeconfig]
     const child = site.launcher.spawn(program, given, { stdio: ['ignore', 'pipe', 'pipe'] })
     const ended = new Promise((resolve) => child.once('exit', resolve))
@@ -45,31 +45,31 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
     if ((await ended) !== 0) throw new Error(`${program} ${words.join(' ')} failed:\n${errors}`)
     return output
   }
-  const ask = (program: string, ...words: readonly string[]) => askOf(host, program, ...words)
-  const tenantry = (...words: readonly string[]) => ask(process.execPath, bin, ...words)
+  const runWith = (program: string, ...words: readonly string[]) => runAgainst(host, program, ...words)
+  const tenantry = (...words: readonly string[]) => runWith(process.execPath, bin, ...words)
   await run('cluster', '--nodes', '0', '--data-dir', join(site.dir, 'host'), '--write-kubeconfig', host)
   const { address } = site
   // The node is on the manager's own machine, which tenants do not reach else.
-  const reach = ['--address', address, '--allow-calls', `${address}/32`]
-  await run('manager', '--kubeconfig', host, '--data-dir', join(site.dir, 'manager'), ...reach)
+  const egressFlags = ['--address', address, '--allow-calls', `${address}/32`]
+  await run('manager', '--kubeconfig', host, '--data-dir', join(site.dir, 'manager'), ...egressFlags)
   const port = await nodePort(site)
   const expose = `expose.nodePort.port=${port},expose.nodePort.host=${address}`
   await tenantry('create', 'team-a', '--set', `nodes=own,${expose}`, '--engine', engine, '--timeout', '600')
   // Replaces the host's own nodes, whose port routes to the manager.
   const slices = ['get', 'endpointslices', '--namespace=tenantry', '--output=jsonpath={.items[*].ports[*].port}']
-  const listens = await ask(join(kubernetesDir(), 'kubectl'), ...slices)
-  const lead = `require('node:net').createServer((from) => {
+  const listens = await runWith(join(kubernetesDir(), 'kubectl'), ...slices)
+  const forwardScript = `require('node:net').createServer((from) => {
     const to = require('node:net').connect(${Number(listens)}, '${address}')
     from.on('error', () => to.destroy()).pipe(to).on('error', () => from.destroy()).pipe(from)
   }).listen(${port}, '${address}')`
-  processes.start('node-port', process.execPath, ['--eval', lead], join(site.dir, 'node-port.log'))
+  processes.start('node-port', process.execPath, ['--eval', forwardScript], join(site.dir, 'node-port.log'))
   const given = parseKubeconfig(await tenantry('connect', 'team-a', '--print'))
   const bootstrap = await tenantry('node-token', 'team-a', '--output', 'kubeconfig')
   const admin = join(site.dir, 'team-a.kubeconfig')
   writeFileSync(admin, formatKubeconfig('team-a', given), { mode: 0o600 })
   const patch = JSON.stringify({ data: { 'config.conf': JSON.stringify(proxySettings) } })
   const there = ['--namespace=kube-system', 'patch', 'configmap', 'kube-proxy', '--patch', patch]
-  await askOf(admin, join(kubernetesDir(), 'kubectl'), ...there)
+  await runAgainst(admin, join(kubernetesDir(), 'kubectl'), ...there)
   return {
     tenantry,
     kubeconfig: formatKubeconfig('team-a', {

@@ -63,15 +63,18 @@ export async function pair(kubectl: Kubectl): Promise<string[]> {
     [one, other],
     [other, one],
   ] as const) {
-    const ask = async (host: string): Promise<string> => {
+    const fetchFrom = async (host: string): Promise<string> => {
       const words = `exec ${from.metadata.name} -- curl --silent --fail --max-time 5 http://${host}:8080/hostname`
       return (await kubectl.run(words)).trim()
     }
     const where = `from ${from.spec.nodeName} to ${to.spec.nodeName}`
-    await eventually(`a way ${where}`, async () => (await ask(to.status.podIP)) === to.metadata.name)
-    const answered = new Set<string>()
-    await eventually(`a way ${where} through the Service`, async () => answered.add(await ask('pair')).size === 2)
-    assert.deepEqual(answered, new Set([one.metadata.name, other.metadata.name]))
+    await eventually(`a way ${where}`, async () => (await fetchFrom(to.status.podIP)) === to.metadata.name)
+    const responders = new Set<string>()
+    await eventually(
+      `a way ${where} through the Service`,
+      async () => responders.add(await fetchFrom('pair')).size === 2,
+    )
+    assert.deepEqual(responders, new Set([one.metadata.name, other.metadata.name]))
   }
   return [one.spec.nodeName, other.spec.nodeName].toSorted()
 }

@@ -28,8 +28,8 @@ const tags = new Map(
 )
 
 createServer((request, response) => {
-  const [, name, kind, asked] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/?]+)/.exec(request.url ?? '') ?? []
-  const digest = asked?.includes(':') === true ? asked : tags.get(`${name}:${asked}`)
+  const [, name, kind, reference] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/?]+)/.exec(request.url ?? '') ?? []
+  const digest = reference?.includes(':') === true ? reference : tags.get(`${name}:${reference}`)
   const found = files.get(`blobs/${digest?.replace(':', '/')}`)
   if (found === undefined) {
     response.writeHead(/^\/v2\/?$/.test(request.url ?? '') ? 200 : 404).end()

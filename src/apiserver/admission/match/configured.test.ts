@@ -9,11 +9,11 @@ type Stored = Record<string, readonly KubeObject[]>
 const named = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'K', metadata: { name } })
 
 /** A cluster that serves the current content of `stored` and records its lookups. */
-function cluster(stored: Stored, asked: string[] = []): ClusterState {
+function cluster(stored: Stored, listed: string[] = []): ClusterState {
   const state: Pick<ClusterState, 'hasGroupObjects' | 'list'> = {
     hasGroupObjects: (group) => group === ADMISSION_GROUP && Object.values(stored).some((list) => list.length > 0),
     list: (group, resource) => {
-      asked.push(`${group}/${resource}`)
+      listed.push(`${group}/${resource}`)
       return [...(stored[resource] ?? [])]
     },
   }
@@ -47,11 +47,11 @@ test('StoredConfigurations rebuilds only when an object is added, removed or cha
 
 test('StoredConfigurations builds and reads nothing more when one resource is empty', () => {
   const source = new StoredConfigurations(['as', 'bs'], names)
-  const asked: string[] = []
-  assert.deepEqual(source.read(cluster({}, asked)), [])
-  assert.deepEqual(asked, [])
-  assert.deepEqual(source.read(cluster({ bs: [named('b')] }, asked)), [])
-  assert.deepEqual(asked, [`${ADMISSION_GROUP}/as`])
+  const listed: string[] = []
+  assert.deepEqual(source.read(cluster({}, listed)), [])
+  assert.deepEqual(listed, [])
+  assert.deepEqual(source.read(cluster({ bs: [named('b')] }, listed)), [])
+  assert.deepEqual(listed, [`${ADMISSION_GROUP}/as`])
 })
 
 test('clusters share nothing', () => {

@@ -9,7 +9,7 @@ type Lists = readonly (readonly KubeObject[])[]
 
 interface Known<T> {
   readonly lists: Lists
-  readonly made: readonly T[]
+  readonly built: readonly T[]
 }
 
 const NONE: readonly never[] = []
@@ -21,16 +21,16 @@ const NONE: readonly never[] = []
  */
 export class StoredConfigurations<T> {
   readonly #resources: readonly string[]
-  readonly #make: (...lists: Lists) => readonly T[]
+  readonly #build: (...lists: Lists) => readonly T[]
   readonly #known = new WeakMap<ClusterState, Known<T>>()
 
   /**
-   * `resources`: their names (`validatingadmissionpolicies`), starting with the one that is most often empty; `make`
+   * `resources`: their names (`validatingadmissionpolicies`), starting with the one that is most often empty; `build`
    * gets a list of each, by name, and only when none is empty.
    */
-  constructor(resources: readonly string[], make: (...lists: Lists) => readonly T[]) {
+  constructor(resources: readonly string[], build: (...lists: Lists) => readonly T[]) {
     this.#resources = resources
-    this.#make = make
+    this.#build = build
   }
 
   read(state: ClusterState): readonly T[] {
@@ -42,10 +42,10 @@ export class StoredConfigurations<T> {
       lists.push(list)
     }
     const known = this.#known.get(state)
-    if (known !== undefined && lists.every((list, i) => sameObjects(list, known.lists[i]!))) return known.made
-    const made = this.#make(...lists)
-    this.#known.set(state, { lists, made })
-    return made
+    if (known !== undefined && lists.every((list, i) => sameObjects(list, known.lists[i]!))) return known.built
+    const built = this.#build(...lists)
+    this.#known.set(state, { lists, built })
+    return built
   }
 }
 

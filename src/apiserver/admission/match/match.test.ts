@@ -38,38 +38,38 @@ const pods = (view: RequestView | undefined, text: string, more?: Partial<Rule>)
   matched(view, { resourceRules: [rule(text, more)] }) !== undefined
 
 test('rules: operations, groups, versions, resources with their parts, scopes and names', async () => {
-  const [made, status, namespace] = await seenBy(async (cluster) => {
+  const [created, status, namespace] = await seenBy(async (cluster) => {
     await cluster.create('v1/pods', pod('a'))
     await cluster.api.patch(call, cluster.target('v1/pods', 'default', 'a', 'status'), 'merge', {
       status: { phase: 'Running' },
     })
     await cluster.create('v1/namespaces', { metadata: { name: 'n' } })
   })
-  assert.ok(pods(made, 'CREATE core v1 pods'))
-  assert.ok(pods(made, '* * * *'))
-  assert.ok(pods(made, '* * * */*'))
-  assert.ok(!pods(made, 'UPDATE core v1 pods'))
-  assert.ok(!pods(made, 'CREATE apps v1 pods'))
-  assert.ok(!pods(made, 'CREATE core v2 pods'))
-  assert.ok(!pods(made, 'CREATE core v1 pods/status'))
-  assert.ok(pods(made, 'CREATE core v1 pods/*'))
+  assert.ok(pods(created, 'CREATE core v1 pods'))
+  assert.ok(pods(created, '* * * *'))
+  assert.ok(pods(created, '* * * */*'))
+  assert.ok(!pods(created, 'UPDATE core v1 pods'))
+  assert.ok(!pods(created, 'CREATE apps v1 pods'))
+  assert.ok(!pods(created, 'CREATE core v2 pods'))
+  assert.ok(!pods(created, 'CREATE core v1 pods/status'))
+  assert.ok(pods(created, 'CREATE core v1 pods/*'))
   assert.ok(!pods(status, 'UPDATE core v1 pods'))
   assert.ok(!pods(status, 'UPDATE core v1 *'))
   assert.ok(pods(status, 'UPDATE core v1 */status'))
   assert.ok(pods(status, 'UPDATE core v1 pods/*'))
-  assert.ok(pods(made, '* * * *', { scope: 'Namespaced' }))
-  assert.ok(!pods(made, '* * * *', { scope: 'Cluster' }))
+  assert.ok(pods(created, '* * * *', { scope: 'Namespaced' }))
+  assert.ok(!pods(created, '* * * *', { scope: 'Cluster' }))
   assert.ok(pods(namespace, '* * * *', { scope: 'Cluster' }))
   assert.ok(!pods(namespace, '* * * *', { scope: 'Namespaced' }))
-  assert.ok(pods(made, '* * * *', { resourceNames: ['b', 'a'] }))
-  assert.ok(!pods(made, '* * * *', { resourceNames: ['b'] }))
-  assert.equal(matched(made, {}), '/v1 pods')
-  assert.equal(matched(made, { excludeResourceRules: [rule('* core * pods')] }), undefined)
+  assert.ok(pods(created, '* * * *', { resourceNames: ['b', 'a'] }))
+  assert.ok(!pods(created, '* * * *', { resourceNames: ['b'] }))
+  assert.equal(matched(created, {}), '/v1 pods')
+  assert.equal(matched(created, { excludeResourceRules: [rule('* core * pods')] }), undefined)
   assert.equal(namespace!.namespace, 'n')
 })
 
 test('equivalents: another version of the same objects, unless the match is to be exact', async () => {
-  const [made] = await seenBy((cluster) =>
+  const [created] = await seenBy((cluster) =>
     cluster.create('autoscaling/v1/horizontalpodautoscalers', {
       metadata: { name: 'a', namespace: 'default' },
       spec: {
@@ -80,14 +80,14 @@ test('equivalents: another version of the same objects, unless the match is to b
     }),
   )
   const v2 = { resourceRules: [rule('CREATE autoscaling v2 horizontalpodautoscalers')] }
-  assert.equal(matched(made, v2), 'autoscaling/v2 horizontalpodautoscalers')
-  assert.equal(matched(made, { ...v2, matchPolicy: 'Exact' }), undefined)
+  assert.equal(matched(created, v2), 'autoscaling/v2 horizontalpodautoscalers')
+  assert.equal(matched(created, { ...v2, matchPolicy: 'Exact' }), undefined)
   const both = [...v2.resourceRules, rule('* autoscaling v1 *')]
-  assert.equal(matched(made, { resourceRules: both }), 'autoscaling/v1 horizontalpodautoscalers')
-  const own = made!.in(made!.requested)
+  assert.equal(matched(created, { resourceRules: both }), 'autoscaling/v1 horizontalpodautoscalers')
+  const own = created!.in(created!.requested)
   assert.equal(own.kind.version, 'v1')
   assert.equal(own.object!['spec'].targetCPUUtilizationPercentage, 7)
-  const other = made!.in(matchResources(any(v2), made!)!)
+  const other = created!.in(matchResources(any(v2), created!)!)
   assert.equal(other.object!['spec'].metrics[0].resource.target.averageUtilization, 7)
   assert.equal(other.old, null)
 })
@@ -96,7 +96,7 @@ test('selectors: of the namespace as it is, of a namespace as it is written, of 
   const labelled = (name: string, labels: Record<string, string>): KubeObject => ({
     metadata: { name, namespace: 'n', labels },
   })
-  const [space, made, changed, gone, role] = await seenBy(async (cluster) => {
+  const [space, created, changed, gone, role] = await seenBy(async (cluster) => {
     await cluster.create('v1/namespaces', { metadata: { name: 'n', labels: { tier: 'gold' } } })
     await cluster.create('v1/configmaps', labelled('a', { app: 'x' }))
     await cluster.api.update(
@@ -109,18 +109,18 @@ test('selectors: of the namespace as it is, of a namespace as it is written, of 
   })
   const gold = { namespaceSelector: { matchLabels: { tier: 'gold' } } }
   const silver = { namespaceSelector: { matchLabels: { tier: 'silver' } } }
-  for (const view of [space, made, changed, gone]) {
+  for (const view of [space, created, changed, gone]) {
     assert.ok(matched(view, gold))
     assert.equal(matched(view, silver), undefined)
   }
   assert.ok(matched(role, silver), 'cluster-wide objects have no namespace to ask')
   const app = (value: string) => ({ objectSelector: { matchLabels: { app: value } } })
   assert.deepEqual(
-    [made, changed, gone].map((view) => matched(view, app('x')) !== undefined),
+    [created, changed, gone].map((view) => matched(view, app('x')) !== undefined),
     [true, true, false],
   )
   assert.deepEqual(
-    [made, changed, gone].map((view) => matched(view, app('y')) !== undefined),
+    [created, changed, gone].map((view) => matched(view, app('y')) !== undefined),
     [false, true, true],
   )
   assert.equal(gone!.in(gone!.requested).object, null)

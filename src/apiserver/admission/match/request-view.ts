@@ -54,7 +54,7 @@ export class RequestView {
     let view = versions.get(served)
     if (view === undefined) {
       const { object, old } = this.request
-      const show = (from: KubeObject): KubeObject => shown(from, served, this)
+      const show = (from: KubeObject): KubeObject => convertForView(from, served, this)
       view = {
         kind: kindOf(served, this.subresource),
         object: this.operation === 'DELETE' ? null : show(object),
@@ -84,9 +84,9 @@ export class RequestView {
       this.operation === 'DELETE' ? undefined : object,
       this.operation === 'CREATE' ? undefined : old,
     ] as const
-    const [made, before] = await outside(call, Promise.all(from.map((one) => inVersion(one, custom, version))))
+    const [converted, before] = await outside(call, Promise.all(from.map((one) => inVersion(one, custom, version))))
     const kind = kindOf(served, this.subresource)
-    ;(this.#versions ??= new Map()).set(served, { kind, object: made ?? null, old: before ?? null })
+    ;(this.#versions ??= new Map()).set(served, { kind, object: converted ?? null, old: before ?? null })
   }
 
   /** Discards the cached views after the request's object has changed. */
@@ -109,7 +109,11 @@ export function isNamespaces({ info }: ServedResource): boolean {
   return info.group === '' && info.resource === 'namespaces'
 }
 
-function shown(object: KubeObject, served: ServedResource, { name, namespace, subresource }: RequestView): KubeObject {
+function convertForView(
+  object: KubeObject,
+  served: ServedResource,
+  { name, namespace, subresource }: RequestView,
+): KubeObject {
   // A Binding, an Eviction, a TokenRequest is what it is.
   if (subresource !== 'scale' && kindOf(served, subresource).kind !== served.info.kind) return object
   const converted = convert(object, apiVersionOf(served.info))

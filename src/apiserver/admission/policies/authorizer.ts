@@ -8,10 +8,10 @@ import type { Attributes, Decision, UserInfo } from '../../contract.ts'
 import type { AdmissionRequest } from '../contract.ts'
 import type { RequestView } from '../match/request-view.ts'
 
-type Asked = Parameters<CelAuthorizer['authorize']>[0]
+type CheckAttributes = Parameters<CelAuthorizer['authorize']>[0]
 
 export function authorizerValues(view: RequestView): Readonly<Record<string, unknown>> {
-  const authorizer: CelAuthorizer = { authorize: (asked) => decide(view.request, asked) }
+  const authorizer: CelAuthorizer = { authorize: (attributes) => decide(view.request, attributes) }
   const { info } = view.requested
   const { name, namespace, subresource } = view
   return {
@@ -26,18 +26,18 @@ export function authorizerValues(view: RequestView): Readonly<Record<string, unk
   }
 }
 
-function decide({ call, state }: AdmissionRequest, asked: Asked): Decision {
-  const user = asked.user === undefined ? call.user : accountOf(asked.user)
-  return state.authorizer.authorize({ user, ...attributesOf(asked) })
+function decide({ call, state }: AdmissionRequest, attributes: CheckAttributes): Decision {
+  const user = attributes.user === undefined ? call.user : accountOf(attributes.user)
+  return state.authorizer.authorize({ user, ...attributesOf(attributes) })
 }
 
-function attributesOf({ verb, path, group = '', resource = '', ...more }: Asked): Omit<Attributes, 'user'> {
+function attributesOf({ verb, path, group = '', resource = '', ...more }: CheckAttributes): Omit<Attributes, 'user'> {
   if (path !== undefined) return { verb, path }
   const { subresource = '', namespace = '', name = '' } = more
   return { verb, group, version: '*', resource, subresource, namespace, name }
 }
 
-function accountOf({ namespace, serviceAccount }: NonNullable<Asked['user']>): UserInfo {
+function accountOf({ namespace, serviceAccount }: NonNullable<CheckAttributes['user']>): UserInfo {
   return {
     name: `system:serviceaccount:${namespace}:${serviceAccount}`,
     groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],

@@ -76,7 +76,7 @@ class Dispatch {
       ({ policy, binding, message }) => this.#fail(policy, binding, message, undefined),
     )
     if (invocations.some(({ params }) => params.length > 0)) yield* this.#invoke(invocations)
-    if (this.#failures.length > 0) throw this.#refusal()
+    if (this.#failures.length > 0) throw this.#denialError()
   }
 
   *#invoke(invocations: readonly Invocation[]): Generator<Pause, void> {
@@ -138,7 +138,7 @@ class Dispatch {
     this.#failures.push({ message: `policy ${by} denied request: ${why}`, reason })
   }
 
-  #refusal(): StatusError {
+  #denialError(): StatusError {
     const causes = this.#failures.map(({ message }) => ({ message }))
     const { status } = admissionDenied(this.#request, 'admission request denied by policy', causes)
     const { message, reason = status.reason ?? 'Forbidden' } = this.#failures[0]!

@@ -37,12 +37,12 @@ export function* mutateOne(
     const values = withVariables(policy.composed, buildActivation(view, matched, params, false))
     try {
       const value = valueOf(mutation, values)
-      const made =
+      const mutated =
         mutation.type === 'JSONPatch'
           ? applyOperations(object, operationsOf(value))
           : applyConfiguration(object, configurationOf(value), matched, view.subresource)
       checkVersion(view, matched)
-      if (made !== object && (yield* replaceObject(view, matched, made))) changed = true
+      if (mutated !== object && (yield* replaceObject(view, matched, mutated))) changed = true
     } catch (error) {
       if (!(error instanceof MutationError || error instanceof OutOfBudgetError)) throw error
       failed.push(error.message)

@@ -20,13 +20,13 @@ import { kindOf } from '../match/request-view.ts'
 import { awaited, type Pause } from './time-slicing.ts'
 
 /**
- * Decodes `made` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's
+ * Decodes `mutated` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's
  * object. Server-owned fields are preserved. Returns whether anything changed.
  * @throws StatusError 500, as upstream, if it is not an object of the kind; 400 for another namespace
  */
-export function* replaceObject(view: RequestView, served: ServedResource, made: unknown): Generator<Pause, boolean> {
+export function* replaceObject(view: RequestView, served: ServedResource, mutated: unknown): Generator<Pause, boolean> {
   const { request, subresource } = view
-  const own = decoded(made, served, subresource)
+  const own = decoded(mutated, served, subresource)
   const parent = subresource === 'scale' ? withScale(view, served, own) : own
   const { object } = request
   const stored = request.resource
@@ -59,12 +59,12 @@ export function* replaceObject(view: RequestView, served: ServedResource, made: 
   return true
 }
 
-function decoded(made: unknown, served: ServedResource, subresource: string): KubeObject {
+function decoded(mutated: unknown, served: ServedResource, subresource: string): KubeObject {
   const { group, version, kind } = kindOf(served, subresource)
   const type = typeTable.kind(group, version, kind)
-  if (type === undefined) return copyJson(made) as KubeObject
+  if (type === undefined) return copyJson(mutated) as KubeObject
   try {
-    const { object, unknown } = normalize(copyJson(made), type)
+    const { object, unknown } = normalize(copyJson(mutated), type)
     if (unknown.length > 0) {
       const texts = unknown.map((path) => `unknown field ${JSON.stringify(path)}`)
       throw errors.internal(`strict decoding error: ${texts.join(', ')}`)
@@ -80,10 +80,10 @@ function decoded(made: unknown, served: ServedResource, subresource: string): Ku
 function withScale(
   { request, name, namespace, subresource }: RequestView,
   served: ServedResource,
-  made: KubeObject,
+  mutated: KubeObject,
 ): KubeObject {
   const parent = copyJson(convert(request.object, versionOf(served)))
-  return scale.merge!(parent, made, { resource: served, name, namespace, subresource })
+  return scale.merge!(parent, mutated, { resource: served, name, namespace, subresource })
 }
 
 function setMember(object: KubeObject, key: string, value: unknown): void {

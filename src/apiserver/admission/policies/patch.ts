@@ -46,9 +46,9 @@ function schemaFor(served: ServedResource, subresource: string): Schema {
   if (kind === served.info.kind && group === served.info.group) return schemaOf(served)
   const type = group === served.info.group ? typeTable.kind(group, version, kind) : undefined
   if (type !== undefined) return builtinSchema(type.name)
-  const shown = `${group}/${version}, Kind=${kind}`
+  const formatted = `${group}/${version}, Kind=${kind}`
   throw new MutationError(
-    `error applying patch: failed to convert patch object to typed object: no corresponding type for ${shown}`,
+    `error applying patch: failed to convert patch object to typed object: no corresponding type for ${formatted}`,
   )
 }
 

@@ -14,7 +14,7 @@ const RULES = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], r
 
 async function policy(cluster: TestCluster, name: string, spec: object, binding: object = {}): Promise<KubeObject> {
   const matchConstraints = { resourceRules: RULES }
-  const made = await cluster.create(`${GROUP}/validatingadmissionpolicies`, {
+  const created = await cluster.create(`${GROUP}/validatingadmissionpolicies`, {
     metadata: { name },
     spec: { matchConstraints, ...spec },
   })
@@ -22,17 +22,17 @@ async function policy(cluster: TestCluster, name: string, spec: object, binding:
     metadata: { name },
     spec: { policyName: name, validationActions: ['Deny'], ...binding },
   })
-  return made
+  return created
 }
 
 const map = (name: string): KubeObject => ({ metadata: { name, namespace: 'default' } })
 
 /** Records the audit annotations that admission adds. */
 function sink(): AuditSink & { readonly notes: Record<string, string> } {
-  const notes: Record<string, string> = {}
+  const auditAnnotations: Record<string, string> = {}
   return {
-    notes,
-    annotate: (key, value) => void (key.startsWith('authorization') || (notes[key] ??= value)),
+    notes: auditAnnotations,
+    annotate: (key, value) => void (key.startsWith('authorization') || (auditAnnotations[key] ??= value)),
     annotateBody: () => {},
     requestObject: () => {},
   }
@@ -40,11 +40,11 @@ function sink(): AuditSink & { readonly notes: Record<string, string> } {
 
 test('a policy counts from its first moment to its last', async () => {
   const cluster = await testCluster()
-  const refused =
+  const rejected =
     /^422 Invalid: configmaps "a" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'p' denied request/
   const attempt = () => captureStatusError(cluster.create('v1/configmaps', map('a')))
   await policy(cluster, 'p', { validations: [{ expression: 'false' }] })
-  assert.match(await attempt(), refused)
+  assert.match(await attempt(), rejected)
   const target = cluster.target(`${GROUP}/validatingadmissionpolicybindings`, '', 'p')
   await cluster.api.delete(call, target, {})
   assert.equal(await attempt(), 'no error')
@@ -96,20 +96,20 @@ test('Pod Security notes the enforced policy and what violates the audited one',
   const labels = { 'pod-security.kubernetes.io/audit': 'baseline', 'pod-security.kubernetes.io/enforce': 'baseline' }
   await cluster.create('v1/namespaces', { metadata: { name: 'n', labels } })
   await cluster.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: 'n' } })
-  const notes = async (namespace: string, extra: object): Promise<Record<string, string>> => {
+  const auditAnnotations = async (namespace: string, extra: object): Promise<Record<string, string>> => {
     const audit = sink()
     await captureStatusError(cluster.create('v1/pods', pod('p', namespace, extra), { ...call, audit }))
     return audit.notes
   }
-  assert.deepEqual(await notes('default', { hostNetwork: true }), {
+  assert.deepEqual(await auditAnnotations('default', { hostNetwork: true }), {
     'pod-security.kubernetes.io/enforce-policy': 'privileged:latest',
   })
-  assert.deepEqual(await notes('n', { hostNetwork: true }), {
+  assert.deepEqual(await auditAnnotations('n', { hostNetwork: true }), {
     'pod-security.kubernetes.io/enforce-policy': 'baseline:latest',
     'pod-security.kubernetes.io/audit-violations':
       'would violate PodSecurity "baseline:latest": host namespaces (hostNetwork=true)',
   })
-  assert.deepEqual(await notes('n', {}), { 'pod-security.kubernetes.io/enforce-policy': 'baseline:latest' })
+  assert.deepEqual(await auditAnnotations('n', {}), { 'pod-security.kubernetes.io/enforce-policy': 'baseline:latest' })
 })
 
 const DIGITS = '[0,1,2,3,4,5,6,7,8,9]'
@@ -124,12 +124,12 @@ test('expensive policies yield to other requests and terminate', async () => {
     const validations = Array.from({ length: 20 }, () => ({ expression: COSTLY }))
     await policy(cluster, `p${i}`, { failurePolicy: 'Ignore', validations })
   }
-  const began = spent()
+  const spentBefore = spent()
   const { result: outcome, longest } = await longestTick(() =>
     captureStatusError(cluster.create('v1/configmaps', map('x'), { ...call, deadline: performance.now() + 50 })),
   )
   assert.equal(outcome.slice(0, 11), '504 Timeout')
-  assert.ok(spent() - began < 2000 * slowness())
+  assert.ok(spent() - spentBefore < 2000 * slowness())
   // One expression is what cannot be interrupted.
   assert.ok(longest < 250 * slowness(), `others waited for ${longest} ms`)
 })

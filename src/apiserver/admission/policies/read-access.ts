@@ -40,7 +40,7 @@ function checkPolicy(request: AdmissionRequest): void {
   if (mayRead(request, paramKind, 'get', '*', '*')) return
   const { kind = '', apiVersion = '' } = paramKind
   const text = `must have "get" permission on all objects of the referenced paramKind (kind=${kind}, apiVersion=${apiVersion})`
-  refuse(request, 'spec.paramKind', `user ${userText(request.call.user)} ${text}`)
+  reject(request, 'spec.paramKind', `user ${userText(request.call.user)} ${text}`)
 }
 
 function checkBinding(request: AdmissionRequest): void {
@@ -63,7 +63,7 @@ function checkBinding(request: AdmissionRequest): void {
   else if (paramKind !== undefined && paramResource(state.catalog, paramKind) === undefined) {
     text = `unable to resolve paramKind ${kindText(paramKind)} to determine minimum required permissions and ${everything}`
   }
-  refuse(request, 'spec.paramRef', text)
+  reject(request, 'spec.paramRef', text)
 }
 
 /** A part that cannot be determined is authorized as a wildcard. */
@@ -81,7 +81,7 @@ function mayRead(
   return state.authorizer.authorize({ user: call.user, verb, group, version, resource, namespace, name }).allowed
 }
 
-function refuse({ object, resource }: AdmissionRequest, path: string, text: string): never {
+function reject({ object, resource }: AdmissionRequest, path: string, text: string): never {
   const { group, kind } = resource.info
   throw errors.invalid({ group, kind }, nameOf(object), [forbidden(path, text)])
 }
@@ -91,8 +91,8 @@ const nameOf = ({ metadata }: KubeObject): string => metadata.name ?? ''
 /** A user as Go prints it. */
 function userText({ name, uid = '', groups, extra = {} }: UserInfo): string {
   const more = Object.entries(extra).toSorted(([a], [b]) => (a < b ? -1 : 1))
-  const shown = more.map(([key, values]) => `${key}:[${values.join(' ')}]`).join(' ')
-  return `&{${name} ${uid} [${groups.join(' ')}] map[${shown}]}`
+  const formatted = more.map(([key, values]) => `${key}:[${values.join(' ')}]`).join(' ')
+  return `&{${name} ${uid} [${groups.join(' ')}] map[${formatted}]}`
 }
 
 /** A kind as Go prints it. */

@@ -62,14 +62,14 @@ class Dispatch {
     yield* findInvocations(
       hooks,
       this.#view,
-      (invocation) => this.#ask(invocation),
+      (invocation) => this.#evaluate(invocation),
       (wrong) => this.#misconfigured(wrong),
     )
     this.#audit.publish()
-    if (this.#denied !== undefined) throw this.#refusal(this.#denied)
+    if (this.#denied !== undefined) throw this.#denialError(this.#denied)
   }
 
-  *#ask({ policy, binding, matched, params }: Invocation): Generator<Pause, void> {
+  *#evaluate({ policy, binding, matched, params }: Invocation): Generator<Pause, void> {
     const compiled = yield* compiledValidating(policy)
     const { validationActions = [] } = specOf<BindingSpec>(binding)
     const [name, bound] = [policy.metadata.name!, binding.metadata.name!]
@@ -118,7 +118,7 @@ class Dispatch {
     this.#denied ??= denied
   }
 
-  #refusal({ policy, binding, message, reason }: Denied): StatusError {
+  #denialError({ policy, binding, message, reason }: Denied): StatusError {
     const by = binding === undefined ? `'${policy}'` : `'${policy}' with binding '${binding}'`
     const text = `ValidatingAdmissionPolicy ${by} denied request: ${message}`
     const { status } = admissionDenied(this.#request, text, [{ message: text }])

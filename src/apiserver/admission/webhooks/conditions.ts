@@ -43,7 +43,11 @@ function* byText(conditions: readonly MatchCondition[]): Steps<readonly Checked[
   return found
 }
 
-function* ask(conditions: readonly MatchCondition[], values: Values, ignore: boolean): Generator<Pause, Matched> {
+function* evaluateConditions(
+  conditions: readonly MatchCondition[],
+  values: Values,
+  ignore: boolean,
+): Generator<Pause, Matched> {
   return yield* meetsConditions(yield* compiled(conditions), values, ignore)
 }
 
@@ -58,7 +62,7 @@ export function evaluateMatchConditions(
   if (matchConditions.length === 0) return true
   const since = performance.now()
   const values = buildActivation(view, matched, null, true)
-  const outcome = runInTimeSlices(ask(matchConditions, values, ignore), view.request.call)
+  const outcome = runInTimeSlices(evaluateConditions(matchConditions, values, ignore), view.request.call)
   const decide = (met: Awaited<typeof outcome>): boolean => {
     if (!met.matches) {
       const { state, operation } = view.request

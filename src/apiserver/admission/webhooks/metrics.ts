@@ -10,7 +10,7 @@ export async function recordWebhookCall<T>(
   { state, operation, call }: AdmissionRequest,
   { name, ignore }: Pick<Hook, 'name' | 'ignore'>,
   type: HookPass,
-  ask: () => Promise<T>,
+  callWebhook: () => Promise<T>,
 ): Promise<T> {
   const metrics = state.metrics.admission
   const since = performance.now()
@@ -22,9 +22,9 @@ export async function recordWebhookCall<T>(
     return called
   }
   try {
-    const answer = await ask()
+    const result = await callWebhook()
     end(200, false)
-    return answer
+    return result
   } catch (error) {
     if (error instanceof WebhookCallError) {
       const called = end(error.code, !ignore)

@@ -135,9 +135,9 @@ class Run {
   /** Whether the object is different. @throws WebhookCallError, StatusError */
   async #change(hook: Hook, matched: ServedResource, place: string): Promise<boolean> {
     await this.#view.ready(matched)
-    const ask = () => this.#caller.ask(hook, this.#view, matched, true)
+    const callWebhook = () => this.#caller.ask(hook, this.#view, matched, true)
     const { seat } = this.#request.call
-    const verdict = await (seat === undefined ? ask() : seat.without(ask))
+    const verdict = await (seat === undefined ? callWebhook() : seat.without(callWebhook))
     if (verdict.patch.length === 0) return false
     if (verdict.patch.length >= LARGE) this.#request.call.large = true
     const pause = () => yieldIfLarge(this.#request.call)
@@ -145,9 +145,9 @@ class Run {
     const operations = operationsOf(hook, verdict.patch)
     if (operations.length === 0) return false
     if (this.#view.in(matched).object === null) {
-      const who = JSON.stringify(hook.name)
+      const quotedName = JSON.stringify(hook.name)
       const what = 'attempted to modify the object, which is not supported for this operation'
-      throw errors.internal(`admission webhook ${who} ${what}`)
+      throw errors.internal(`admission webhook ${quotedName} ${what}`)
     }
     if (verdict.patchType !== 'JSONPatch') {
       throw new WebhookCallError(hook.name, `unsupported patch type ${JSON.stringify(verdict.patchType)}`)

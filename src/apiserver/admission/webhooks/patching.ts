@@ -55,9 +55,9 @@ export async function applyOperations(
 ): Promise<boolean> {
   const before = view.in(matched).object!
   await pause()
-  const made = patched(before, operations)
+  const result = patched(before, operations)
   await pause()
-  const after = decoded(made, before, matched, view.subresource)
+  const after = decoded(result, before, matched, view.subresource)
   await pause()
   if (equalJson(before, after)) return false
   await pause()
@@ -126,9 +126,9 @@ async function takeOver(view: RequestView, matched: ServedResource, after: KubeO
       applyDefaults(resource, after, () => request.state.now()),
     )
   else {
-    const made = await back(view, after, versionOf(resource))
-    reshape(resource, made)
-    replace(object, made)
+    const result = await back(view, after, versionOf(resource))
+    reshape(resource, result)
+    replace(object, result)
   }
 }
 

@@ -26,7 +26,7 @@ type Json = Readonly<Record<string, unknown>>
 const STATUS = 'io.k8s.apimachinery.pkg.apis.meta.v1.Status'
 const NO_PATCH = Buffer.alloc(0)
 /** Warnings and annotations that are taken, of each. */
-const MAX_NOTES = 256
+const MAX_AUDIT_ANNOTATIONS = 256
 
 export interface ExpectedResponse {
   readonly uid: string
@@ -111,7 +111,7 @@ function statusOf(value: unknown): Partial<Status> | undefined {
 function warningsOf(value: unknown): string[] {
   if (value === undefined) return []
   if (!Array.isArray(value)) throw wrongType(value, `${PATH}.warnings`, '[]string')
-  return value.slice(0, MAX_NOTES).map((each: unknown) => {
+  return value.slice(0, MAX_AUDIT_ANNOTATIONS).map((each: unknown) => {
     if (typeof each !== 'string') throw wrongType(each, `${PATH}.warnings`, 'string')
     return each
   })
@@ -124,7 +124,7 @@ function annotationsOf(value: unknown): ReadonlyMap<string, string> {
   for (const key of Object.keys(value)) {
     const each = value[key]
     if (typeof each !== 'string') throw wrongType(each, `${PATH}.auditAnnotations`, 'string')
-    if (out.size < MAX_NOTES) out.set(key, each)
+    if (out.size < MAX_AUDIT_ANNOTATIONS) out.set(key, each)
   }
   return out
 }

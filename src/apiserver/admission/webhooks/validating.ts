@@ -47,20 +47,25 @@ async function validate(caller: WebhookCaller, hooks: readonly Hook[], view: Req
   const { call } = view.request
   if (isPastDeadline(call)) throw errors.timeout(TIMED_OUT)
   const wrong: unknown[] = []
-  const askAll = async () => {
+  const callAll = async () => {
     await Promise.all(
       meant.map((each, index) =>
-        ask(caller, each, view, index).catch((error: unknown) => {
+        callWebhook(caller, each, view, index).catch((error: unknown) => {
           wrong.push(error)
         }),
       ),
     )
   }
-  await (call.seat === undefined ? askAll() : call.seat.without(askAll))
+  await (call.seat === undefined ? callAll() : call.seat.without(callAll))
   if (wrong.length > 0) throw wrong[0]
 }
 
-async function ask(caller: WebhookCaller, { hook, matched }: Meant, view: RequestView, index: number): Promise<void> {
+async function callWebhook(
+  caller: WebhookCaller,
+  { hook, matched }: Meant,
+  view: RequestView,
+  index: number,
+): Promise<void> {
   try {
     await recordWebhookCall(view.request, hook, 'validating', () => caller.ask(hook, view, matched, false))
   } catch (error) {

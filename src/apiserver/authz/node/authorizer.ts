@@ -30,7 +30,7 @@ const allowed: Decision = Object.freeze({ allowed: true, reason: '' })
 const silent: Decision = Object.freeze({ allowed: false, reason: '' })
 const no = (reason: string): Decision => ({ allowed: false, reason })
 
-type Judge = (graph: NodeGraph, node: string, asked: Attributes) => Decision
+type Judge = (graph: NodeGraph, node: string, attributes: Attributes) => Decision
 
 interface NodeAuthorizer {
   /** Undefined: not a node. */
@@ -108,31 +108,31 @@ function related(graph: NodeGraph, node: string, { resource, namespace = '', nam
   return no(`no relationship found between node '${node}' and this object`)
 }
 
-const read: Judge = (graph, node, asked) => {
-  if (!['get', 'list', 'watch'].includes(asked.verb)) return no('can only read resources of this type')
-  if ((asked.subresource ?? '') !== '') return no('cannot read subresource')
-  if ((asked.namespace ?? '') === '') return no('can only read namespaced object of this type')
-  return related(graph, node, asked)
+const read: Judge = (graph, node, attributes) => {
+  if (!['get', 'list', 'watch'].includes(attributes.verb)) return no('can only read resources of this type')
+  if ((attributes.subresource ?? '') !== '') return no('cannot read subresource')
+  if ((attributes.namespace ?? '') === '') return no('can only read namespaced object of this type')
+  return related(graph, node, attributes)
 }
 
-const get: Judge = (graph, node, asked) => {
-  if (asked.verb !== 'get') return no('can only get individual resources of this type')
-  if ((asked.subresource ?? '') !== '') return no('cannot get subresource')
-  return related(graph, node, asked)
+const get: Judge = (graph, node, attributes) => {
+  if (attributes.verb !== 'get') return no('can only get individual resources of this type')
+  if ((attributes.subresource ?? '') !== '') return no('cannot get subresource')
+  return related(graph, node, attributes)
 }
 
-const claim: Judge = (graph, node, asked) => {
-  if (asked.subresource !== 'status') return get(graph, node, asked)
-  if (asked.verb !== 'update' && asked.verb !== 'patch') return no('can only get/update/patch this type')
-  return related(graph, node, asked)
+const claim: Judge = (graph, node, attributes) => {
+  if (attributes.subresource !== 'status') return get(graph, node, attributes)
+  if (attributes.verb !== 'update' && attributes.verb !== 'patch') return no('can only get/update/patch this type')
+  return related(graph, node, attributes)
 }
 
-const account: Judge = (graph, node, asked) => {
-  const { verb, subresource = '', name = '' } = asked
-  if (verb === 'get' && subresource === '') return read(graph, node, asked)
+const account: Judge = (graph, node, attributes) => {
+  const { verb, subresource = '', name = '' } = attributes
+  if (verb === 'get' && subresource === '') return read(graph, node, attributes)
   if (verb !== 'create' || name === '') return no('can only create tokens for individual service accounts')
   if (subresource !== 'token') return no('can only create token subresource of serviceaccount')
-  return related(graph, node, asked)
+  return related(graph, node, attributes)
 }
 
 const OWN_VERBS: readonly string[] = ['get', 'create', 'update', 'patch', 'delete']
@@ -153,26 +153,26 @@ const csiNode: Judge = (_graph, node, { verb, subresource = '', name = '' }) => 
   return allowed
 }
 
-const slice: Judge = (graph, node, asked) => {
-  const { verb, subresource = '' } = asked
+const slice: Judge = (graph, node, attributes) => {
+  const { verb, subresource = '' } = attributes
   if (subresource !== '') return no('cannot authorize ResourceSlice subresources')
   if (verb === 'create') return allowed
-  if (['get', 'update', 'patch', 'delete'].includes(verb)) return related(graph, node, asked)
+  if (['get', 'update', 'patch', 'delete'].includes(verb)) return related(graph, node, attributes)
   if (!['watch', 'list', 'deletecollection'].includes(verb))
     return no(
       'only the following verbs are allowed for a ResourceSlice: get, watch, list, create, update, patch, delete, deletecollection',
     )
-  if (selects(asked, 'spec.nodeName', node)) return allowed
+  if (selects(attributes, 'spec.nodeName', node)) return allowed
   return no('can only list/watch/deletecollection resourceslices with nodeName field selector')
 }
 
-const certificateRequest: Judge = (graph, node, asked) => {
-  const { verb, subresource = '' } = asked
+const certificateRequest: Judge = (graph, node, attributes) => {
+  const { verb, subresource = '' } = attributes
   if (subresource !== '') return no('nodes may not access the status subresource of PodCertificateRequests')
   if (verb === 'create') return allowed
-  if (verb === 'get') return related(graph, node, asked)
+  if (verb === 'get') return related(graph, node, attributes)
   if (verb !== 'list' && verb !== 'watch') return no(`nodes may not ${verb} podcertificaterequests`)
-  if (selects(asked, 'spec.nodeName', node)) return allowed
+  if (selects(attributes, 'spec.nodeName', node)) return allowed
   return no('can only list/watch podcertificaterequests with nodeName field selector')
 }
 
@@ -188,16 +188,16 @@ const itself: Judge = (_graph, node, { verb, subresource = '', name = '' }) => {
     : no(`node '${node}' cannot read '${name}', only its own Node object`)
 }
 
-const pod: Judge = (graph, node, asked) => {
-  const { verb, subresource = '', name = '' } = asked
+const pod: Judge = (graph, node, attributes) => {
+  const { verb, subresource = '', name = '' } = attributes
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : silent
   if (subresource === 'eviction') return verb === 'create' ? allowed : silent
   if (subresource !== '') return silent
-  if (verb === 'get') return get(graph, node, asked)
+  if (verb === 'get') return get(graph, node, attributes)
   if (verb === 'create' || verb === 'delete') return allowed
   if (verb !== 'list' && verb !== 'watch') return silent
-  if (selects(asked, 'spec.nodeName', node)) return allowed
-  if (name !== '') return related(graph, node, asked)
+  if (selects(attributes, 'spec.nodeName', node)) return allowed
+  if (name !== '') return related(graph, node, attributes)
   return no('can only list/watch pods with spec.nodeName field selector')
 }
 

@@ -54,10 +54,10 @@ function volumeReferences(volume: Json, pod: string, add: (resource: string, nam
 /** Secrets that a persistent volume names: `secrets/<namespace>/<name>`. */
 export function volumeSecrets(volume: KubeObject): string[] {
   const spec = map(volume['spec'])
-  const { namespace: home } = map(spec['claimRef'])
+  const { namespace: claimNamespace } = map(spec['claimRef'])
   const keys: string[] = []
   const add = (reference: Json, name: unknown): void => {
-    const namespace = typeof reference['namespace'] === 'string' ? reference['namespace'] : home
+    const namespace = typeof reference['namespace'] === 'string' ? reference['namespace'] : claimNamespace
     if (typeof name === 'string' && typeof namespace === 'string') keys.push(`secrets/${namespace}/${name}`)
   }
   for (const kind of ['cephfs', 'cinder', 'flexVolume', 'iscsi', 'rbd', 'scaleIO', 'storageos']) {

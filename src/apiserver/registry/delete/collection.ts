@@ -28,8 +28,8 @@ export async function deleteObjects(
     call.signal?.throwIfAborted()
     for (let bytes = 0; end < entries.length && end - i < PARALLEL && bytes < PARALLEL_BYTES; end++)
       bytes += entries[end]!.bytes.length
-    const turn = call.seat?.turn()
-    if (turn !== undefined) await turn
+    const pause = call.seat?.turn()
+    if (pause !== undefined) await pause
     const results = await Promise.allSettled(
       entries.slice(i, end).map(async (entry) => {
         if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)

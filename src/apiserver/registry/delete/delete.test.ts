@@ -17,11 +17,11 @@ async function bound(cluster: TestCluster, name: string, seconds = 30): Promise<
 
 test('an object that nothing keeps is gone; the event has its last state at the deletion', async () => {
   const cluster = await testCluster()
-  const made = await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
+  const created = await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
   const events: StoreEvent[] = []
   cluster.api.range.watch('core/configmaps/', cluster.api.range.revision, (e) => events.push(e))
   const result = await remove(cluster, 'v1/configmaps', 'a')
-  assert.deepEqual(result, { deleted: { name: 'a', uid: made.metadata.uid } })
+  assert.deepEqual(result, { deleted: { name: 'a', uid: created.metadata.uid } })
   const [event] = events
   assert.equal(event!.type, 'delete')
   assert.equal(objectOf(event!.entry).metadata.resourceVersion, String(event!.revision))
@@ -34,7 +34,7 @@ test('an object that nothing keeps is gone; the event has its last state at the 
 
 test('finalizers keep it until the last is taken off', async () => {
   const cluster = await testCluster()
-  const made = await cluster.create('v1/configmaps', {
+  const created = await cluster.create('v1/configmaps', {
     metadata: { name: 'a', namespace: 'default', finalizers: ['example.com/x', 'example.com/y'] },
   })
   const { pending } = await remove(cluster, 'v1/configmaps', 'a')
@@ -54,13 +54,13 @@ test('finalizers keep it until the last is taken off', async () => {
   )
   await cluster.api.patch(call, target, 'merge', { metadata: { finalizers: ['example.com/y'] } })
   const last = await cluster.api.patch(call, target, 'merge', { metadata: { finalizers: null } })
-  assert.equal(last.object.metadata.uid, made.metadata.uid)
+  assert.equal(last.object.metadata.uid, created.metadata.uid)
   assert.match(await captureStatusError(cluster.api.get(call, target)), /^404/)
 })
 
 test('preconditions', async () => {
   const cluster = await testCluster()
-  const made = await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
+  const created = await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
   assert.match(
     await captureStatusError(remove(cluster, 'v1/configmaps', 'a', { preconditions: { uid: 'x' } })),
     /^409 Conflict: .*the UID in the precondition \(x\) does not match the UID in record/,
@@ -69,7 +69,7 @@ test('preconditions', async () => {
     await captureStatusError(remove(cluster, 'v1/configmaps', 'a', { preconditions: { resourceVersion: '1' } })),
     /^409 Conflict: .*the ResourceVersion in the precondition \(1\)/,
   )
-  const { uid, resourceVersion } = made.metadata
+  const { uid, resourceVersion } = created.metadata
   await remove(cluster, 'v1/configmaps', 'a', { preconditions: { uid: uid!, resourceVersion: resourceVersion! } })
 })
 

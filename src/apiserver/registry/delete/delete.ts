@@ -5,7 +5,7 @@ import type { Entry } from '../../../store/contract.ts'
 import { RevisionMismatchError } from '../../../store/contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { stateOf } from '../cluster-state.ts'
-import { shown, stored, viewed, workingVersion } from '../versions/convert.ts'
+import { inServedVersion, stored, viewed, workingVersion } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { committed, groupResource, outside, warn } from '../core.ts'
 import { checkDeleteOptions, checkPreconditions, decideDeletion } from './deletion.ts'
@@ -63,7 +63,7 @@ async function attemptDelete(
   const object = objectOf(entry)
   checkPreconditions(resource, object.metadata, entry.revision, options)
   const working = workingVersion(core, resource)
-  const view = resource.custom === undefined ? entry : shown(entry, working)
+  const view = resource.custom === undefined ? entry : inServedVersion(entry, working)
   const seen = objectOf(view instanceof Promise ? await outside(call, view) : view)
   const request = {
     operation: 'DELETE' as const,

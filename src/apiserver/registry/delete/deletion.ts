@@ -70,12 +70,12 @@ function checkContainer(
   revision: number,
   { uid, resourceVersion }: { readonly uid: string | undefined; readonly resourceVersion: string | undefined },
 ): void {
-  for (const [what, asked, own] of [
+  for (const [what, requested, own] of [
     ['UID', uid, meta.uid],
     ['ResourceVersion', resourceVersion, String(revision)],
   ] as const) {
-    if (asked === undefined || asked === own) continue
-    const why = `${prefix === NAMESPACES ? 'Precondition' : 'precondition'} failed: ${what} in precondition: ${asked}, ${what} in object meta: ${own}`
+    if (requested === undefined || requested === own) continue
+    const why = `${prefix === NAMESPACES ? 'Precondition' : 'precondition'} failed: ${what} in precondition: ${requested}, ${what} in object meta: ${own}`
     throw errors.conflict({ group, resource }, meta.name ?? '', why)
   }
 }
@@ -156,7 +156,7 @@ type Grace = { deletionTimestamp: string; deletionGracePeriodSeconds: number; ge
 /** The grace of a pod; `pending` when a deletion with no longer grace is in progress. */
 function decideGrace(pod: KubeObject, options: DeleteOptions, now: number): Grace | 'pending' {
   const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata
-  const asked =
+  const requested =
     options.gracePeriodSeconds === undefined
       ? undefined
       : options.gracePeriodSeconds < 0
@@ -164,17 +164,17 @@ function decideGrace(pod: KubeObject, options: DeleteOptions, now: number): Grac
         : options.gracePeriodSeconds
   if (deletionTimestamp !== undefined) {
     if (deletionGracePeriodSeconds === undefined) return { deletionTimestamp, deletionGracePeriodSeconds: 0 }
-    if (asked === undefined || asked >= deletionGracePeriodSeconds) {
+    if (requested === undefined || requested >= deletionGracePeriodSeconds) {
       // The object waits for a finalizer or for the kubelet.
       return 'pending'
     }
-    const end = Date.parse(deletionTimestamp) - (deletionGracePeriodSeconds - asked) * 1000
-    return { deletionTimestamp: timestamp(end), deletionGracePeriodSeconds: asked }
+    const end = Date.parse(deletionTimestamp) - (deletionGracePeriodSeconds - requested) * 1000
+    return { deletionTimestamp: timestamp(end), deletionGracePeriodSeconds: requested }
   }
   const unplaced = (pod['spec']?.nodeName ?? '') === ''
   const phase = pod['status']?.phase
   const over = phase === 'Succeeded' || phase === 'Failed'
-  const wanted = asked ?? (pod['spec']?.terminationGracePeriodSeconds as number | undefined) ?? 0
+  const wanted = requested ?? (pod['spec']?.terminationGracePeriodSeconds as number | undefined) ?? 0
   const period = unplaced || over ? 0 : wanted < 0 ? 1 : wanted
   return {
     deletionTimestamp: timestamp(now + period * 1000),

@@ -239,8 +239,8 @@ test('what cannot be applied', async () => {
     ['a/b/c', 'ConfigMap', '/, Kind='],
     [{}, [], '/, Kind='],
   ]
-  for (const [apiVersion, kind, told] of versions)
-    assert.equal(await apply({ ...config({}), apiVersion, kind }), `400 BadRequest: invalid object type: ${told}`)
+  for (const [apiVersion, kind, expected] of versions)
+    assert.equal(await apply({ ...config({}), apiVersion, kind }), `400 BadRequest: invalid object type: ${expected}`)
   assert.equal(await apply(config({}, { managedFields: [] })), '400 BadRequest: metadata.managedFields must be nil')
   assert.equal(
     await apply(config({ k: 1 })),

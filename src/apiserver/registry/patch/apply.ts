@@ -56,9 +56,9 @@ export async function applyObject(
       const many = call.many !== true && entryHasManyMembers(entry)
       const applier = many ? new Applier(core, { ...call, many }, target, config, force) : own
       const before = part?.view === undefined ? old : part.view(old, target)
-      const made = await (part?.view === undefined ? applier.toObject(old) : applier.toScale(before, old))
-      ;({ list, emptied } = made)
-      const { object } = made
+      const applied = await (part?.view === undefined ? applier.toObject(old) : applier.toScale(before, old))
+      ;({ list, emptied } = applied)
+      const { object } = applied
       // A configuration without a resourceVersion has no precondition, because it was applied to the latest state.
       if (object.metadata.resourceVersion === before.metadata.resourceVersion) delete object.metadata.resourceVersion
       if (part?.merge === undefined) return object
@@ -111,7 +111,7 @@ export function appliedObject(
   config: KubeObject,
   force: boolean,
   old: KubeObject | undefined,
-): Promise<Made> {
+): Promise<ApplyResult> {
   return new Applier(core, call, target, config, force).toObject(old)
 }
 
@@ -127,7 +127,7 @@ function shape(target: Target, object: KubeObject): void {
   markNormalized(target, object)
 }
 
-interface Made {
+interface ApplyResult {
   readonly object: KubeObject
   readonly list: readonly unknown[] | undefined
   readonly emptied?: readonly Emptied[] | undefined
@@ -157,7 +157,7 @@ class Applier {
   }
 
   /** The object after the apply; without `old`, the apply creates it. */
-  async toObject(old: KubeObject | undefined): Promise<Made> {
+  async toObject(old: KubeObject | undefined): Promise<ApplyResult> {
     const { resource } = this.#target
     // A conversion webhook must be called from this thread.
     if (this.#call.many === true && resource.custom?.conversion === undefined) return this.#many(old)
@@ -181,7 +181,7 @@ class Applier {
   }
 
   /** As {@link toObject}, on the helper thread. */
-  async #many(old: KubeObject | undefined): Promise<Made> {
+  async #many(old: KubeObject | undefined): Promise<ApplyResult> {
     const call = this.#call
     const { text, list, warnings } = await runOnWorker(call.seat, 'apply', {
       place: toJobTarget(this.#target),
@@ -199,7 +199,7 @@ class Applier {
   }
 
   /** As {@link toObject} for a Scale; the list is the parent's. */
-  async toScale(scale: KubeObject, parent: KubeObject): Promise<Made> {
+  async toScale(scale: KubeObject, parent: KubeObject): Promise<ApplyResult> {
     const { resource } = this.#target
     const schema = builtinSchema(SCALE)
     const typed = (object: KubeObject): Typed => ({ object, schema, apiVersion: SCALE_VERSION })

@@ -7,15 +7,15 @@ import { errors } from '../../../machinery/status.ts'
 
 async function withPod() {
   const cluster = await testCluster()
-  const made = await cluster.create('v1/pods', pod('a'))
+  const created = await cluster.create('v1/pods', pod('a'))
   const target = cluster.target('v1/pods', 'default', 'a')
-  const patch = async (type: PatchType, body: unknown, asked = call) =>
-    (await cluster.api.patch(asked, target, type, body)).object
-  return { cluster, made, target, patch }
+  const patch = async (type: PatchType, body: unknown, callOptions = call) =>
+    (await cluster.api.patch(callOptions, target, type, body)).object
+  return { cluster, made: created, target, patch }
 }
 
 test('the three patch types', async () => {
-  const { made, patch } = await withPod()
+  const { made: created, patch } = await withPod()
   assert.deepEqual((await patch('merge', { metadata: { labels: { a: '1' } } })).metadata.labels, { a: '1' })
   const test = [
     { op: 'test', path: '/metadata/labels/a', value: '1' },
@@ -25,9 +25,9 @@ test('the three patch types', async () => {
   const strategic = { spec: { containers: [{ name: 'main', image: 'nginx:2' }] } }
   const patched = await patch('strategic', strategic)
   assert.equal(patched['spec'].containers[0].image, 'nginx:2')
-  assert.deepEqual(patched['spec'].containers[0].volumeMounts, made['spec'].containers[0].volumeMounts)
+  assert.deepEqual(patched['spec'].containers[0].volumeMounts, created['spec'].containers[0].volumeMounts)
   // The stored object is unchanged.
-  assert.equal(made['spec'].containers[0].image, 'nginx')
+  assert.equal(created['spec'].containers[0].image, 'nginx')
 })
 
 test('a patch that fails, or does not fit the kind', async () => {
@@ -56,25 +56,25 @@ test('an error shows an empty list only if the patch sent it', async () => {
   const spec = { hard: { pods: '1' }, scopes: ['Terminating'] }
   await cluster.create('v1/resourcequotas', { metadata: { name: 'q', namespace: 'default' }, spec })
   const target = cluster.target('v1/resourcequotas', 'default', 'q')
-  const said = (type: PatchType, scopes: readonly [] | null) => {
+  const messageOf = (type: PatchType, scopes: readonly [] | null) => {
     const body = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'q' }, spec: { ...spec, scopes } }
     return captureStatusError(cluster.api.patch({ ...call, fieldManager: 'm' }, target, type, body, true))
   }
-  const refused = (shown: string) =>
-    `422 Invalid: ResourceQuota "q" is invalid: spec.scopes: Invalid value: ${shown}: field is immutable`
-  assert.equal(await said('merge', []), refused('[]'))
-  assert.equal(await said('apply', []), refused('[]'))
-  assert.equal(await said('merge', null), refused('null'))
+  const rejected = (formatted: string) =>
+    `422 Invalid: ResourceQuota "q" is invalid: spec.scopes: Invalid value: ${formatted}: field is immutable`
+  assert.equal(await messageOf('merge', []), rejected('[]'))
+  assert.equal(await messageOf('apply', []), rejected('[]'))
+  assert.equal(await messageOf('merge', null), rejected('null'))
 })
 
 test('patches in the same tick all apply, and one with a stale resourceVersion fails', async () => {
-  const { made, patch } = await withPod()
+  const { made: created, patch } = await withPod()
   await Promise.all(['a', 'b', 'c'].map((key) => patch('merge', { metadata: { annotations: { [key]: 'x' } } })))
   const all = await patch('merge', { metadata: { annotations: { d: 'x' } } })
   assert.deepEqual(Object.keys(all.metadata.annotations!).toSorted(), ['a', 'b', 'c', 'd'])
   assert.match(
     await captureStatusError(
-      patch('merge', { metadata: { resourceVersion: made.metadata.resourceVersion, labels: { x: 'y' } } }),
+      patch('merge', { metadata: { resourceVersion: created.metadata.resourceVersion, labels: { x: 'y' } } }),
     ),
     /^409 Conflict: Operation cannot be fulfilled on pods "a": the object has been modified/,
   )

@@ -57,10 +57,10 @@ export async function patchObject(
       const built = ({
         object: own,
         emptied: empty,
-        many: made = false,
+        many: isCreated = false,
       }: Patched): KubeObject | Promise<KubeObject> => {
         emptied = empty
-        large = made
+        large = isCreated
         checkType(target, own, before)
         // A patch that does not name a state fits any: it was applied to the newest one.
         const { resourceVersion = '' } = own.metadata

@@ -89,9 +89,9 @@ function sortedMembers(value: unknown): unknown {
 }
 
 function builtin(after: KubeObject, typeName: string, type: PatchType, body: unknown, kept: Kept | undefined): Decoded {
-  const shown = () =>
+  const describeValue = () =>
     type === 'json' || type === 'merge' ? patchedText(after, type, body, typeTable.type(typeName)) : goText(body)
-  if (type === 'json' || type === 'merge') checkKind(after, shown)
+  if (type === 'json' || type === 'merge') checkKind(after, describeValue)
   try {
     const { object, unknown, emptied } = normalize(
       after,
@@ -106,7 +106,7 @@ function builtin(after: KubeObject, typeName: string, type: PatchType, body: unk
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
     if (type === 'apply') throw inconvertible(after, error.message)
-    throw unfit(shown(), error.message)
+    throw unfit(describeValue(), error.message)
   }
 }
 
@@ -119,14 +119,14 @@ function inconvertible({ apiVersion = '', kind = '', metadata }: KubeObject, why
 }
 
 /** @throws StatusError 422 when the patched object declares an unknown kind */
-function checkKind({ kind, apiVersion }: KubeObject, shown: () => string): void {
+function checkKind({ kind, apiVersion }: KubeObject, describeValue: () => string): void {
   if (typeof kind !== 'string' || typeof apiVersion !== 'string') return
   const gv = parseApiVersion(apiVersion)
   if (gv !== undefined && typeTable.kind(gv.group, gv.version, kind) !== undefined) return
   const text = `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)} in scheme "pkg/runtime/scheme.go:111"`
-  throw unfit(shown(), text)
+  throw unfit(describeValue(), text)
 }
 
-function unfit(shown: string, why: string): Error {
-  return errors.invalid({ group: '', kind: '' }, '', [invalid('patch', shown, why)])
+function unfit(describeValue: string, why: string): Error {
+  return errors.invalid({ group: '', kind: '' }, '', [invalid('patch', describeValue, why)])
 }

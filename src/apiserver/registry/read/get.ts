@@ -1,7 +1,7 @@
 /** get: the newest committed state of one object. */
 import type { Call, StoredObject, Target } from '../../contract.ts'
 import { errors } from '../../../machinery/status.ts'
-import { shown, stored } from '../versions/convert.ts'
+import { inServedVersion, stored } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { groupResource, outside } from '../core.ts'
 import { keyOf } from '../key.ts'
@@ -10,6 +10,6 @@ import { keyOf } from '../key.ts'
 export function getObject(core: Core, call: Call, target: Target): StoredObject | Promise<StoredObject> {
   const entry = core.range.get(keyOf(target.resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(groupResource(target.resource), target.name)
-  const view = shown(entry, target.resource)
+  const view = inServedVersion(entry, target.resource)
   return view instanceof Promise ? outside(call, view).then(stored) : stored(view)
 }

@@ -7,7 +7,7 @@ import { errors } from '../../../machinery/status.ts'
 const KIND = { group: 'meta.k8s.io', kind: 'ListOptions' }
 const MATCH = 'resourceVersionMatch'
 
-function refuse(list: readonly FieldError[]): void {
+function reject(list: readonly FieldError[]): void {
   if (list.length > 0) throw errors.invalid(KIND, '', list)
 }
 
@@ -32,7 +32,7 @@ export function checkListOptions(query: ListCall & { readonly sendInitialEvents?
   if (query.sendInitialEvents !== undefined) {
     list.push(forbidden('sendInitialEvents', 'sendInitialEvents is forbidden for list'))
   }
-  refuse(list)
+  reject(list)
 }
 
 /** @throws StatusError 422 */
@@ -54,24 +54,24 @@ export function checkWatchOptions(query: WatchCall): void {
   if (matched && (query.continue ?? '') !== '') {
     list.push(forbidden(MATCH, 'resourceVersionMatch is forbidden when continue is provided'))
   }
-  refuse(list)
+  reject(list)
 }
 
 /**
  * Parses a resourceVersion parameter; '' yields undefined.
- * @param refuse builds the error for an invalid value: upstream returns BadRequest for lists, and an error without a
+ * @param reject builds the error for an invalid value: upstream returns BadRequest for lists, and an error without a
  * reason for gets and watches
  * @throws StatusError 400, 500
  */
 export function parseResourceVersion(
   text: string | undefined,
-  refuse: (message: string) => Error = (message) => errors.badRequest(`invalid resource version: ${message}`),
+  reject: (message: string) => Error = (message) => errors.badRequest(`invalid resource version: ${message}`),
 ): number | undefined {
   if (text === undefined || text === '') return undefined
   const value = /^[0-9]{1,16}$/.test(text) ? Number(text) : Number.NaN
   if (!Number.isSafeInteger(value)) {
-    const shown = JSON.stringify(text)
-    throw refuse(`resourceVersion: Invalid value: ${shown}: strconv.ParseUint: parsing ${shown}: invalid syntax`)
+    const quoted = JSON.stringify(text)
+    throw reject(`resourceVersion: Invalid value: ${quoted}: strconv.ParseUint: parsing ${quoted}: invalid syntax`)
   }
   return value
 }

@@ -74,13 +74,13 @@ test('a page of a compacted revision returns 410 with a token to continue', asyn
   const first = await list(cluster, { limit: 2 }, 'default')
   await cluster.create('v1/configmaps', { metadata: { name: 'zz', namespace: 'default' } })
   cluster.api.range.compact(cluster.api.range.revision)
-  const refused = await list(cluster, { limit: 2, continue: first.continue! }, 'default').catch(
+  const rejected = await list(cluster, { limit: 2, continue: first.continue! }, 'default').catch(
     (error: unknown) => error,
   )
-  assert.ok(refused instanceof StatusError)
-  assert.match(refused.message, /^The provided continue parameter is too old to display a consistent list result/)
-  assert.equal(refused.reason, 'Expired')
-  const next = await list(cluster, { limit: 9, continue: refused.status.metadata.continue! }, 'default')
+  assert.ok(rejected instanceof StatusError)
+  assert.match(rejected.message, /^The provided continue parameter is too old to display a consistent list result/)
+  assert.equal(rejected.reason, 'Expired')
+  const next = await list(cluster, { limit: 9, continue: rejected.status.metadata.continue! }, 'default')
   assert.deepEqual(names(next), ['default/m004', 'default/m005', 'default/zz'])
   const exact = { resourceVersion: first.resourceVersion, resourceVersionMatch: 'Exact' }
   assert.match(
@@ -104,33 +104,33 @@ test('revisions: exact, not older than, in the future', async () => {
 
 test('a revision that does not come: 504 with the cause that reflectors know', async () => {
   const cluster = await withMaps(1)
-  const refused = await list(cluster, { resourceVersion: '999999' }).catch((error: unknown) => error)
-  assert.ok(refused instanceof StatusError)
-  assert.equal(refused.code, 504)
-  assert.deepEqual(refused.status.details?.causes, [
+  const rejected = await list(cluster, { resourceVersion: '999999' }).catch((error: unknown) => error)
+  assert.ok(rejected instanceof StatusError)
+  assert.equal(rejected.code, 504)
+  assert.deepEqual(rejected.status.details?.causes, [
     { reason: 'ResourceVersionTooLarge', message: 'Too large resource version' },
   ])
 })
 
 test('invalid list parameters are rejected', async () => {
   const cluster = await withMaps(1)
-  const said = (query: ListCall) => captureStatusError(list(cluster, query))
+  const messageOf = (query: ListCall) => captureStatusError(list(cluster, query))
   assert.match(
-    await said({ resourceVersionMatch: 'Exact' }),
+    await messageOf({ resourceVersionMatch: 'Exact' }),
     /^422 .*resourceVersionMatch is forbidden unless resourceVersion is provided/,
   )
   assert.match(
-    await said({ resourceVersionMatch: 'Near', resourceVersion: '1' }),
+    await messageOf({ resourceVersionMatch: 'Near', resourceVersion: '1' }),
     /Unsupported value: "Near": supported values: "Exact", "NotOlderThan", ""/,
   )
   assert.match(
-    await said({ resourceVersionMatch: 'Exact', resourceVersion: '0' }),
+    await messageOf({ resourceVersionMatch: 'Exact', resourceVersion: '0' }),
     /"exact" is forbidden for resourceVersion "0"/,
   )
-  assert.match(await said({ resourceVersion: 'x' }), /^400 BadRequest: invalid resource version/)
-  assert.match(await said({ continue: 'x' }), /^400 BadRequest: invalid continue token/)
-  assert.match(await said({ labelSelector: 'a in (' }), /^400 BadRequest/)
-  assert.match(await said({ fieldSelector: 'data.x=1' }), /^400 BadRequest/)
+  assert.match(await messageOf({ resourceVersion: 'x' }), /^400 BadRequest: invalid resource version/)
+  assert.match(await messageOf({ continue: 'x' }), /^400 BadRequest: invalid continue token/)
+  assert.match(await messageOf({ labelSelector: 'a in (' }), /^400 BadRequest/)
+  assert.match(await messageOf({ fieldSelector: 'data.x=1' }), /^400 BadRequest/)
 })
 
 test('field selectors', async () => {
@@ -152,8 +152,8 @@ test('field selectors', async () => {
       'field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: metadata.namespace',
     ],
   ] as const) {
-    const refusal = await captureStatusError(list(cluster, { fieldSelector: 'metadata.namespace=a' }, '', path))
-    assert.equal(refusal, `400 BadRequest: ${message}`)
+    const error = await captureStatusError(list(cluster, { fieldSelector: 'metadata.namespace=a' }, '', path))
+    assert.equal(error, `400 BadRequest: ${message}`)
   }
   assert.equal(
     await captureStatusError(list(cluster, { fieldSelector: 'status.replicas=1' }, 'default', 'apps/v1/replicasets')),

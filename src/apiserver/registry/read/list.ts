@@ -46,30 +46,30 @@ export async function listObjects(core: Core, call: Call, target: Target, query:
   checkListOptions(query)
   const { resource } = target
   const selection = compileSelection(resource, query)
-  const asked = parseResourceVersion(query.resourceVersion)
+  const requested = parseResourceVersion(query.resourceVersion)
   // As upstream, a list with resourceVersion=0 ignores the limit.
-  const complete = asked === 0 && (query.continue ?? '') === ''
+  const complete = requested === 0 && (query.continue ?? '') === ''
   const limit = query.limit !== undefined && query.limit > 0 && !complete ? query.limit : undefined
   const prefix = scopeOf(resource, target.namespace, selection)
   if (prefix === undefined) return { entries: [], resourceVersion: String(core.range.revision) }
   const first: Page = { call, range: core.range, resource, selection, prefix, limit }
   if (query.continue !== undefined && query.continue !== '') {
-    if (asked !== undefined && asked !== 0) {
+    if (requested !== undefined && requested !== 0) {
       throw errors.badRequest('specifying resource version is not allowed when using continue')
     }
     const token = decodeContinue(query.continue)
     return listed({ ...first, revision: token.revision === -1 ? undefined : token.revision, start: token.start })
   }
-  if (asked !== undefined && asked > core.range.revision) {
+  if (requested !== undefined && requested > core.range.revision) {
     // Upstream waits in its watch cache, and Events have no watch cache.
-    if (resource.prefix === 'core/events/') throw errors.tooLargeResourceVersion(asked, core.range.revision)
-    await reach(core.range, asked, call.signal)
+    if (resource.prefix === 'core/events/') throw errors.tooLargeResourceVersion(requested, core.range.revision)
+    await waitForRevision(core.range, requested, call.signal)
   }
   // As upstream: a revision with a limit means that very revision unless NotOlderThan is specified.
   const exact =
     query.resourceVersionMatch === 'Exact' ||
-    (limit !== undefined && asked !== undefined && asked > 0 && (query.resourceVersionMatch ?? '') === '')
-  return listed({ ...first, revision: exact ? asked : undefined })
+    (limit !== undefined && requested !== undefined && requested > 0 && (query.resourceVersionMatch ?? '') === '')
+  return listed({ ...first, revision: exact ? requested : undefined })
 }
 
 /** The narrowest key prefix; undefined when the selectors contradict the namespace. */
@@ -123,8 +123,8 @@ async function whole(page: Page): Promise<Listed> {
   if (wait !== undefined) await outside(call, wait)
   const entries: Entry[] = []
   for (const entry of result.entries) {
-    const turn = entries.length % CHUNK === 0 ? call.seat?.turn() : undefined
-    if (turn !== undefined) await turn
+    const pause = entries.length % CHUNK === 0 ? call.seat?.turn() : undefined
+    if (pause !== undefined) await pause
     entries.push(viewEntry(entry, resource))
   }
   const resourceVersion = String(result.revision)
@@ -146,8 +146,8 @@ async function selected(page: Page): Promise<Listed> {
     const wait = converted(result.entries, resource)
     if (wait !== undefined) await outside(call, wait)
     for (const [i, entry] of result.entries.entries()) {
-      const turn = i % BETWEEN === BETWEEN - 1 ? call.seat?.turn() : undefined
-      if (turn !== undefined) await turn
+      const pause = i % BETWEEN === BETWEEN - 1 ? call.seat?.turn() : undefined
+      if (pause !== undefined) await pause
       if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
       const view = viewEntry(entry, resource)
       if (!selection.matches(view)) continue
@@ -165,7 +165,7 @@ async function selected(page: Page): Promise<Listed> {
 }
 
 /** Waits until the range has committed `revision`. @throws StatusError 504 with the cause that reflectors know */
-async function reach(range: Range, revision: number, signal: AbortSignal | undefined): Promise<void> {
+async function waitForRevision(range: Range, revision: number, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const stop = range.watch('', range.revision, (event) => {
     if (event.revision >= revision) resolve(true)

@@ -20,7 +20,7 @@ function watching(cluster: TestCluster, query: WatchCall = {}, namespace = '') {
   return { events, stop, state, texts: () => events.splice(0).map(eventText) }
 }
 
-const make = (cluster: TestCluster, name: string, labels: Record<string, string> = {}, namespace = 'default') =>
+const create = (cluster: TestCluster, name: string, labels: Record<string, string> = {}, namespace = 'default') =>
   cluster.create('v1/configmaps', { metadata: { name, namespace, labels } })
 
 const relabel = (cluster: TestCluster, name: string, labels: object) =>
@@ -28,28 +28,28 @@ const relabel = (cluster: TestCluster, name: string, labels: object) =>
 
 test('state first, then changes; or changes since a revision', async () => {
   const cluster = await testCluster()
-  await make(cluster, 'a')
+  await create(cluster, 'a')
   const { resourceVersion } = (await cluster.api.list(call, cluster.target('v1/configmaps'), {}))!
   const all = watching(cluster)
   assert.deepEqual(all.texts(), ['ADDED a'])
-  await make(cluster, 'b')
+  await create(cluster, 'b')
   await relabel(cluster, 'a', { x: 'y' })
   await cluster.api.delete(call, cluster.target('v1/configmaps', 'default', 'b'), {})
   assert.deepEqual(all.texts(), ['ADDED b', 'MODIFIED a', 'DELETED b'])
   const since = watching(cluster, { resourceVersion })
   assert.deepEqual(since.texts(), ['ADDED b', 'MODIFIED a', 'DELETED b'])
-  await make(cluster, 'c', {}, 'kube-system')
+  await create(cluster, 'c', {}, 'kube-system')
   assert.deepEqual(watching(cluster, {}, 'kube-system').texts(), ['ADDED c'])
   all.stop()
   all.texts()
-  await make(cluster, 'd')
+  await create(cluster, 'd')
   assert.deepEqual(all.texts(), [])
 })
 
 test('what enters a selection is added, what leaves it is deleted with its previous state', async () => {
   const cluster = await testCluster()
-  await make(cluster, 'a', { app: 'x' })
-  await make(cluster, 'b')
+  await create(cluster, 'a', { app: 'x' })
+  await create(cluster, 'b')
   const w = watching(cluster, { labelSelector: 'app=x' })
   assert.deepEqual(w.texts(), ['ADDED a'])
   await relabel(cluster, 'b', { app: 'x' })
@@ -65,7 +65,7 @@ test('what enters a selection is added, what leaves it is deleted with its previ
   await cluster.api.delete(call, cluster.target('v1/configmaps', 'default', 'b'), {})
   assert.deepEqual(w.texts(), [])
   const named = watching(cluster, { fieldSelector: 'metadata.name=a' }, 'default')
-  await make(cluster, 'aa')
+  await create(cluster, 'aa')
   await relabel(cluster, 'a', { z: '1' })
   assert.deepEqual(named.texts(), ['ADDED a', 'MODIFIED a'])
 })
@@ -74,7 +74,7 @@ test('all watchers get the same entry', async () => {
   const cluster = await testCluster()
   const first = watching(cluster)
   const second = watching(cluster, { labelSelector: 'a=b' })
-  await make(cluster, 'a', { a: 'b' })
+  await create(cluster, 'a', { a: 'b' })
   await relabel(cluster, 'a', { a: 'c' })
   const third = watching(cluster, { labelSelector: 'a=b', resourceVersion: '1' })
   assert.ok(first.events[0]!.type !== 'BOOKMARK' && second.events[0]!.type !== 'BOOKMARK')
@@ -85,11 +85,11 @@ test('all watchers get the same entry', async () => {
 
 test('WatchList: state, the bookmark that ends it, then changes', async () => {
   const cluster = await testCluster()
-  await make(cluster, 'a')
+  await create(cluster, 'a')
   const query = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan', allowWatchBookmarks: true }
   const w = watching(cluster, query)
   assert.deepEqual(w.texts(), ['ADDED a', 'BOOKMARK (end of initial events)'])
-  await make(cluster, 'b')
+  await create(cluster, 'b')
   assert.deepEqual(w.texts(), ['ADDED b'])
   w.stop()
   const future = { ...query, resourceVersion: '99999' }
@@ -105,7 +105,7 @@ test('WatchList: state, the bookmark that ends it, then changes', async () => {
 
 test('a forgotten revision is a 410 before anything is sent', async () => {
   const cluster = await testCluster()
-  await make(cluster, 'a')
+  await create(cluster, 'a')
   const old = String(cluster.api.range.revision - 1)
   cluster.api.range.compact(cluster.api.range.revision)
   const { compacted } = cluster.api.range

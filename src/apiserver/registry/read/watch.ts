@@ -28,15 +28,15 @@ export function watchObjects(
   const { resource } = target
   const { range } = core
   const selection = compileSelection(resource, query)
-  const asked = parseResourceVersion(query.resourceVersion, errors.unknown)
-  const initial = query.sendInitialEvents ?? (asked === undefined || asked === 0)
-  if (initial && asked !== undefined && asked > range.revision) {
-    throw errors.tooLargeResourceVersion(asked, range.revision, 1)
+  const requested = parseResourceVersion(query.resourceVersion, errors.unknown)
+  const initial = query.sendInitialEvents ?? (requested === undefined || requested === 0)
+  if (initial && requested !== undefined && requested > range.revision) {
+    throw errors.tooLargeResourceVersion(requested, range.revision, 1)
   }
   const namespace = target.namespace !== '' ? target.namespace : (selection.namespace ?? '')
   const prefix = listPrefix(resource, namespace)
   const exactKey = keyOfName(resource, selection, prefix)
-  const from = initial || asked === undefined || asked === 0 ? range.revision : asked
+  const from = initial || requested === undefined || requested === 0 ? range.revision : requested
 
   let stopped = false
   const stops: (() => void)[] = []
@@ -79,8 +79,8 @@ export function watchObjects(
         const key = event.entry.key
         if (exactKey === undefined ? !key.startsWith(prefix) : key !== exactKey) return
         if (line !== undefined) {
-          const shown = selection.empty ? [event.entry] : [event.entry, event.previous]
-          line.add(shown, () => {
+          const entries = selection.empty ? [event.entry] : [event.entry, event.previous]
+          line.add(entries, () => {
             const out = stopped ? undefined : translate(event, resource, selection)
             if (out !== undefined) listener(out)
           })
@@ -119,8 +119,8 @@ export function watchObjects(
   return stop
 }
 
-const tooOld = (asked: number, oldest: number): Error =>
-  errors.expired(`too old resource version: ${asked} (${oldest})`)
+const tooOld = (requested: number, oldest: number): Error =>
+  errors.expired(`too old resource version: ${requested} (${oldest})`)
 
 function keyOfName(resource: ServedResource, selection: Selection, prefix: string): string | undefined {
   if (selection.name === undefined) return undefined

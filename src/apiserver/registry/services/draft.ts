@@ -9,7 +9,7 @@ import { TAKEN } from './ip-pool.ts'
 /** The allocations of one write. Only the first call of `commit` or `revert` takes effect. */
 export interface Reservation {
   /** Requests the remaining allocations from the host cluster, once the object is valid. @throws StatusError */
-  ask?(call: Call): Promise<void>
+  request?(call: Call): Promise<void>
   /** Confirms the write at this revision, and frees the values that the Service no longer needs. */
   commit(revision: number): void
   /** Frees the allocations of a write that did not happen. */
@@ -48,7 +48,7 @@ export class AllocationDraft implements Reservation {
     throw errors.invalid({ group: '', kind: 'Service' }, this.#name, list)
   }
 
-  ip(wanted: string, shown: readonly string[]): string {
+  ip(wanted: string, formatted: readonly string[]): string {
     if (wanted === '') {
       const ip = this.#pools.ips.allocate()
       if (ip === undefined) {
@@ -58,7 +58,8 @@ export class AllocationDraft implements Reservation {
       return ip
     }
     const why = this.#pools.ips.claim(wanted)
-    if (why !== undefined) this.invalid([invalid('spec.clusterIPs', shown, `failed to allocate IP ${wanted}: ${why}`)])
+    if (why !== undefined)
+      this.invalid([invalid('spec.clusterIPs', formatted, `failed to allocate IP ${wanted}: ${why}`)])
     this.#ips.push(wanted)
     return wanted
   }

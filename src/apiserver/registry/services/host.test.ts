@@ -10,21 +10,21 @@ import type { AskedService, ServiceHost } from './host.ts'
 interface Fixture {
   readonly cluster: TestCluster
   readonly host: TestCluster
-  readonly asked: AskedService[]
+  readonly requests: AskedService[]
   /** How writes ended. */
   readonly ends: (number | undefined)[]
-  make(name: string, spec?: object): Promise<KubeObject>
+  create(name: string, spec?: object): Promise<KubeObject>
   patch(name: string, spec: object, by?: Call): Promise<KubeObject>
 }
 
 async function fixture(): Promise<Fixture> {
   const host = await testCluster({ serviceCidr: '172.30.0.0/16' })
-  const asked: AskedService[] = []
+  const requests: AskedService[] = []
   const ends: (number | undefined)[] = []
   const serviceHost: ServiceHost = {
-    async ask(question) {
-      asked.push(structuredClone(question))
-      const { service, old } = question
+    async ask(request) {
+      requests.push(structuredClone(request))
+      const { service, old } = request
       const at = host.target('v1/services', 'default', service.metadata.name)
       const body = {
         metadata: { name: service.metadata.name!, namespace: 'default' },
@@ -40,55 +40,58 @@ async function fixture(): Promise<Fixture> {
   const cluster = await testCluster({ serviceHost, serviceCidr: '172.30.0.0/16' })
   const patch = async (name: string, spec: object, by = call) =>
     (await cluster.api.patch(by, cluster.target('v1/services', 'default', name), 'merge', { spec })).object
-  const make = (name: string, spec: object = {}) =>
+  const create = (name: string, spec: object = {}) =>
     cluster.create('v1/services', {
       metadata: { name, namespace: 'default' },
       spec: { ports: [{ port: 80, protocol: 'TCP' }], ...spec },
     })
-  return { cluster, host, asked, ends, make, patch }
+  return { cluster, host, requests, ends, create, patch }
 }
 
 test('the response to a create contains what the host allocated', async () => {
-  const { cluster, asked, ends, make } = await fixture()
+  const { cluster, requests, ends, create } = await fixture()
   const warnings: string[] = []
-  const made = await cluster.create('v1/services', { metadata: { name: 'a', namespace: 'default' }, spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] } }, { ...call, warnings }) // prettier-ignore
-  assert.match(made['spec'].clusterIP, /^172\.30\./)
-  assert.ok(made['spec'].ports[0].nodePort >= 30_000)
-  assert.deepEqual(made['spec'].ipFamilies, ['IPv4'])
-  assert.deepEqual([asked[0]!.service.metadata.uid, ends], [made.metadata.uid, [Number(made.metadata.resourceVersion)]])
+  const created = await cluster.create('v1/services', { metadata: { name: 'a', namespace: 'default' }, spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] } }, { ...call, warnings }) // prettier-ignore
+  assert.match(created['spec'].clusterIP, /^172\.30\./)
+  assert.ok(created['spec'].ports[0].nodePort >= 30_000)
+  assert.deepEqual(created['spec'].ipFamilies, ['IPv4'])
+  assert.deepEqual(
+    [requests[0]!.service.metadata.uid, ends],
+    [created.metadata.uid, [Number(created.metadata.resourceVersion)]],
+  )
   assert.deepEqual(warnings, ['it is elsewhere'])
   assert.equal(
-    (await make('name', { type: 'ExternalName', externalName: 'x.example', ports: [] }))['spec'].clusterIP,
+    (await create('name', { type: 'ExternalName', externalName: 'x.example', ports: [] }))['spec'].clusterIP,
     undefined,
   )
-  assert.equal((await make('kubernetes'))['spec'].clusterIP, '172.30.0.1')
-  assert.equal(asked.length, 1, 'nobody is asked for what needs nothing')
+  assert.equal((await create('kubernetes'))['spec'].clusterIP, '172.30.0.1')
+  assert.equal(requests.length, 1, 'nobody is asked for what needs nothing')
 })
 
 test('the host is not called for an invalid write, and a later failure is rolled back', async () => {
-  const { cluster, asked, ends, make } = await fixture()
-  assert.match(await captureStatusError(make('wrong', { type: 'Odd' })), /^422/)
-  await make('a')
-  assert.equal(await captureStatusError(make('a')), '409 AlreadyExists: services "a" already exists')
-  assert.equal(asked.length, 1)
+  const { cluster, requests, ends, create } = await fixture()
+  assert.match(await captureStatusError(create('wrong', { type: 'Odd' })), /^422/)
+  await create('a')
+  assert.equal(await captureStatusError(create('a')), '409 AlreadyExists: services "a" already exists')
+  assert.equal(requests.length, 1)
   const both = await Promise.allSettled([
-    make('b'),
-    make('c', { clusterIP: '172.30.0.9' }),
-    make('c', { clusterIP: '172.30.0.8' }),
+    create('b'),
+    create('c', { clusterIP: '172.30.0.9' }),
+    create('c', { clusterIP: '172.30.0.8' }),
   ])
   assert.equal(both.filter((one) => one.status === 'rejected').length, 1)
   assert.equal(ends.filter((revision) => revision !== undefined).length, 3)
   await cluster.create('v1/services', { metadata: { name: 'dry', namespace: 'default' }, spec: { ports: [{ port: 80 }] } }, { ...call, dryRun: true }) // prettier-ignore
-  assert.equal(asked.at(-1)!.dryRun, true)
+  assert.equal(requests.at(-1)!.dryRun, true)
 })
 
 test('an update requests only the allocations that the Service lacks', async () => {
-  const { asked, make, patch } = await fixture()
-  const { spec } = (await make('a')) as KubeObject & { spec: { clusterIP: string } }
+  const { requests, create, patch } = await fixture()
+  const { spec } = (await create('a')) as KubeObject & { spec: { clusterIP: string } }
   const since = async (change: object): Promise<number> => {
-    const before = asked.length
+    const before = requests.length
     await patch('a', change)
-    return asked.length - before
+    return requests.length - before
   }
   assert.equal(
     await since({ selector: { app: 'x' }, sessionAffinity: 'ClientIP', trafficDistribution: 'PreferClose' }),
@@ -110,12 +113,12 @@ test('an update requests only the allocations that the Service lacks', async () 
 })
 
 test('the syncer writes host allocations without calling the host', async () => {
-  const { asked, make, patch } = await fixture()
-  const made = await make('a', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' })
+  const { requests, create, patch } = await fixture()
+  const created = await create('a', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' })
   const syncer: Call = { user: SYNCER_USER }
   const given = { clusterIP: '10.1.2.3', clusterIPs: ['10.1.2.3'], healthCheckNodePort: 1234 }
-  assert.notEqual(made['spec'].healthCheckNodePort, 1234)
+  assert.notEqual(created['spec'].healthCheckNodePort, 1234)
   const now = await patch('a', given, syncer)
   for (const [field, value] of Object.entries(given)) assert.deepEqual(now['spec'][field], value)
-  assert.equal(asked.length, 1)
+  assert.equal(requests.length, 1)
 })

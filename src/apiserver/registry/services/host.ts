@@ -44,7 +44,7 @@ export interface GivenService {
 
 export interface ServiceHost {
   /** @throws StatusError the host's rejection, with names translated to the virtual cluster */
-  ask(asked: AskedService): Promise<GivenService>
+  ask(requested: AskedService): Promise<GivenService>
 }
 
 /** Fields that the host decides. */
@@ -67,13 +67,13 @@ export function hostedServices(host: ServiceHost, first: string): ServiceAllocat
       }
       return spec.type === 'ExternalName' || isClusterDnsService(service)
         ? NOTHING
-        : new Asking(host, { service, dryRun })
+        : new HostReservation(host, { service, dryRun })
     },
     update(service, old, { trusted, dryRun }) {
       const [spec, before] = [specOf(service), specOf(old)]
       keepFamilies(spec, before)
       if (trusted || isOwn(service) || !wantsMore(spec, before)) return NOTHING
-      return new Asking(host, { service, old, dryRun })
+      return new HostReservation(host, { service, old, dryRun })
     },
     deleted: () => {},
   }
@@ -81,21 +81,21 @@ export function hostedServices(host: ServiceHost, first: string): ServiceAllocat
 
 const isOwn = ({ metadata }: KubeObject): boolean => metadata.name === 'kubernetes' && metadata.namespace === 'default'
 
-class Asking implements Reservation {
+class HostReservation implements Reservation {
   readonly #host: ServiceHost
-  readonly #asked: AskedService
+  readonly #requested: AskedService
   #given: GivenService | undefined
 
-  constructor(host: ServiceHost, asked: AskedService) {
+  constructor(host: ServiceHost, requested: AskedService) {
     this.#host = host
-    this.#asked = asked
+    this.#requested = requested
   }
 
-  async ask(call: Call): Promise<void> {
-    const { service, dryRun } = this.#asked
+  async request(call: Call): Promise<void> {
+    const { service, dryRun } = this.#requested
     const since = performance.now()
     try {
-      const given = await this.#host.ask(this.#asked)
+      const given = await this.#host.ask(this.#requested)
       if (!dryRun) this.#given = given
       take(specOf(service), given.spec)
       for (const text of given.warnings) warn(call, text)

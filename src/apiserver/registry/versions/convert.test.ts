@@ -59,8 +59,8 @@ test('a v1 autoscaler is its v2 with one metric, there and back', () => {
       metrics: [{ type: 'Pods', pods }, ...v2['spec'].metrics],
     },
   }
-  const carried = convert(rich, 'autoscaling/v1')
-  assert.deepEqual(carried.metadata.annotations, {
+  const converted = convert(rich, 'autoscaling/v1')
+  assert.deepEqual(converted.metadata.annotations, {
     own: 'x',
     // As kube-apiserver 1.37 writes them.
     'autoscaling.alpha.kubernetes.io/metrics':
@@ -68,5 +68,5 @@ test('a v1 autoscaler is its v2 with one metric, there and back', () => {
     'autoscaling.alpha.kubernetes.io/behavior':
       '{"ScaleUp":{"StabilizationWindowSeconds":null,"SelectPolicy":"Max","Policies":[{"Type":"Pods","Value":4,"PeriodSeconds":60}],"Tolerance":null},"ScaleDown":null}',
   })
-  assert.deepEqual(convert(carried, 'autoscaling/v2'), rich)
+  assert.deepEqual(convert(converted, 'autoscaling/v2'), rich)
 })

@@ -76,14 +76,14 @@ export function getCachedView(entry: Entry, served: ServedResource): Entry {
 }
 
 /** As {@link viewEntry}, waiting for a webhook where one converts. @throws StatusError 500 (rejects) */
-export function shown(entry: Entry, served: ServedResource): Entry | Promise<Entry> {
+export function inServedVersion(entry: Entry, served: ServedResource): Entry | Promise<Entry> {
   const wait = converted([entry], served)
   return wait === undefined ? viewEntry(entry, served) : wait.then(() => viewEntry(entry, served))
 }
 
-/** As {@link shown}, for a call that holds a seat. */
+/** As {@link inServedVersion}, for a call that holds a seat. */
 export function viewed(call: Call, entry: Entry, served: ServedResource): Entry | Promise<Entry> {
-  const view = shown(entry, served)
+  const view = inServedVersion(entry, served)
   return view instanceof Promise ? outside(call, view) : view
 }
 

@@ -43,8 +43,8 @@ export function checkVersion(
   const { uid = '' } = objectOf(entry).metadata
   // Validation rejects a uid that a patch changed.
   if (!fresh && meta.uid !== undefined && meta.uid !== '' && meta.uid !== uid) throw otherUid(target, meta.uid, uid)
-  const asked = meta.resourceVersion ?? ''
-  if (asked === '' || asked === '0') {
+  const requested = meta.resourceVersion ?? ''
+  if (requested === '' || requested === '0') {
     if (unconditional) return false
     const list: FieldError[] = [
       {
@@ -56,8 +56,9 @@ export function checkVersion(
     // The error names the resource, not the kind, because upstream's storage layer reports it.
     throw errors.invalid({ ...groupKind(target.resource), kind: target.resource.info.resource }, target.name, list)
   }
-  if (!/^\d+$/.test(asked)) throw errors.unknown(`strconv.ParseUint: parsing ${JSON.stringify(asked)}: invalid syntax`)
-  if (asked !== String(entry.revision) && asked !== objectOf(entry).metadata.resourceVersion) {
+  if (!/^\d+$/.test(requested))
+    throw errors.unknown(`strconv.ParseUint: parsing ${JSON.stringify(requested)}: invalid syntax`)
+  if (requested !== String(entry.revision) && requested !== objectOf(entry).metadata.resourceVersion) {
     throw errors.conflict(gr, target.name)
   }
   return true

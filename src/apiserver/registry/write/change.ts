@@ -130,8 +130,8 @@ class Changing extends ObjectWrite {
   pinned = false
   readonly #now = (): string => timestamp(this.core.now())
 
-  constructor(core: Core, asked: Call, target: Target, change: Change, entry: Entry) {
-    const call = asked.many !== true && entryHasManyMembers(entry) ? { ...asked, many: true } : asked
+  constructor(core: Core, requestCall: Call, target: Target, change: Change, entry: Entry) {
+    const call = requestCall.many !== true && entryHasManyMembers(entry) ? { ...requestCall, many: true } : requestCall
     super(core, call, target, NOTHING, entry)
     this.#change = change
     this.#stored = entry
@@ -273,10 +273,10 @@ class Changing extends ObjectWrite {
   protected check(): Wait {
     const { call, target, storage, object } = this
     if (this.#change.internal === true) return
-    const refuseAll = (wrong: readonly FieldError[]): void =>
+    const rejectIfAny = (wrong: readonly FieldError[]): void =>
       throwIfInvalid(storage, object.metadata.name ?? target.name, wrong)
     const found = problems(call, target, storage, this.#change, object, this.#old, this.#trusted, this.#now)
-    return found instanceof Promise ? found.then(refuseAll) : refuseAll(found)
+    return found instanceof Promise ? found.then(rejectIfAny) : rejectIfAny(found)
   }
 
   protected approve(): Wait {
@@ -348,16 +348,16 @@ function problems(
   target: Target,
   storage: ServedResource,
   change: Change,
-  made: KubeObject,
+  candidate: KubeObject,
   old: KubeObject,
   trusted: boolean,
   now: () => string,
 ): FieldError[] | Promise<FieldError[]> {
   // The syncer's Services are small, so they need no helper thread.
-  if (call.many === true && !trusted) return manyProblems(call, target, storage, change, made, old, now)
+  if (call.many === true && !trusted) return manyProblems(call, target, storage, change, candidate, old, now)
   const rules = writtenRules(target.resource, storage)
   // The emptied fields describe the request body, which for a subresource is not the whole object.
-  const object = change.subresource === '' ? withEmptied(made, change.emptied?.(), 'all') : made
+  const object = change.subresource === '' ? withEmptied(candidate, change.emptied?.(), 'all') : candidate
   const meta = metadataRules(storage, rules, object)
   const wrong = validateMetadata(object.metadata, meta)
   wrong.push(...validateMetadataUpdate(object.metadata, old.metadata, meta.legacyFinalizers, wrong.length === 0))

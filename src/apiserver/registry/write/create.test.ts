@@ -32,24 +32,24 @@ test('rejections have upstream messages', async () => {
   const cluster = await testCluster()
   const map = (metadata: object) => ({ metadata, data: {} })
   await cluster.create('v1/configmaps', map({ name: 'a', namespace: 'default' }))
-  const said = async (metadata: object, namespace = 'default') =>
+  const messageOf = async (metadata: object, namespace = 'default') =>
     captureStatusError(cluster.api.create(call, cluster.target('v1/configmaps', namespace), map(metadata)))
-  assert.equal(await said({ name: 'a' }), '409 AlreadyExists: configmaps "a" already exists')
-  assert.equal(await said({ name: 'b' }, 'gone'), '404 NotFound: namespaces "gone" not found')
+  assert.equal(await messageOf({ name: 'a' }), '409 AlreadyExists: configmaps "a" already exists')
+  assert.equal(await messageOf({ name: 'b' }, 'gone'), '404 NotFound: namespaces "gone" not found')
   assert.equal(
-    await said({ name: 'b', namespace: 'other' }),
+    await messageOf({ name: 'b', namespace: 'other' }),
     '400 BadRequest: the namespace of the provided object does not match the namespace sent on the request',
   )
   assert.equal(
-    await said({ name: 'b', resourceVersion: '5' }),
+    await messageOf({ name: 'b', resourceVersion: '5' }),
     '500 : resourceVersion should not be set on objects to be created',
   )
   assert.match(
-    await said({ name: 'UPPER' }),
+    await messageOf({ name: 'UPPER' }),
     /^422 Invalid: ConfigMap "UPPER" is invalid: metadata.name: Invalid value: "UPPER"/,
   )
-  assert.match(await said({}), /metadata.name: Required value: name or generateName is required/)
-  assert.match(await said({ name: 'a/b' }), /^4(00|22)/)
+  assert.match(await messageOf({}), /metadata.name: Required value: name or generateName is required/)
+  assert.match(await messageOf({ name: 'a/b' }), /^4(00|22)/)
 })
 
 test('an error shows empty lists and maps as they were sent', async () => {
@@ -78,19 +78,25 @@ test('AlreadyExists uses the requested name', async () => {
     metadata: { name: 'e', namespace: 'default' },
     regarding: { kind: 'Pod', name: 'p', namespace: 'default' },
   }
-  const made = { ...event, eventTime: '2026-01-01T00:00:00.000000Z', reportingController: 'c', reportingInstance: 'i' }
-  const create = () => cluster.create('events.k8s.io/v1/events', { ...made, action: 'a', reason: 'r', type: 'Normal' })
+  const created = {
+    ...event,
+    eventTime: '2026-01-01T00:00:00.000000Z',
+    reportingController: 'c',
+    reportingInstance: 'i',
+  }
+  const create = () =>
+    cluster.create('events.k8s.io/v1/events', { ...created, action: 'a', reason: 'r', type: 'Normal' })
   await create()
   assert.equal(await captureStatusError(create()), '409 AlreadyExists: events.events.k8s.io "e" already exists')
 })
 
 test('generated names: eight tries, then 409', async () => {
   const cluster = await testCluster({ random: () => 0 })
-  const make = () => cluster.create('v1/configmaps', { metadata: { generateName: 'x-', namespace: 'default' } })
-  const first = await make()
+  const create = () => cluster.create('v1/configmaps', { metadata: { generateName: 'x-', namespace: 'default' } })
+  const first = await create()
   assert.match(first.metadata.name!, /^x-[a-z0-9]{5}$/)
   assert.equal(
-    await captureStatusError(make()),
+    await captureStatusError(create()),
     `409 AlreadyExists: configmaps "${first.metadata.name}" already exists, the server was not able to generate a unique name for the object`,
   )
 })
@@ -125,12 +131,12 @@ test('nothing is created in a terminating namespace', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/namespaces', { metadata: { name: 'n' } })
   await cluster.api.delete(call, cluster.target('v1/namespaces', '', 'n'), {})
-  const made = cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'n' } })
+  const created = cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'n' } })
   assert.equal(
-    await captureStatusError(made),
+    await captureStatusError(created),
     '403 Forbidden: configmaps "a" is forbidden: unable to create new content in namespace n because it is being terminated',
   )
-  await made.catch((error: { status: { details: { causes: unknown } } }) =>
+  await created.catch((error: { status: { details: { causes: unknown } } }) =>
     assert.deepEqual(error.status.details.causes, [
       { reason: 'NamespaceTerminating', message: 'namespace n is being terminated', field: 'metadata.namespace' },
     ]),
@@ -168,18 +174,18 @@ test('a store that is overtaken is a 409', async () => {
 
 test('creating an Event removes expired ones', async () => {
   const cluster = await testCluster()
-  const make = (i: number) =>
+  const create = (i: number) =>
     cluster.create('v1/events', {
       metadata: { name: `e${i}`, namespace: 'default' },
       involvedObject: { kind: 'Pod', name: 'p', namespace: 'default' },
       reason: 'R',
       type: 'Normal',
     })
-  for (let i = 0; i < 200; i++) await make(i)
+  for (let i = 0; i < 200; i++) await create(i)
   cluster.advance(3500)
-  for (let i = 200; i < 250; i++) await make(i)
+  for (let i = 200; i < 250; i++) await create(i)
   cluster.advance(200)
-  for (let i = 250; i < 257; i++) await make(i)
+  for (let i = 250; i < 257; i++) await create(i)
   assert.equal(cluster.api.range.count('core/events/'), 57)
 })
 

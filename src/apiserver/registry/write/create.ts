@@ -68,7 +68,7 @@ class Creation extends ObjectWrite {
     checkNamespace(resource, namespace, object.metadata)
     wipe(object.metadata)
     dedupeOwners(call, object)
-    if (resource.custom !== undefined) refuseTerminating(this.core, resource)
+    if (resource.custom !== undefined) rejectIfTerminating(this.core, resource)
   }
 
   protected default(): void {
@@ -133,19 +133,20 @@ class Creation extends ObjectWrite {
 
   protected check(): Wait {
     const { storage, object } = this
-    const refuseAll = (wrong: readonly FieldError[]): void => throwIfInvalid(storage, object.metadata.name ?? '', wrong)
+    const rejectIfAny = (wrong: readonly FieldError[]): void =>
+      throwIfInvalid(storage, object.metadata.name ?? '', wrong)
     const found = problems(this.call, this.target, storage, object)
-    return found instanceof Promise ? found.then(refuseAll) : refuseAll(found)
+    return found instanceof Promise ? found.then(rejectIfAny) : rejectIfAny(found)
   }
 
   protected approve(): Wait {
     const { core, call, storage, object } = this
     const { resource } = this.target
-    const { namespace, name: asked } = this.#request!
+    const { namespace, name: requestedName } = this.#request!
     const { name: given = '' } = object.metadata
     // For objects with many members, the helper thread already added the warnings during validation.
     if (call.many !== true) addWarnings(call, resource, object, undefined)
-    if (this.reservation?.ask !== undefined) {
+    if (this.reservation?.request !== undefined) {
       // Do not call the host for a Service whose name is already taken.
       const existing = core.range.latest(keyOf(storage, namespace, given))
       if (existing !== undefined) throw taken(resource, objectOf(existing))
@@ -154,8 +155,8 @@ class Creation extends ObjectWrite {
       rulesOf(storage).settle?.(object)
       seal(object)
     }
-    const asks = this.lastWord(asked === '' ? { ...this.#request!, name: given } : this.#request!)
-    return asks === undefined ? approved() : asks.then(approved)
+    const pending = this.lastWord(requestedName === '' ? { ...this.#request!, name: given } : this.#request!)
+    return pending === undefined ? approved() : pending.then(approved)
   }
 
   protected async write(): Promise<WriteResult> {
@@ -218,11 +219,11 @@ function problems(
   call: Call,
   target: Target,
   storage: ServedResource,
-  made: KubeObject,
+  candidate: KubeObject,
 ): FieldError[] | Promise<FieldError[]> {
-  if (call.many === true) return validateOnWorker(call, target, made, undefined, { content: true, warns: true })
+  if (call.many === true) return validateOnWorker(call, target, candidate, undefined, { content: true, warns: true })
   const rules = writtenRules(target.resource, storage)
-  const object = withEmptied(made, call.emptied, 'all')
+  const object = withEmptied(candidate, call.emptied, 'all')
   const wrong = validateMetadata(object.metadata, metadataRules(storage, rules, object))
   const found =
     storage.custom === undefined
@@ -257,7 +258,7 @@ function taken(resource: ServedResource, existing: KubeObject | undefined, given
 }
 
 /** Rejects new objects of a terminating CRD, because they would delay its deletion. */
-function refuseTerminating(core: Core, resource: ServedResource): void {
+function rejectIfTerminating(core: Core, resource: ServedResource): void {
   const { group, resource: plural } = resource.info
   const definition = stateOf(core).find('apiextensions.k8s.io', 'customresourcedefinitions', '', `${plural}.${group}`)
   if (definition?.metadata.deletionTimestamp === undefined) return

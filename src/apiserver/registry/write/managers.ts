@@ -93,7 +93,7 @@ export function inVersions<T>(
       },
     })
   }
-  const made = new Map<string, KubeObject>()
+  const converted = new Map<string, KubeObject>()
   const versions: Versions = {
     convert({ object }, apiVersion) {
       const to = find(apiVersion)
@@ -102,7 +102,7 @@ export function inVersions<T>(
       const bare = Object.keys(object).every((name) => name === 'apiVersion' || name === 'kind')
       if (bare || object.apiVersion === apiVersion) return typedOf(to, convert(object, apiVersion))
       const key = `${apiVersion} ${JSON.stringify(object)}`
-      const known = made.get(key)
+      const known = converted.get(key)
       if (known === undefined) throw new Unconverted(object, apiVersion, key)
       return typedOf(to, known)
     },
@@ -114,7 +114,7 @@ export function inVersions<T>(
       if (!(error instanceof Unconverted) || left === 0) throw error
       return convertObject(error.object, custom, error.apiVersion).then((object) => {
         custom.family.get(parseApiVersion(error.apiVersion)?.version ?? '')?.prune(object)
-        made.set(error.key, object)
+        converted.set(error.key, object)
         return attempt(left - 1)
       })
     }

@@ -65,8 +65,8 @@ export abstract class ObjectWrite {
       for (const step of STEPS) {
         const wait = this[step]()
         if (wait !== undefined) await wait
-        const turn = yieldIfLarge(this.call, this.entry)
-        if (turn !== undefined) await turn
+        const pause = yieldIfLarge(this.call, this.entry)
+        if (pause !== undefined) await pause
       }
       return await this.write()
     } catch (error) {
@@ -77,8 +77,8 @@ export abstract class ObjectWrite {
 
   protected lastWord(request: AdmissionRequest): Wait {
     const { call, core, reservation } = this
-    if (reservation?.ask === undefined) return core.admission.validate(request)
-    return outside(call, reservation.ask(call)).then(() => core.admission.validate(request))
+    if (reservation?.request === undefined) return core.admission.validate(request)
+    return outside(call, reservation.request(call)).then(() => core.admission.validate(request))
   }
 
   /** Makes an encoder reject the write if it exceeds the cluster's store limit. */

@@ -95,27 +95,27 @@ test('metadata that the server owns stays', async () => {
 test('generation follows the spec, not status or metadata', async () => {
   const cluster = await testCluster()
   const template = { metadata: { labels: { a: 'b' } }, spec: pod('x')['spec'] }
-  const made = await cluster.create('apps/v1/replicasets', {
+  const created = await cluster.create('apps/v1/replicasets', {
     metadata: { name: 'r', namespace: 'default' },
     spec: { replicas: 1, selector: { matchLabels: { a: 'b' } }, template },
   })
-  assert.equal(made.metadata.generation, 1)
+  assert.equal(created.metadata.generation, 1)
   const target = cluster.target('apps/v1/replicasets', 'default', 'r')
   const labelled = await cluster.api.update(call, target, {
-    ...structuredClone(made),
-    metadata: { ...made.metadata, labels: { x: 'y' } },
+    ...structuredClone(created),
+    metadata: { ...created.metadata, labels: { x: 'y' } },
   })
   assert.equal(labelled.object.metadata.generation, 1)
   const status = {
     ...structuredClone(labelled.object),
     status: { replicas: 1 },
-    spec: { ...made['spec'], replicas: 5 },
+    spec: { ...created['spec'], replicas: 5 },
   }
   const stated = await cluster.api.update(call, { ...target, subresource: 'status' }, status)
   assert.equal(stated.object['spec'].replicas, 1)
   assert.equal(stated.object['status'].replicas, 1)
   assert.equal(stated.object.metadata.generation, 1)
-  const scaled = { ...structuredClone(stated.object), spec: { ...structuredClone(made['spec']), replicas: 5 } }
+  const scaled = { ...structuredClone(stated.object), spec: { ...structuredClone(created['spec']), replicas: 5 } }
   assert.equal((await cluster.api.update(call, target, scaled)).object.metadata.generation, 2)
 })
 
@@ -140,9 +140,9 @@ test('a dry run changes nothing', async () => {
 
 test('what a client sent as an empty list has a manager; null has none', async () => {
   const { cluster } = await withMap()
-  const fields = async (name: string, asked: Partial<Call>) => {
+  const fields = async (name: string, overrides: Partial<Call>) => {
     const object = { metadata: { name }, spec: { drivers: null } }
-    const { metadata } = await cluster.create('storage.k8s.io/v1/csinodes', object, { ...call, ...asked })
+    const { metadata } = await cluster.create('storage.k8s.io/v1/csinodes', object, { ...call, ...overrides })
     return metadata.managedFields?.map((entry) => (entry as { fieldsV1: unknown }).fieldsV1)
   }
   // As a real kube-apiserver 1.37 tells them apart.

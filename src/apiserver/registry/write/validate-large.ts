@@ -56,11 +56,11 @@ export async function validateOnWorker(
   target: Target,
   object: KubeObject,
   old: KubeObject | undefined,
-  looked: ValidationScope,
+  scope: ValidationScope,
 ): Promise<FieldError[]> {
   const text = await prepareJson(object, call.seat)
   const before = old === undefined ? undefined : await stringifyLarge(old, call.seat)
-  const found = await runOnWorker(call.seat, 'check', { place: toJobTarget(target), text, old: before, ...looked })
+  const found = await runOnWorker(call.seat, 'check', { place: toJobTarget(target), text, old: before, ...scope })
   for (const warning of found.warnings) warn(call, warning)
   return found.errors
 }

@@ -5,8 +5,8 @@ import type { Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import { Failure, Opaque } from '../values.ts'
 
-type Asked = Parameters<CelAuthorizer['authorize']>[0]
-type User = NonNullable<Asked['user']>
+type CheckAttributes = Parameters<CelAuthorizer['authorize']>[0]
+type User = NonNullable<CheckAttributes['user']>
 
 /** The variable `authorizer`. */
 export class AuthorizerValue extends Opaque {
@@ -55,23 +55,23 @@ export interface CheckedResource {
 class ResourceCheck extends Opaque {
   readonly type = 'kubernetes.authorization.ResourceCheck'
   readonly owner: AuthorizerValue
-  readonly asked: CheckedResource
-  constructor(owner: AuthorizerValue, asked: CheckedResource) {
+  readonly attributes: CheckedResource
+  constructor(owner: AuthorizerValue, attributes: CheckedResource) {
     super()
     this.owner = owner
-    this.asked = asked
+    this.attributes = attributes
   }
   with(more: Partial<CheckedResource>): ResourceCheck {
-    return new ResourceCheck(this.owner, { ...this.asked, ...more })
+    return new ResourceCheck(this.owner, { ...this.attributes, ...more })
   }
 }
 
 class Decision extends Opaque {
   readonly type = 'kubernetes.authorization.Decision'
-  readonly made: ReturnType<CelAuthorizer['authorize']>
-  constructor(made: ReturnType<CelAuthorizer['authorize']>) {
+  readonly result: ReturnType<CelAuthorizer['authorize']>
+  constructor(result: ReturnType<CelAuthorizer['authorize']>) {
     super()
-    this.made = made
+    this.result = result
   }
 }
 
@@ -80,8 +80,8 @@ export function requestResource(authorizer: CelAuthorizer, resource: CheckedReso
   return new ResourceCheck(new AuthorizerValue(authorizer), resource)
 }
 
-function ask({ authorizer, user }: AuthorizerValue, asked: Omit<Asked, 'user'>): Decision {
-  return new Decision(authorizer.authorize(user === undefined ? asked : { ...asked, user }))
+function authorize({ authorizer, user }: AuthorizerValue, attributes: Omit<CheckAttributes, 'user'>): Decision {
+  return new Decision(authorizer.authorize(user === undefined ? attributes : { ...attributes, user }))
 }
 
 function serviceAccount(owner: AuthorizerValue, namespace: string, name: string): unknown {
@@ -136,16 +136,21 @@ export const AUTHZ: readonly Overload[] = [
   refine('fieldSelector', 'authorizer_fieldselector', (fieldSelector) => ({ fieldSelector })),
   refine('labelSelector', 'authorizer_labelselector', (labelSelector) => ({ labelSelector })),
   overload('check', 'pathcheck_check', `${PATH}.(string): ${DECISION}`, (_, check: PathCheck, verb: string) =>
-    ask(check.owner, { verb, path: check.path }),
+    authorize(check.owner, { verb, path: check.path }),
   ),
   overload(
     'check',
     'resourcecheck_check',
     `${RESOURCE}.(string): ${DECISION}`,
-    (_, check: ResourceCheck, verb: string) => ask(check.owner, { verb, ...check.asked }),
+    (_, check: ResourceCheck, verb: string) => authorize(check.owner, { verb, ...check.attributes }),
   ),
-  overload('errored', 'decision_errored', `${DECISION}.(): bool`, (_, { made }: Decision) => made.error !== undefined),
-  overload('error', 'decision_error', `${DECISION}.(): string`, (_, { made }: Decision) => made.error ?? ''),
-  overload('allowed', 'decision_allowed', `${DECISION}.(): bool`, (_, { made }: Decision) => made.allowed),
-  overload('reason', 'decision_reason', `${DECISION}.(): string`, (_, { made }: Decision) => made.reason),
+  overload(
+    'errored',
+    'decision_errored',
+    `${DECISION}.(): bool`,
+    (_, { result }: Decision) => result.error !== undefined,
+  ),
+  overload('error', 'decision_error', `${DECISION}.(): string`, (_, { result }: Decision) => result.error ?? ''),
+  overload('allowed', 'decision_allowed', `${DECISION}.(): bool`, (_, { result }: Decision) => result.allowed),
+  overload('reason', 'decision_reason', `${DECISION}.(): string`, (_, { result }: Decision) => result.reason),
 ]

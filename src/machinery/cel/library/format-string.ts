@@ -25,7 +25,7 @@ export const CLAUSE_WORDS = {
 } as const
 export type ClauseKind = keyof typeof CLAUSE_WORDS
 
-function refuse(kind: ClauseKind, value: unknown): never {
+function reject(kind: ClauseKind, value: unknown): never {
   throw new ClauseError(`${CLAUSE_WORDS[kind]}, was given ${typeName(value)}`)
 }
 
@@ -118,7 +118,7 @@ function textOf(c: Context, value: unknown): string {
   if (value instanceof Duration) return formatDuration(value)
   if (value instanceof Bytes) return bytesText(value)
   if (value instanceof TypeValue) return value.name
-  return refuse('s', value)
+  return reject('s', value)
 }
 
 function numberOf(kind: 'f' | 'e', value: unknown): number {
@@ -126,7 +126,7 @@ function numberOf(kind: 'f' | 'e', value: unknown): number {
   if (value === 'NaN') return Number.NaN
   if (value === 'Infinity') return Number.POSITIVE_INFINITY
   if (value === '-Infinity') return Number.NEGATIVE_INFINITY
-  return refuse(kind, value)
+  return reject(kind, value)
 }
 
 /** Thousands are parted by commas, as English has it. */
@@ -179,7 +179,7 @@ function scientific(value: number, width: number): string {
 
 function integerOf(kind: ClauseKind, value: unknown): bigint {
   if (isInt(value)) return BigInt(value)
-  return value instanceof Uint ? value.value : refuse(kind, value)
+  return value instanceof Uint ? value.value : reject(kind, value)
 }
 
 function hex(value: unknown): string {
@@ -233,9 +233,9 @@ export const format: Implementation = (c, text: string, args: List) => {
     const digits = clause.kind === 'f' || clause.kind === 'e' ? 100 + (clause.precision ?? 0) * 20 : 0
     c.labour(digits)
     try {
-      const shown = print(c, clause, args.at(next++))
-      c.labour(20 + shown.length / 8)
-      out += shown
+      const formatted = print(c, clause, args.at(next++))
+      c.labour(20 + formatted.length / 8)
+      out += formatted
     } catch (error) {
       if (!(error instanceof ClauseError)) throw error
       return new Failure(`error during formatting: ${error.message}`)

@@ -196,8 +196,8 @@ export function parseRequestUri(text: string): GoUrl {
 /** @throws UrlError */
 export function parseUrl(text: string): GoUrl {
   const hash = text.indexOf('#')
-  const front = hash === -1 ? text : text.slice(0, hash)
-  const url = named(front, () => parse(bytesOf(front), false))
+  const head = hash === -1 ? text : text.slice(0, hash)
+  const url = named(head, () => parse(bytesOf(head), false))
   if (hash === -1 || hash === text.length - 1) return url
   return named(text, () => {
     const raw = bytesOf(text.slice(hash + 1))

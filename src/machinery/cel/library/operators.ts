@@ -27,7 +27,7 @@ const MAX_STRING = 1 << 26
 const NO_SUCH_OVERLOAD = new Failure('no such overload')
 
 /** The error of an operator for an unsupported left operand. */
-function refuse(operator: string, left: unknown): Failure {
+function reject(operator: string, left: unknown): Failure {
   const receives = typeof left === 'string' || left instanceof Timestamp || left instanceof Duration
   return receives ? NO_SUCH_OVERLOAD : new Failure(`no such overload: ${operator}`)
 }
@@ -88,7 +88,7 @@ export function add(c: Context, a: unknown, b: unknown): unknown {
     c.labour(length >> 4)
     return length > MAX_STRING ? new Failure('bytes too long') : new Bytes(Buffer.concat([a.value, b.value]))
   }
-  return refuse('_+_', a)
+  return reject('_+_', a)
 }
 
 function subtract(_: Context, a: unknown, b: unknown): unknown {
@@ -102,14 +102,14 @@ function subtract(_: Context, a: unknown, b: unknown): unknown {
     const negated = checkedDuration(-b.ns)
     return negated instanceof Failure ? negated : addDuration(a, negated.ns)
   }
-  return refuse('_-_', a)
+  return reject('_-_', a)
 }
 
 function multiply(_: Context, a: unknown, b: unknown): unknown {
   if (isInt(a)) return isInt(b) ? multiplyInts(a, b) : NO_SUCH_OVERLOAD
   if (a instanceof Double) return b instanceof Double ? new Double(a.value * b.value) : NO_SUCH_OVERLOAD
   if (a instanceof Uint) return b instanceof Uint ? checkedUint(a.value * b.value) : NO_SUCH_OVERLOAD
-  return refuse('_*_', a)
+  return reject('_*_', a)
 }
 
 function divide(_: Context, a: unknown, b: unknown): unknown {
@@ -119,7 +119,7 @@ function divide(_: Context, a: unknown, b: unknown): unknown {
     if (!(b instanceof Uint)) return NO_SUCH_OVERLOAD
     return b.value === 0n ? new Failure('division by zero') : new Uint(a.value / b.value)
   }
-  return refuse('_/_', a)
+  return reject('_/_', a)
 }
 
 function modulo(_: Context, a: unknown, b: unknown): unknown {
@@ -128,20 +128,20 @@ function modulo(_: Context, a: unknown, b: unknown): unknown {
     if (!(b instanceof Uint)) return NO_SUCH_OVERLOAD
     return b.value === 0n ? new Failure('modulus by zero') : new Uint(a.value % b.value)
   }
-  return refuse('_%_', a)
+  return reject('_%_', a)
 }
 
 function negate(_: Context, a: unknown): unknown {
   if (isInt(a)) return negateInt(a)
   if (a instanceof Double) return new Double(-a.value)
   if (a instanceof Duration) return checkedDuration(-a.ns)
-  return typeof a === 'boolean' ? NO_SUCH_OVERLOAD : refuse('-_', a)
+  return typeof a === 'boolean' ? NO_SUCH_OVERLOAD : reject('-_', a)
 }
 
 function order(operator: string, test: (order: number) => boolean) {
   return (c: Context, a: unknown, b: unknown): unknown => {
     if (typeof a === 'number' && typeof b === 'number') return test(a < b ? -1 : a > b ? 1 : 0)
-    if (!isComparable(a)) return refuse(operator, a)
+    if (!isComparable(a)) return reject(operator, a)
     const result = compare(c, a, b)
     return result instanceof Failure ? result : test(result)
   }

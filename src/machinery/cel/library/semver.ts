@@ -106,10 +106,10 @@ function parse(text: string): SemverValue {
   const numbers: [bigint, bigint] = [numberOf('Major', major), numberOf('Minor', minor)]
   const plus = last.indexOf('+')
   const build = plus === -1 ? [] : last.slice(plus + 1).split('.')
-  const front = plus === -1 ? last : last.slice(0, plus)
-  const dash = front.indexOf('-')
-  const pre = dash === -1 ? [] : front.slice(dash + 1).split('.')
-  const patch = numberOf('Patch', dash === -1 ? front : front.slice(0, dash))
+  const head = plus === -1 ? last : last.slice(0, plus)
+  const dash = head.indexOf('-')
+  const pre = dash === -1 ? [] : head.slice(dash + 1).split('.')
+  const patch = numberOf('Patch', dash === -1 ? head : head.slice(0, dash))
   return new SemverValue([...numbers, patch], pre.map(release), build.map(buildPart))
 }
 

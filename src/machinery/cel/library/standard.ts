@@ -109,9 +109,9 @@ function stringToDuration(c: Context, text: string): unknown {
 
 function stringToTimestamp(c: Context, text: string): unknown {
   c.labour(60)
-  const made = parseTimestamp(text)
-  if (made === undefined) return cannot('google.protobuf.Timestamp')
-  return inRange(made.seconds) ? made : new Failure('timestamp overflow')
+  const parsed = parseTimestamp(text)
+  if (parsed === undefined) return cannot('google.protobuf.Timestamp')
+  return inRange(parsed.seconds) ? parsed : new Failure('timestamp overflow')
 }
 
 function bytesToString(c: Context, bytes: Bytes): unknown {

@@ -278,9 +278,9 @@ class Planner {
       run: this.run(this.plan(one.value)),
     }))
     const type = e.type!
-    const make = this.#makeStruct
+    const build = this.#makeStruct
     const run: Eval = (c) => {
-      const made = new Map<string, unknown>()
+      const values = new Map<string, unknown>()
       let failure: Failure | undefined
       for (const { name, optional, run: read } of fields) {
         let value = read(c)
@@ -294,15 +294,15 @@ class Planner {
             break
           }
           if (!value.present) {
-            made.delete(name)
+            values.delete(name)
             continue
           }
           value = value.value
         }
-        made.set(name, value)
+        values.set(name, value)
       }
       c.charge(40)
-      return failure ?? make(type, made)
+      return failure ?? build(type, values)
     }
     return { kind: 'call', run }
   }

@@ -73,9 +73,9 @@ export class RegexTest {
     const known = this.#known.get(key)
     if (known !== undefined) return known
     states++
-    const made: State = { places, before, ascii: [], others: new Map() }
-    this.#known.set(key, made)
-    return made
+    const state: State = { places, before, ascii: [], others: new Map() }
+    this.#known.set(key, state)
+    return state
   }
 
   /** The next state for a code point; a match if one ends before it. */

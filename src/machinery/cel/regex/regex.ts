@@ -31,9 +31,9 @@ function getEngines(pattern: string, c?: Context): Engines {
   if (known !== undefined) return known
   const program = readRegex(pattern)
   const size = Math.max(program.instructions.length, pattern.length)
-  const made = engines.set(pattern, { tester: new RegexTest(program), finder: new RegexFinder(program) }, BASE_INSTRUCTIONS + size) // prettier-ignore
+  const compiled = engines.set(pattern, { tester: new RegexTest(program), finder: new RegexFinder(program) }, BASE_INSTRUCTIONS + size) // prettier-ignore
   c?.labour(size * INSTRUCTION_LABOUR)
-  return made
+  return compiled
 }
 
 /** A compiled pattern. Searches hold no state of an evaluation, only what they have learnt of the pattern. */
@@ -83,15 +83,15 @@ export function compileRegex(pattern: string, c?: Context): Regex | Failure {
   const known = compiled.get(pattern)
   if (known !== undefined) return known
   c?.labour(10_000 + pattern.length * 300)
-  let made: Regex | Failure
+  let result: Regex | Failure
   try {
-    made = new Regex(pattern)
+    result = new Regex(pattern)
   } catch (error) {
-    made = new Failure((error as Error).message)
+    result = new Failure((error as Error).message)
   }
   if (pattern.length <= MAX_KEPT) {
     if (compiled.size >= MAX_PATTERNS) compiled.delete(compiled.keys().next().value!)
-    compiled.set(pattern, made)
+    compiled.set(pattern, result)
   }
-  return made
+  return result
 }

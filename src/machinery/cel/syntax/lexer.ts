@@ -118,7 +118,7 @@ export function* lexInSteps(source: Source, issues: Issue[]): Steps<Token[]> {
         continue
       }
       const seen = text.slice(at, -end + (-end < text.length ? 1 : 0))
-      issues.push({ pos: position(at), message: `Syntax error: token recognition error at: '${shown(seen)}'` })
+      issues.push({ pos: position(at), message: `Syntax error: token recognition error at: '${formatToken(seen)}'` })
       at += seen.length
       continue
     }
@@ -145,13 +145,13 @@ export function* lexInSteps(source: Source, issues: Issue[]): Steps<Token[]> {
     }
     const c = String.fromCodePoint(text.codePointAt(at)!)
     const two = (c === '=' || c === '&' || c === '|') && at + 1 < text.length ? text.slice(at, at + 2) : c
-    issues.push({ pos: position(at), message: `Syntax error: token recognition error at: '${shown(two)}'` })
+    issues.push({ pos: position(at), message: `Syntax error: token recognition error at: '${formatToken(two)}'` })
     at += two.length
   }
   tokens.push({ type: 'end', text: '<EOF>', pos: position(text.length) })
   return tokens
 }
 
-function shown(text: string): string {
+function formatToken(text: string): string {
   return text.replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t')
 }

@@ -57,34 +57,34 @@ const SIMPLE = 'argument must be a simple name'
 
 function all(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const [iter, iter2] = variables(args, args.length === 3, SIMPLE)
-  const make = at(pos)
+  const build = at(pos)
   return loop(pos, target!, iter, iter2, {
-    init: make.literal(true),
-    condition: make.call('@not_strictly_false', make.accu()),
-    step: make.call('_&&_', make.accu(), args.at(-1)!),
-    result: make.accu(),
+    init: build.literal(true),
+    condition: build.call('@not_strictly_false', build.accu()),
+    step: build.call('_&&_', build.accu(), args.at(-1)!),
+    result: build.accu(),
   })
 }
 
 function exists(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const [iter, iter2] = variables(args, args.length === 3, SIMPLE)
-  const make = at(pos)
+  const build = at(pos)
   return loop(pos, target!, iter, iter2, {
-    init: make.literal(false),
-    condition: make.call('@not_strictly_false', make.call('!_', make.accu())),
-    step: make.call('_||_', make.accu(), args.at(-1)!),
-    result: make.accu(),
+    init: build.literal(false),
+    condition: build.call('@not_strictly_false', build.call('!_', build.accu())),
+    step: build.call('_||_', build.accu(), args.at(-1)!),
+    result: build.accu(),
   })
 }
 
 function existsOne(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const [iter, iter2] = variables(args, args.length === 3, SIMPLE)
-  const make = at(pos)
+  const build = at(pos)
   return loop(pos, target!, iter, iter2, {
-    init: make.literal(0),
-    condition: make.literal(true),
-    step: make.call('_?_:_', args.at(-1)!, make.call('_+_', make.accu(), make.literal(1)), make.accu()),
-    result: make.call('_==_', make.accu(), make.literal(1)),
+    init: build.literal(0),
+    condition: build.literal(true),
+    step: build.call('_?_:_', args.at(-1)!, build.call('_+_', build.accu(), build.literal(1)), build.accu()),
+    result: build.call('_==_', build.accu(), build.literal(1)),
   })
 }
 
@@ -97,48 +97,48 @@ function collect(
   add: Expr,
   filter: Expr | undefined,
 ): Expr {
-  const make = at(pos)
+  const build = at(pos)
   return loop(pos, target, iter, iter2, {
     init,
-    condition: make.literal(true),
-    step: filter === undefined ? add : make.call('_?_:_', filter, add, make.accu()),
-    result: make.accu(),
+    condition: build.literal(true),
+    step: filter === undefined ? add : build.call('_?_:_', filter, add, build.accu()),
+    result: build.accu(),
   })
 }
 
 function map(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const names = variables(args, false, 'argument is not an identifier')
-  const make = at(pos)
-  const add = make.call('_+_', make.accu(), make.list(args.at(-1)!))
-  return collect(pos, target!, names, make.list(), add, args.length === 3 ? args[1] : undefined)
+  const build = at(pos)
+  const add = build.call('_+_', build.accu(), build.list(args.at(-1)!))
+  return collect(pos, target!, names, build.list(), add, args.length === 3 ? args[1] : undefined)
 }
 
 function filter(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const names = variables(args, false, 'argument is not an identifier')
-  const make = at(pos)
-  const add = make.call('_+_', make.accu(), make.list(args[0]!))
-  return collect(pos, target!, names, make.list(), add, args[1])
+  const build = at(pos)
+  const add = build.call('_+_', build.accu(), build.list(args[0]!))
+  return collect(pos, target!, names, build.list(), add, args[1])
 }
 
 function transformList(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const names = variables(args, true, SIMPLE)
-  const make = at(pos)
-  const add = make.call('_+_', make.accu(), make.list(args.at(-1)!))
-  return collect(pos, target!, names, make.list(), add, args.length === 4 ? args[2] : undefined)
+  const build = at(pos)
+  const add = build.call('_+_', build.accu(), build.list(args.at(-1)!))
+  return collect(pos, target!, names, build.list(), add, args.length === 4 ? args[2] : undefined)
 }
 
 function transformMap(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const names = variables(args, true, SIMPLE)
-  const make = at(pos)
-  const add = make.call('cel.@mapInsert', make.accu(), make.ident(names[0]), args.at(-1)!)
-  return collect(pos, target!, names, make.map(), add, args.length === 4 ? args[2] : undefined)
+  const build = at(pos)
+  const add = build.call('cel.@mapInsert', build.accu(), build.ident(names[0]), args.at(-1)!)
+  return collect(pos, target!, names, build.map(), add, args.length === 4 ? args[2] : undefined)
 }
 
 function transformMapEntry(pos: number, target: Expr | undefined, args: readonly Expr[]): Expr {
   const names = variables(args, true, SIMPLE)
-  const make = at(pos)
-  const add = make.call('cel.@mapInsert', make.accu(), args.at(-1)!)
-  return collect(pos, target!, names, make.map(), add, args.length === 4 ? args[2] : undefined)
+  const build = at(pos)
+  const add = build.call('cel.@mapInsert', build.accu(), args.at(-1)!)
+  return collect(pos, target!, names, build.map(), add, args.length === 4 ? args[2] : undefined)
 }
 
 function has(pos: number, _: Expr | undefined, args: readonly Expr[]): Expr {
@@ -149,17 +149,17 @@ function has(pos: number, _: Expr | undefined, args: readonly Expr[]): Expr {
 
 /** A variable for a value: a loop over nothing. */
 function bind(pos: number, name: string, value: Expr, body: Expr): Expr {
-  const make = at(pos)
+  const build = at(pos)
   return {
     kind: 'comprehension',
     pos,
-    range: make.list(),
+    range: build.list(),
     iter: '#unused',
     iter2: '',
     accu: name,
     init: value,
-    condition: make.literal(false),
-    step: make.ident(name),
+    condition: build.literal(false),
+    step: build.ident(name),
     result: body,
   }
 }
@@ -168,14 +168,14 @@ function optional(macro: 'optMap' | 'optFlatMap'): Macro {
   return (pos, target, args) => {
     const [name, body] = args as [Expr, Expr]
     if (name.kind !== 'ident') throw new MacroError(name.pos, `${macro}() variable name must be a simple identifier`)
-    const make = at(pos)
+    const build = at(pos)
     if (isLarger(target!, MAX_COPIED)) throw new MacroError(pos, 'expression is too large')
-    const bound = bind(pos, name.name, make.member('value', copyExpr(target!)), body)
-    return make.call(
+    const bound = bind(pos, name.name, build.member('value', copyExpr(target!)), body)
+    return build.call(
       '_?_:_',
-      make.member('hasValue', target!),
-      macro === 'optMap' ? make.call('optional.of', bound) : bound,
-      make.call('optional.none'),
+      build.member('hasValue', target!),
+      macro === 'optMap' ? build.call('optional.of', bound) : bound,
+      build.call('optional.none'),
     )
   }
 }
@@ -188,9 +188,9 @@ function sortBy(pos: number, target: Expr | undefined, args: readonly Expr[]): E
       'sortBy can only be applied to a list, identifier, comprehension, call or select expression',
     )
   }
-  const make = at(pos)
-  const keys = map(pos, make.ident(name), args)
-  return bind(pos, name, target!, make.member('@sortByAssociatedKeys', make.ident(name), keys))
+  const build = at(pos)
+  const keys = map(pos, build.ident(name), args)
+  return bind(pos, name, target!, build.member('@sortByAssociatedKeys', build.ident(name), keys))
 }
 
 /** Nodes that are copied at most: chained, the macro doubles its target each time. */

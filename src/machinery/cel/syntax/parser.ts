@@ -414,7 +414,7 @@ class Parser {
     return undefined
   }
 
-  #struct(lead: string, brace: number): Expr {
+  #struct(leading: string, brace: number): Expr {
     const names = this.#tokens.slice(this.#at, brace).map((token) => token.text)
     this.#at = brace
     const { pos } = this.#take()
@@ -434,7 +434,7 @@ class Parser {
     }
     this.#expect('}', comma ? "'}'" : "{'}', ','}", comma)
     const values = fields.map((one) => one.value)
-    return this.#nested({ kind: 'struct', pos, name: lead + names.join(''), fields }, values, 0)
+    return this.#nested({ kind: 'struct', pos, name: leading + names.join(''), fields }, values, 0)
   }
 
   #literal(): Expr {
@@ -498,8 +498,8 @@ class Parser {
     const macro = name.startsWith('_') ? undefined : this.#macros.get(`${name}:${args.length}:${target !== undefined}`)
     if (macro === undefined) return this.#nested({ kind: 'call', pos, name, target, args }, parts, depth)
     try {
-      const made = macro(pos, target, args) ?? { kind: 'call', pos, name, target, args }
-      return this.#nested(made, parts, depth)
+      const expr = macro(pos, target, args) ?? { kind: 'call', pos, name, target, args }
+      return this.#nested(expr, parts, depth)
     } catch (error) {
       if (!(error instanceof MacroError)) throw error
       this.#issues.push({ pos: error.pos, message: error.message })

@@ -136,7 +136,7 @@ class Composer {
       const name = this.key(key, value)
       setOwn(out, name, this.value(value))
       if (own.has(name) && this.duplicates.length < MAX_DUPLICATES)
-        this.duplicates.push({ line: value.line, key: shownKey(key, name) })
+        this.duplicates.push({ line: value.line, key: formatKey(key, name) })
       own.add(name)
     }
     for (const merge of merges) this.merge(merge, out)
@@ -177,7 +177,7 @@ class Composer {
   }
 }
 
-function shownKey(key: Node, name: string): string {
+function formatKey(key: Node, name: string): string {
   const plain = key.kind === 'scalar' && typeof scalarValue(key) !== 'string'
   return plain ? name : JSON.stringify(name)
 }

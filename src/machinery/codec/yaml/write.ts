@@ -14,26 +14,26 @@ export function writeYaml(value: unknown, indent = 0): string {
   return out.join('')
 }
 
-/** `lead` is what separates the value from what is before it on its line. */
-function write(out: string[], value: unknown, indent: number, lead: string): void {
+/** `prefix` is what separates the value from what is before it on its line. */
+function write(out: string[], value: unknown, indent: number, prefix: string): void {
   if (typeof value !== 'object' || value === null) {
-    out.push(lead, scalar(value), '\n')
+    out.push(prefix, scalar(value), '\n')
   } else if (Array.isArray(value)) {
-    writeList(out, value, indent, lead)
+    writeList(out, value, indent, prefix)
   } else {
-    writeMap(out, value as Record<string, unknown>, indent, lead)
+    writeMap(out, value as Record<string, unknown>, indent, prefix)
   }
 }
 
-function writeList(out: string[], list: readonly unknown[], indent: number, lead: string): void {
+function writeList(out: string[], list: readonly unknown[], indent: number, prefix: string): void {
   if (list.length === 0) {
-    out.push(lead, '[]\n')
+    out.push(prefix, '[]\n')
     return
   }
   const margin = ' '.repeat(indent)
-  if (lead !== '') out.push('\n')
+  if (prefix !== '') out.push('\n')
   for (const [i, item] of list.entries()) {
-    if (i > 0 || lead !== '') out.push(margin)
+    if (i > 0 || prefix !== '') out.push(margin)
     out.push('-')
     writeItem(out, item, indent + 2)
   }
@@ -46,19 +46,19 @@ function writeItem(out: string[], item: unknown, indent: number): void {
   write(out, item, indent, '')
 }
 
-function writeMap(out: string[], map: Record<string, unknown>, indent: number, lead: string): void {
+function writeMap(out: string[], map: Record<string, unknown>, indent: number, prefix: string): void {
   const margin = ' '.repeat(indent)
   let first = true
   for (const [key, value] of Object.entries(map)) {
     if (value === undefined) continue
-    if (first && lead !== '') out.push('\n')
-    if (!first || lead !== '') out.push(margin)
+    if (first && prefix !== '') out.push('\n')
+    if (!first || prefix !== '') out.push(margin)
     first = false
     out.push(keyOf(key), ':')
     // List items have the same indentation as their key.
     write(out, value, Array.isArray(value) ? indent : indent + 2, ' ')
   }
-  if (first) out.push(lead, '{}\n')
+  if (first) out.push(prefix, '{}\n')
 }
 
 const isEmpty = (value: object): boolean =>

@@ -9,18 +9,18 @@ import type { Errors } from '../checks.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 
-/** `shown` is the value in the message. */
+/** `errorValue` is the value in the message. */
 export function* expression(
   text: string,
   scope: Scope,
   rule: ResultRule,
   path: string,
   out: Errors,
-  shown: string = text,
+  errorValue: string = text,
 ): Steps<void> {
   yield undefined
   const compiled = yield* compileExpression(text, scope, rule)
-  if (!compiled.ok) out.push(invalid(path, shown, compiled.why))
+  if (!compiled.ok) out.push(invalid(path, errorValue, compiled.why))
 }
 
 /** Validates the expression at a path. */

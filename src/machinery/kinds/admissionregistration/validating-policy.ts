@@ -28,10 +28,10 @@ function* validation(item: Json, scope: Scope, path: string, out: Errors): Steps
   } else if (messageExpression !== '') {
     yield* expression(messageExpression, { ...scope, authorizer: false }, 'string', at, out)
   }
-  const shown = message.trim()
-  if (message !== '' && shown === '') {
+  const errorValue = message.trim()
+  if (message !== '' && errorValue === '') {
     out.push(invalid(child(path, 'message'), message, 'must be non-empty if specified'))
-  } else if (/[\n\r]/.test(shown)) {
+  } else if (/[\n\r]/.test(errorValue)) {
     out.push(invalid(child(path, 'message'), message, 'must not contain line breaks'))
   }
   if (isSet(item.reason)) oneOf(item.reason, REASONS, child(path, 'reason'), out)

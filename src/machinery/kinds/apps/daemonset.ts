@@ -30,8 +30,8 @@ function defaults(set: Json): void {
     strategy.rollingUpdate.maxSurge ??= 0
   }
   fill(spec, 'revisionHistoryLimit', 10)
-  const asked = Number(entry(set.metadata.annotations, TEMPLATE_GENERATION) ?? 0)
-  templateGeneration(set, String(Number.isSafeInteger(asked) ? asked : 0))
+  const annotated = Number(entry(set.metadata.annotations, TEMPLATE_GENERATION) ?? 0)
+  templateGeneration(set, String(Number.isSafeInteger(annotated) ? annotated : 0))
 }
 
 /** v1 keeps the number of template changes in an annotation. */
@@ -71,11 +71,11 @@ function updateStrategy(strategy: Json, out: Errors): void {
   const rolling: Json = strategy.rollingUpdate
   if (strategy.type === 'OnDelete') return
   if (strategy.type !== 'RollingUpdate') {
-    const shownRolling = isSet(rolling)
+    const rollingErrorValue = isSet(rolling)
       ? { MaxUnavailable: rolling.maxUnavailable ?? 0, MaxSurge: rolling.maxSurge ?? 0 }
       : null
-    const shown = { Type: strategy.type ?? '', RollingUpdate: shownRolling }
-    out.push(notSupported(path, shown, ['RollingUpdate', 'OnDelete']))
+    const errorValue = { Type: strategy.type ?? '', RollingUpdate: rollingErrorValue }
+    out.push(notSupported(path, errorValue, ['RollingUpdate', 'OnDelete']))
     return
   }
   const at = child(path, 'rollingUpdate')
@@ -99,8 +99,8 @@ export const daemonSetRules: KindRules = {
   defaults,
   prepareCreate: (set) => {
     set['status'] = Object.fromEntries(COUNTS.map((field) => [field, 0]))
-    const asked = Number(entry(set.metadata.annotations, TEMPLATE_GENERATION))
-    templateGeneration(set, asked >= 1 ? String(asked) : '1')
+    const annotated = Number(entry(set.metadata.annotations, TEMPLATE_GENERATION))
+    templateGeneration(set, annotated >= 1 ? String(annotated) : '1')
     prepareTemplate(set)
   },
   prepareUpdate: (set, old) => {

@@ -79,11 +79,11 @@ function strategyOf(strategy: Json, out: Errors): void {
       return
     }
     default: {
-      const shownRolling = isSet(rolling)
+      const rollingErrorValue = isSet(rolling)
         ? { MaxUnavailable: rolling.maxUnavailable ?? 0, MaxSurge: rolling.maxSurge ?? 0 }
         : null
-      const shown = { Type: strategy.type ?? '', RollingUpdate: shownRolling }
-      out.push(notSupported(path, shown, ['Recreate', 'RollingUpdate']))
+      const errorValue = { Type: strategy.type ?? '', RollingUpdate: rollingErrorValue }
+      out.push(notSupported(path, errorValue, ['Recreate', 'RollingUpdate']))
     }
   }
 }

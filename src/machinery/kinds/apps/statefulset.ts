@@ -82,14 +82,14 @@ function updateStrategy(strategy: Json, out: Errors): void {
   const rolling: Json = strategy.rollingUpdate
   const at = child(path, 'rollingUpdate')
   const type: string = strategy.type ?? ''
-  const shown = isSet(rolling)
+  const errorValue = isSet(rolling)
     ? { Partition: rolling.partition ?? 0, MaxUnavailable: rolling.maxUnavailable ?? null }
     : null
   if (type === '') out.push(required(path))
   else if (type === 'OnDelete') {
-    if (isSet(rolling)) out.push(invalid(at, shown, "only allowed for updateStrategy 'RollingUpdate'"))
+    if (isSet(rolling)) out.push(invalid(at, errorValue, "only allowed for updateStrategy 'RollingUpdate'"))
   } else if (type !== 'RollingUpdate') {
-    out.push(invalid(path, { Type: type, RollingUpdate: shown }, "must be 'RollingUpdate' or 'OnDelete'"))
+    out.push(invalid(path, { Type: type, RollingUpdate: errorValue }, "must be 'RollingUpdate' or 'OnDelete'"))
   } else if (isSet(rolling)) {
     nonNegative(rolling.partition, child(at, 'partition'), out)
     if (!isSet(rolling.maxUnavailable)) return
@@ -118,14 +118,14 @@ function selector(spec: Json, old: Json, out: Errors): void {
     const detail = '`selector` does not match template `labels`'
     out.push(invalid('spec.template.metadata.labels', sortedMap(labels), detail))
   }
-  validateTemplate(asMade(spec), 'spec.template', out, old === undefined ? undefined : asMade(old))
+  validateTemplate(withoutDefaults(spec), 'spec.template', out, old === undefined ? undefined : withoutDefaults(old))
 }
 
 const ENDLESS =
   'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended'
 
 /** The template as pods are created from it: with a host name of the controller's and volumes from the claims. */
-function asMade({ template = {}, volumeClaimTemplates }: Json): Json {
+function withoutDefaults({ template = {}, volumeClaimTemplates }: Json): Json {
   const claims = listOf(volumeClaimTemplates)
   const spec: Json = { ...template.spec }
   delete spec.hostname

@@ -59,8 +59,8 @@ export function selectorAndTemplate(spec: Json, old: Json, rules: WorkloadRules,
   const templatePath = child(path, 'template')
   // A selector that is absent or has only matchLabels and is empty places no requirement on the template.
   if ((!isSet(selector) || !isEmptySelector(selector)) && !selects(selector, template.metadata?.labels)) {
-    const shown = sortedMap(template.metadata?.labels)
-    out.push(invalid(`${templatePath}.metadata.labels`, shown, '`selector` does not match template `labels`'))
+    const errorValue = sortedMap(template.metadata?.labels)
+    out.push(invalid(`${templatePath}.metadata.labels`, errorValue, '`selector` does not match template `labels`'))
   }
   validateTemplate(template, templatePath, out, old?.template)
   const policy: string = template.spec?.restartPolicy ?? ''

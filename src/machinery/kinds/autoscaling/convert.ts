@@ -10,7 +10,7 @@ const METRICS = 'autoscaling.alpha.kubernetes.io/metrics'
 const CURRENT = 'autoscaling.alpha.kubernetes.io/current-metrics'
 const CONDITIONS = 'autoscaling.alpha.kubernetes.io/conditions'
 const BEHAVIOR = 'autoscaling.alpha.kubernetes.io/behavior'
-const CARRIED: ReadonlySet<string> = new Set([METRICS, CURRENT, CONDITIONS, BEHAVIOR])
+const ROUND_TRIP_ANNOTATIONS: ReadonlySet<string> = new Set([METRICS, CURRENT, CONDITIONS, BEHAVIOR])
 
 // oxlint-disable-next-line typescript/no-explicit-any -- metric specs are passed through
 type Metric = any
@@ -31,18 +31,18 @@ function cpuMetric(averageUtilization: number): Metric {
 export function autoscalerV1Of(object: KubeObject): KubeObject {
   const { metrics, behavior, ...spec } = object['spec'] ?? {}
   const { currentMetrics, conditions, ...status } = object['status'] ?? {}
-  const carried: StringMap = {}
+  const roundTripped: StringMap = {}
   const cpu = (metrics ?? []).find(isCpu)
   const others = (metrics ?? []).filter((m: Metric) => !isCpu(m))
   if (cpu !== undefined) spec.targetCPUUtilizationPercentage = cpu.resource.target.averageUtilization
-  if (others.length > 0) carried[METRICS] = JSON.stringify(oldMetrics(others))
+  if (others.length > 0) roundTripped[METRICS] = JSON.stringify(oldMetrics(others))
   const current = (currentMetrics ?? []).find(isCpu)
   if (current !== undefined) status.currentCPUUtilizationPercentage = current.resource.current.averageUtilization
   // All of them: the average value of the CPU is nowhere else.
-  if ((currentMetrics ?? []).length > 0) carried[CURRENT] = JSON.stringify(oldStatuses(currentMetrics))
-  if (conditions !== undefined && conditions.length > 0) carried[CONDITIONS] = JSON.stringify(conditions)
-  if (behavior !== undefined && behavior !== null) carried[BEHAVIOR] = JSON.stringify(oldBehavior(behavior))
-  const metadata = withAnnotations(object, carried)
+  if ((currentMetrics ?? []).length > 0) roundTripped[CURRENT] = JSON.stringify(oldStatuses(currentMetrics))
+  if (conditions !== undefined && conditions.length > 0) roundTripped[CONDITIONS] = JSON.stringify(conditions)
+  if (behavior !== undefined && behavior !== null) roundTripped[BEHAVIOR] = JSON.stringify(oldBehavior(behavior))
+  const metadata = withAnnotations(object, roundTripped)
   // v1 always writes them.
   status.currentReplicas ??= 0
   status.desiredReplicas ??= 0
@@ -76,7 +76,7 @@ export function autoscalerV2Of(object: KubeObject): KubeObject {
 
 /** The metadata with the new conversion annotations in place of the old ones. */
 function withAnnotations(object: KubeObject, more: StringMap): KubeObject['metadata'] {
-  const own = Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !CARRIED.has(name))
+  const own = Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !ROUND_TRIP_ANNOTATIONS.has(name))
   const all = [...own, ...Object.entries(more)]
   const { annotations: _, ...metadata } = object.metadata
   return all.length === 0 ? metadata : { ...metadata, annotations: Object.fromEntries(all) as StringMap }

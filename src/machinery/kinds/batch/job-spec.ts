@@ -97,8 +97,8 @@ function completionMode(spec: Json, path: string, out: Errors): void {
 function successPolicy(spec: Json, path: string, out: Errors): void {
   const { completions, successPolicy: policy } = spec
   if (spec.completionMode !== 'Indexed') {
-    const shown = { Rules: isSet(policy.rules) ? listOf(policy.rules).map(shownRule) : null }
-    out.push(invalid(path, shown, 'requires indexed completion mode'))
+    const errorValue = { Rules: isSet(policy.rules) ? listOf(policy.rules).map(ruleErrorValue) : null }
+    out.push(invalid(path, errorValue, 'requires indexed completion mode'))
     return
   }
   const rules = listOf(policy.rules)
@@ -110,7 +110,7 @@ function successPolicy(spec: Json, path: string, out: Errors): void {
   for (const [i, rule] of rules.entries()) successRule(rule, Number(completions ?? 0), index(at, i), out)
 }
 
-const shownRule = (rule: Json): object => ({
+const ruleErrorValue = (rule: Json): object => ({
   SucceededIndexes: rule.succeededIndexes ?? null,
   SucceededCount: rule.succeededCount ?? null,
 })

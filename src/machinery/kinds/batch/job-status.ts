@@ -30,8 +30,8 @@ export function jobStatus(job: Json, old: Json): Errors {
   const noted = status.uncountedTerminatedPods
   if ((newlyEnded || changed('uncountedTerminatedPods')) && ended) {
     if (listOf(noted?.succeeded).length + listOf(noted?.failed).length > 0) {
-      const shown = { succeeded: listOf(noted.succeeded), failed: listOf(noted.failed) }
-      out.push(invalid('status.uncountedTerminatedPods', shown, 'must be empty for finished job'))
+      const errorValue = { succeeded: listOf(noted.succeeded), failed: listOf(noted.failed) }
+      out.push(invalid('status.uncountedTerminatedPods', errorValue, 'must be empty for finished job'))
     }
   }
   indexes(job, old, out)

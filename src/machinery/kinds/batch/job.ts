@@ -128,8 +128,8 @@ function validateUpdate(job: Json, old: Json): FieldError[] {
     ['podFailurePolicy', 'PodFailurePolicy'],
     ['successPolicy', 'SuccessPolicy'],
   ] as const) {
-    const shown: Json = isSet(spec[field]) ? toInternalValue(`io.k8s.api.batch.v1.${type}`, spec[field]) : null
-    immutable(spec[field], before[field], child('spec', field), out, shown)
+    const errorValue: Json = isSet(spec[field]) ? toInternalValue(`io.k8s.api.batch.v1.${type}`, spec[field]) : null
+    immutable(spec[field], before[field], child('spec', field), out, errorValue)
   }
   namesOfPods(job, out)
   return out
@@ -150,8 +150,8 @@ function template(job: Json, old: Json, out: Errors): void {
   const before: Json = old.spec?.template
   const path = 'spec.template'
   const conditions = listOf(old.status?.conditions)
-  const saysSuspended = conditions.some(({ type, status }) => type === 'Suspended' && status === 'True')
-  const idle = !isSet(old.status?.startTime) || saysSuspended
+  const hasSuspendedCondition = conditions.some(({ type, status }) => type === 'Suspended' && status === 'True')
+  const idle = !isSet(old.status?.startTime) || hasSuspendedCondition
   if (old.spec?.suspend !== true || !idle || (old.status?.active ?? 0) > 0) {
     if (!sameAs(TEMPLATE, now, before)) out.push(invalid(path, toInternalValue(TEMPLATE, now), 'field is immutable'))
     return
@@ -172,8 +172,8 @@ function template(job: Json, old: Json, out: Errors): void {
     initContainers: resources(before?.spec?.initContainers, now?.spec?.initContainers),
   }
   const type = 'io.k8s.api.core.v1.PodSpec'
-  const shown: Json = toInternalValue(type, now?.spec)
-  if (!sameAs(type, now?.spec, spec)) out.push(invalid(child(path, 'spec'), shown, 'field is immutable'))
+  const errorValue: Json = toInternalValue(type, now?.spec)
+  if (!sameAs(type, now?.spec, spec)) out.push(invalid(child(path, 'spec'), errorValue, 'field is immutable'))
 }
 
 function withNodeAffinity(affinity: Json, like: Json): Json {

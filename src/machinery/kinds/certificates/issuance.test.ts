@@ -12,9 +12,9 @@ const NOW = Date.parse('2026-01-01T00:00:00Z')
 const HOUR = 3_600_000
 const text = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`
 const ca = createCa({ commonName: 'ca', now: NOW })
-const asked = requestOf({ commonName: 'p', dns: ['a.example.com'] })
+const csr = requestOf({ commonName: 'p', dns: ['a.example.com'] })
 
-function leaf(request = asked.request, from = NOW, hours = 24): string {
+function leaf(request = csr.request, from = NOW, hours = 24): string {
   return signRequest(ca, readRequest(request), { usages: [], notBefore: from, notAfter: from + hours * HOUR })
 }
 
@@ -29,7 +29,7 @@ const GOOD = {
 function mistakes(status: Json, most = 86_400): string[] {
   const old: Json = {
     metadata: { name: 'r' },
-    spec: { stubPKCS10Request: derOf(asked.request).toString('base64'), maxExpirationSeconds: most },
+    spec: { stubPKCS10Request: derOf(csr.request).toString('base64'), maxExpirationSeconds: most },
     status: {},
   }
   const condition = { type: 'Issued', status: 'True', lastTransitionTime: text(NOW), reason: 'R', message: '' }
@@ -51,7 +51,7 @@ test('the chain consists of certificates', () => {
     'status.certificateChain: Invalid value: "": issued certificate chain must contain at least one certificate',
   ])
   assert.deepEqual(
-    mistakes({ certificateChain: asked.request }),
+    mistakes({ certificateChain: csr.request }),
     chain('issued certificate chain must consist entirely of CERTIFICATE PEM blocks'),
   )
   assert.deepEqual(
@@ -59,7 +59,7 @@ test('the chain consists of certificates', () => {
     chain('leaf certificate does not parse as valid X.509'),
   )
   assert.deepEqual(
-    mistakes({ certificateChain: GOOD.certificateChain + asked.request }),
+    mistakes({ certificateChain: GOOD.certificateChain + csr.request }),
     chain('issued certificate chain must consist entirely of CERTFICATE PEM blocks'),
   )
   assert.deepEqual(
@@ -100,7 +100,7 @@ test('times must match the leaf, start now and leave time to renew', () => {
     'status.notBefore: Invalid value: "2026-01-01T00:00:01Z": must be set to the NotBefore time encoded in the leaf certificate',
   ])
   const late = NOW - 5 * 60_000
-  assert.deepEqual(mistakes({ certificateChain: leaf(asked.request, late), notBefore: text(late) }), [
+  assert.deepEqual(mistakes({ certificateChain: leaf(csr.request, late), notBefore: text(late) }), [
     'status.notBefore: Invalid value: "2025-12-31T23:55:00Z": must be set to within 5 minutes of kube-apiserver\'s current time',
   ])
   assert.deepEqual(mistakes({ notAfter: text(NOW + HOUR) }), [
@@ -115,7 +115,7 @@ test('times must match the leaf, start now and leave time to renew', () => {
 })
 
 test('the leaf is valid for at least an hour and at most the requested duration', () => {
-  const short = { certificateChain: leaf(asked.request, NOW, 0.5), notAfter: text(NOW + HOUR / 2) }
+  const short = { certificateChain: leaf(csr.request, NOW, 0.5), notAfter: text(NOW + HOUR / 2) }
   assert.deepEqual(mistakes(short), [
     'status.certificateChain: Invalid value: 1800000000000: leaf certificate lifetime must be >= 1 hour',
   ])

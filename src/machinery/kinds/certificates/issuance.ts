@@ -88,12 +88,12 @@ function parsed(der: Buffer): X509Certificate | undefined {
 }
 
 function leafOf(block: Block | undefined, chain: string, out: Errors): X509Certificate | undefined {
-  const refuse = (detail: string): undefined => void out.push(invalid(CHAIN, chain, detail))
-  if (block === undefined) return refuse('issued certificate chain must contain at least one certificate')
+  const reject = (detail: string): undefined => void out.push(invalid(CHAIN, chain, detail))
+  if (block === undefined) return reject('issued certificate chain must contain at least one certificate')
   if (block.label !== 'CERTIFICATE') {
-    return refuse('issued certificate chain must consist entirely of CERTIFICATE PEM blocks')
+    return reject('issued certificate chain must consist entirely of CERTIFICATE PEM blocks')
   }
-  return parsed(block.der) ?? refuse('leaf certificate does not parse as valid X.509')
+  return parsed(block.der) ?? reject('leaf certificate does not parse as valid X.509')
 }
 
 const NAME = /(DNS|email):("(?:[^"\\]|\\.)*"|[^,]*)/g
@@ -132,33 +132,33 @@ function isSame(leaf: X509Certificate, { stubPKCS10Request }: Json): boolean {
 /** False when one is wrong. */
 function times(status: Times, leaf: X509Certificate, most: number, now: string, out: Errors): boolean {
   const [begin, end] = [leaf.validFromDate.getTime(), leaf.validToDate.getTime()]
-  const refuse = (field: keyof Times, detail: string): false => {
+  const reject = (field: keyof Times, detail: string): false => {
     out.push(invalid(`status.${field}`, status[field], detail))
     return false
   }
   const notBefore = Date.parse(status.notBefore)
   if (notBefore !== begin) {
-    return refuse('notBefore', 'must be set to the NotBefore time encoded in the leaf certificate')
+    return reject('notBefore', 'must be set to the NotBefore time encoded in the leaf certificate')
   }
   if (Math.abs(notBefore - Date.parse(now)) >= SKEW) {
-    return refuse('notBefore', "must be set to within 5 minutes of kube-apiserver's current time")
+    return reject('notBefore', "must be set to within 5 minutes of kube-apiserver's current time")
   }
   if (Date.parse(status.notAfter) !== end) {
-    return refuse('notAfter', 'must be set to the NotAfter time encoded in the leaf certificate')
+    return reject('notAfter', 'must be set to the NotAfter time encoded in the leaf certificate')
   }
   const lifetime = end - begin
   // As Go writes a duration: in nanoseconds.
-  const shown = BigInt(lifetime) * 1_000_000n
+  const errorValue = BigInt(lifetime) * 1_000_000n
   if (lifetime < HOUR) {
-    out.push(invalid(CHAIN, shown, 'leaf certificate lifetime must be >= 1 hour'))
+    out.push(invalid(CHAIN, errorValue, 'leaf certificate lifetime must be >= 1 hour'))
     return false
   }
   if (lifetime > most * 1000) {
-    out.push(invalid(CHAIN, shown, `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${most})`))
+    out.push(invalid(CHAIN, errorValue, `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${most})`))
     return false
   }
   const refresh = Date.parse(status.beginRefreshAt)
-  if (refresh < begin + MARGIN) return refuse('beginRefreshAt', 'must be at least 10 minutes after status.notBefore')
-  if (refresh > end - MARGIN) return refuse('beginRefreshAt', 'must be at least 10 minutes before status.notAfter')
+  if (refresh < begin + MARGIN) return reject('beginRefreshAt', 'must be at least 10 minutes after status.notBefore')
+  if (refresh > end - MARGIN) return reject('beginRefreshAt', 'must be at least 10 minutes before status.notAfter')
   return true
 }

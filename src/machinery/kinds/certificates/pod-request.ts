@@ -120,7 +120,7 @@ function validate(object: Json): Errors {
 }
 
 /** As Go's struct is written. */
-function shown(spec: Json): Json {
+function errorValue(spec: Json): Json {
   return {
     SignerName: spec.signerName ?? '',
     PodName: spec.podName ?? '',
@@ -206,7 +206,7 @@ export const podCertificateRequestRules: KindRules = {
   validate: (object, old) => (old === undefined ? validate(object) : []),
   validateUpdate: (object, old) => {
     const out: Errors = []
-    immutable(object['spec'], old['spec'], 'spec', out, shown(object['spec'] ?? {}))
+    immutable(object['spec'], old['spec'], 'spec', out, errorValue(object['spec'] ?? {}))
     return out
   },
   validateStatus,

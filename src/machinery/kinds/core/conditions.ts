@@ -7,7 +7,7 @@ import { labelName } from '../labels.ts'
 
 const STATUSES = ['False', 'True', 'Unknown']
 const REASON = /^[A-Za-z](?:[A-Za-z0-9_,:]*[A-Za-z0-9_])?$/
-const REASON_SHOWN =
+const REASON_TEXT =
   "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')"
 
 export function conditions(list: Json, path: string, out: Errors): void {
@@ -28,7 +28,7 @@ export function conditions(list: Json, path: string, out: Errors): void {
     if (!isSet(condition.lastTransitionTime)) out.push(required(child(at, 'lastTransitionTime')))
     if (reason === '') out.push(required(child(at, 'reason')))
     else {
-      if (!REASON.test(reason)) out.push(invalid(child(at, 'reason'), reason, REASON_SHOWN))
+      if (!REASON.test(reason)) out.push(invalid(child(at, 'reason'), reason, REASON_TEXT))
       if (Buffer.byteLength(reason) > 1024) out.push(tooLong(child(at, 'reason'), 1024))
     }
     if (Buffer.byteLength(message) > 32 * 1024) out.push(tooLong(child(at, 'message'), 32 * 1024))

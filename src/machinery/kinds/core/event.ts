@@ -19,7 +19,7 @@ interface Names {
   readonly count: string
   readonly source: string
   /** How the reporter is called in messages. */
-  readonly shownReporter: string
+  readonly reporterField: string
 }
 
 const CORE: Names = {
@@ -30,10 +30,10 @@ const CORE: Names = {
   lastTimestamp: 'lastTimestamp',
   count: 'count',
   source: 'source',
-  shownReporter: 'reportingComponent',
+  reporterField: 'reportingComponent',
 }
 /** An event of core that was written as one of events.k8s.io. */
-const THROUGH: Names = { ...CORE, shownReporter: 'reportingController' }
+const THROUGH: Names = { ...CORE, reporterField: 'reportingController' }
 const EVENTS: Names = {
   subject: 'regarding',
   reporter: 'reportingController',
@@ -42,7 +42,7 @@ const EVENTS: Names = {
   lastTimestamp: 'deprecatedLastTimestamp',
   count: 'deprecatedCount',
   source: 'deprecatedSource',
-  shownReporter: 'reportingController',
+  reporterField: 'reportingController',
 }
 
 function isLong(text: Json, limit: number): boolean {
@@ -60,8 +60,8 @@ function basic(event: Json, names: Names, out: Errors): void {
   }
   if (subject === '' && namespace !== 'default' && namespace !== 'kube-system') mismatch()
   const reporter: string = event[names.reporter] ?? ''
-  if (reporter === '') out.push(required(names.shownReporter))
-  each(isQualifiedName(reporter), names.shownReporter, reporter, out)
+  if (reporter === '') out.push(required(names.reporterField))
+  each(isQualifiedName(reporter), names.reporterField, reporter, out)
   for (const field of ['reportingInstance', 'action', 'reason']) {
     if (!event[field]) out.push(required(field))
     if (isLong(event[field], 128)) out.push(invalid(field, '', 'can have at most 128 characters'))
@@ -109,7 +109,7 @@ function fixed(names: Names): readonly (readonly [string, string])[] {
 }
 
 /** As Go writes an object reference. */
-function shownReference(reference: Json): Json {
+function referenceErrorValue(reference: Json): Json {
   if (!isSet(reference)) return null
   const {
     kind = '',
@@ -131,12 +131,12 @@ function shownReference(reference: Json): Json {
   }
 }
 
-function shownValue(field: string, value: Json): Json {
+function errorValueOf(field: string, value: Json): Json {
   switch (field) {
     case 'involvedObject':
-      return shownReference(value ?? {})
+      return referenceErrorValue(value ?? {})
     case 'related':
-      return shownReference(value)
+      return referenceErrorValue(value)
     case 'source':
       return { Component: value?.component ?? '', Host: value?.host ?? '' }
     case 'count':
@@ -163,8 +163,8 @@ function strict(names: Names): KindRules {
     validateUpdate: (event, old) => {
       const out: Errors = []
       if (!same(event['series'], old['series'])) series(event, out)
-      for (const [shown, field] of fields) {
-        immutable(event[field], old[field], shown, out, shownValue(shown, event[field]))
+      for (const [errorValue, field] of fields) {
+        immutable(event[field], old[field], errorValue, out, errorValueOf(errorValue, event[field]))
       }
       return out
     },

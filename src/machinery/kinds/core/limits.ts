@@ -91,8 +91,8 @@ function limitsOf(item: Json, type: string, name: string, path: string, out: Err
   const request = pods ? undefined : value('defaultRequest')
   const more = (a: Quantity | undefined, b: Quantity | undefined): boolean =>
     a !== undefined && b !== undefined && compareQuantities(a, b) > 0
-  const say = (field: string, shown: string | undefined, detail: string): unknown =>
-    out.push(invalid(keyed(child(path, field), name), shown, detail))
+  const addError = (field: string, errorValue: string | undefined, detail: string): unknown =>
+    out.push(invalid(keyed(child(path, field), name), errorValue, detail))
   const [minText, maxText, limitText, requestText, ratioText] = [
     texts('min'),
     texts('max'),
@@ -100,26 +100,26 @@ function limitsOf(item: Json, type: string, name: string, path: string, out: Err
     texts('defaultRequest'),
     texts('maxLimitRequestRatio'),
   ]
-  if (more(min, max)) say('min', minText, `min value ${minText} is greater than max value ${maxText}`)
+  if (more(min, max)) addError('min', minText, `min value ${minText} is greater than max value ${maxText}`)
   if (more(min, request)) {
-    say('defaultRequest', requestText, `min value ${minText} is greater than default request value ${requestText}`)
+    addError('defaultRequest', requestText, `min value ${minText} is greater than default request value ${requestText}`)
   }
   if (more(request, max)) {
-    say('defaultRequest', requestText, `default request value ${requestText} is greater than max value ${maxText}`)
+    addError('defaultRequest', requestText, `default request value ${requestText} is greater than max value ${maxText}`)
   }
   if (more(request, limit)) {
     const detail = `default request value ${requestText} is greater than default limit value ${limitText}`
-    say('defaultRequest', requestText, detail)
+    addError('defaultRequest', requestText, detail)
   }
-  if (more(min, limit)) say('default', minText, `min value ${minText} is greater than default value ${limitText}`)
-  if (more(limit, max)) say('default', maxText, `default value ${limitText} is greater than max value ${maxText}`)
+  if (more(min, limit)) addError('default', minText, `min value ${minText} is greater than default value ${limitText}`)
+  if (more(limit, max)) addError('default', maxText, `default value ${limitText} is greater than max value ${maxText}`)
   if (ratio !== undefined) {
-    if (more(quantityOf(1), ratio)) say('maxLimitRequestRatio', ratioText, `ratio ${ratioText} is less than 1`)
+    if (more(quantityOf(1), ratio)) addError('maxLimitRequestRatio', ratioText, `ratio ${ratioText} is less than 1`)
     if (min !== undefined && max !== undefined) {
       const most = Number(quantityMilli(max)) / Number(quantityMilli(min))
       if (Number(quantityMilli(ratio)) / 1000 > most) {
-        const shown = Number.isFinite(most) ? most.toFixed(6) : '+Inf'
-        say('maxLimitRequestRatio', ratioText, `ratio ${ratioText} is greater than max/min = ${shown}`)
+        const errorValue = Number.isFinite(most) ? most.toFixed(6) : '+Inf'
+        addError('maxLimitRequestRatio', ratioText, `ratio ${ratioText} is greater than max/min = ${errorValue}`)
       }
     }
   }
@@ -130,7 +130,7 @@ function limitsOf(item: Json, type: string, name: string, path: string, out: Err
     compareQuantities(limit, request) !== 0
   ) {
     const detail = `default value ${limitText} must equal to defaultRequest value ${requestText} in ${name}`
-    say('defaultRequest', requestText, detail)
+    addError('defaultRequest', requestText, detail)
   }
 }
 
@@ -186,16 +186,16 @@ function quotaSpec(spec: Json, out: Errors): void {
   if (isSet(spec.scopeSelector)) scopeSelector(spec, hard, out)
 }
 
-function conflicts(set: ReadonlySet<string>, path: string, shown: Json, out: Errors): void {
+function conflicts(set: ReadonlySet<string>, path: string, errorValue: Json, out: Errors): void {
   for (const pair of CONFLICTS) {
-    if (pair.every((scope) => set.has(scope))) out.push(invalid(path, shown, 'conflicting scopes'))
+    if (pair.every((scope) => set.has(scope))) out.push(invalid(path, errorValue, 'conflicting scopes'))
   }
 }
 
 function scopeSelector(spec: Json, hard: readonly string[], out: Errors): void {
   const path = 'spec.scopeSelector.matchExpressions'
   const expressions = listOf(spec.scopeSelector.matchExpressions)
-  const shown = {
+  const errorValue = {
     MatchExpressions: expressions.map((r) => ({
       ScopeName: r.scopeName ?? '',
       Operator: r.operator ?? '',
@@ -205,7 +205,7 @@ function scopeSelector(spec: Json, hard: readonly string[], out: Errors): void {
   for (const { scopeName = '', operator = '', values } of expressions) {
     if (!SCOPES.includes(scopeName)) out.push(invalid(child(path, 'scopeName'), scopeName, 'unsupported scope'))
     for (const name of hard) {
-      if (!scopeCovers(scopeName, name)) out.push(invalid(path, shown, 'unsupported scope applied to resource'))
+      if (!scopeCovers(scopeName, name)) out.push(invalid(path, errorValue, 'unsupported scope applied to resource'))
     }
     const operatorPath = child(path, 'operator')
     if (EXISTS_ONLY.includes(scopeName) && operator !== 'Exists') {

@@ -24,11 +24,11 @@ export function clusterIps(spec: Json, old?: Json): FieldError[] {
   const out: Errors = []
   const path = 'spec.clusterIPs'
   const ips: readonly string[] = listOf(spec.clusterIPs)
-  const shown = ips.length === 0 ? null : ips
+  const errorValue = ips.length === 0 ? null : ips
   if (spec.clusterIP) {
     if (ips.length === 0) out.push(required(path))
-    else if (ips[0] !== spec.clusterIP) out.push(invalid(path, shown, 'first value must match `clusterIP`'))
-  } else if (ips.length > 0) out.push(invalid(path, shown, 'must be empty when `clusterIP` is not specified'))
+    else if (ips[0] !== spec.clusterIP) out.push(invalid(path, errorValue, 'first value must match `clusterIP`'))
+  } else if (ips.length > 0) out.push(invalid(path, errorValue, 'must be empty when `clusterIP` is not specified'))
   const families: readonly string[] = listOf(spec.ipFamilies)
   const seen = new Set<string>()
   families.forEach((family, i) => {
@@ -42,7 +42,7 @@ export function clusterIps(spec: Json, old?: Json): FieldError[] {
     if (i === 0 && ip === 'None') {
       if (ips.length > 1) {
         bad = true
-        out.push(invalid(path, shown, "'None' must be the first and only value"))
+        out.push(invalid(path, errorValue, "'None' must be the first and only value"))
       }
       return
     }
@@ -50,10 +50,10 @@ export function clusterIps(spec: Json, old?: Json): FieldError[] {
     bad ||= messages.length > 0
     each(messages, index(path, i), ip, out)
   })
-  if (ips.length > 2) out.push(invalid(path, shown, 'may only hold up to 2 values'))
+  if (ips.length > 2) out.push(invalid(path, errorValue, 'may only hold up to 2 values'))
   if (bad) return out
   if (ips.length > 1 && new Set(ips.map(familyOf)).size < 2) {
-    out.push(invalid(path, shown, 'may specify no more than one IP for each IP family'))
+    out.push(invalid(path, errorValue, 'may specify no more than one IP for each IP family'))
   }
   if (isHeadless(spec)) return out
   ips.forEach((ip, i) => {
@@ -71,20 +71,20 @@ export function validatePrimaryUnchanged(field: 'clusterIPs' | 'ipFamilies', spe
   const now: readonly string[] = listOf(spec[field])
   const before: readonly string[] = listOf(old[field])
   const what = field === 'clusterIPs' ? 'clusterIP' : 'ipFamily'
-  const shown = now.length === 0 ? null : now
+  const errorValue = now.length === 0 ? null : now
   const path = child('spec', field)
   if (now.length === before.length) {
     before.forEach((value, i) => {
       if (value === now[i]) return
-      out.push(invalid(index(path, field === 'clusterIPs' ? i : 0), shown, 'may not change once set'))
+      out.push(invalid(index(path, field === 'clusterIPs' ? i : 0), errorValue, 'may not change once set'))
     })
     return
   }
   if (listOf(spec.clusterIPs).length === 0 && now.length < before.length) {
-    out.push(invalid(index(path, 0), shown, `primary ${what} can not be unset`))
+    out.push(invalid(index(path, 0), errorValue, `primary ${what} can not be unset`))
   }
   if (before.length > 0 && now.length > 0 && now[0] !== before[0]) {
-    out.push(invalid(index(path, 0), shown, 'may not change once set'))
+    out.push(invalid(index(path, 0), errorValue, 'may not change once set'))
   }
   if (before.length > now.length && now.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     const detail = `must be set to 'SingleStack' when releasing the secondary ${what}`

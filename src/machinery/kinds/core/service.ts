@@ -131,7 +131,7 @@ function portNumbers(spec: Json, out: Errors): void {
   ports.forEach((port, i) => {
     const pair = `${String(port.protocol)}/${String(port.port)}`
     if (numbers.has(pair)) {
-      const shown = {
+      const errorValue = {
         Name: '',
         Protocol: port.protocol ?? '',
         AppProtocol: null,
@@ -139,7 +139,7 @@ function portNumbers(spec: Json, out: Errors): void {
         TargetPort: 0,
         NodePort: 0,
       }
-      out.push(duplicate(index('spec.ports', i), shown))
+      out.push(duplicate(index('spec.ports', i), errorValue))
     }
     numbers.add(pair)
   })

@@ -110,13 +110,13 @@ function validateBudget(budget: Json, old?: Json): FieldError[] {
   const spec: Json = budget.spec ?? {}
   const { minAvailable, maxUnavailable, unhealthyPodEvictionPolicy: policy } = spec
   if (isSet(minAvailable) && isSet(maxUnavailable)) {
-    const shown = {
+    const errorValue = {
       MinAvailable: minAvailable,
       Selector: toInternalSelector(spec.selector),
       MaxUnavailable: maxUnavailable,
       UnhealthyPodEvictionPolicy: policy ?? null,
     }
-    out.push(invalid('spec', shown, 'minAvailable and maxUnavailable cannot be both set'))
+    out.push(invalid('spec', errorValue, 'minAvailable and maxUnavailable cannot be both set'))
   }
   for (const field of ['minAvailable', 'maxUnavailable']) {
     if (!isSet(spec[field])) continue

@@ -57,9 +57,9 @@ const OPEN: ReadonlySet<string> = new Set(['additionalProperties', 'additionalIt
 
 export function toInternalSchema(schema: Json): Json {
   const out: Json = {}
-  for (const [shown, name, absent] of FIELDS) {
+  for (const [errorValue, name, absent] of FIELDS) {
     const value: Json = schema[name]
-    out[shown] = value === undefined || value === null ? absent : inner(name, value)
+    out[errorValue] = value === undefined || value === null ? absent : inner(name, value)
   }
   return out
 }

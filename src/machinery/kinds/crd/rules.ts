@@ -131,35 +131,35 @@ function* versions(spec: Json, leave: Leeway, out: Errors): Steps<void> {
       if (!isShared(spec, field)) yield* part(field, version, leave, child(at, field), out)
     }
   }
-  if (twice) out.push(shownVersions(spec, 'must contain unique version names'))
-  if (storage !== 1) out.push(shownVersions(spec, 'must have exactly one version marked as storage version'))
+  if (twice) out.push(versionsError(spec, 'must contain unique version names'))
+  if (storage !== 1) out.push(versionsError(spec, 'must have exactly one version marked as storage version'))
 }
 
 /** The versions as upstream prints them, after what they share moved to the spec. */
-function shownVersions(spec: Json, detail: string): FieldError {
+function versionsError(spec: Json, detail: string): FieldError {
   const moved = (version: Json, field: string): Json => (isShared(spec, field) ? null : (version[field] ?? null))
-  const shown = listOf(spec.versions).map((version) => ({
+  const errorValue = listOf(spec.versions).map((version) => ({
     Name: version.name ?? '',
     Served: version.served === true,
     Storage: version.storage === true,
     Deprecated: version.deprecated === true,
     DeprecationWarning: version.deprecationWarning ?? null,
-    Schema: shownOf(moved(version, 'schema')),
+    Schema: schemaErrorValue(moved(version, 'schema')),
     Subresources: toInternalSubresources(moved(version, 'subresources')),
     AdditionalPrinterColumns: toInternalColumns(moved(version, 'additionalPrinterColumns')),
     SelectableFields: toInternalFields(moved(version, 'selectableFields')),
   }))
-  return invalid('spec.versions', shown.length === 0 ? null : shown, detail)
+  return invalid('spec.versions', errorValue.length === 0 ? null : errorValue, detail)
 }
 
-const shownOf = (schema: Json): Json =>
+const schemaErrorValue = (schema: Json): Json =>
   isSet(schema?.openAPIV3Schema) ? { OpenAPIV3Schema: toInternalSchema(schema.openAPIV3Schema) } : (schema ?? null)
 
 function* hoisted(spec: Json, leave: Leeway, out: Errors): Steps<void> {
   const first: Json = listOf(spec.versions)[0]
   if (first === undefined) return
-  for (const [field, shown] of SHARED) {
-    if (isShared(spec, field)) yield* part(field, first, leave, child('spec', shown), out)
+  for (const [field, errorValue] of SHARED) {
+    if (isShared(spec, field)) yield* part(field, first, leave, child('spec', errorValue), out)
   }
 }
 
@@ -228,7 +228,7 @@ const ROOT_WITH_STATUS = [
   'x-kubernetes-preserve-unknown-fields',
   'x-kubernetes-validations',
 ]
-const ROOT_SHOWN =
+const ROOT_TEXT =
   '[Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations]'
 
 function* schema(version: Json, leave: Leeway, unchanged: boolean, path: string, out: Errors): Steps<void> {
@@ -240,7 +240,7 @@ function* schema(version: Json, leave: Leeway, unchanged: boolean, path: string,
     if (root.type && root.type !== 'object') {
       out.push(invalid(`${at}.type`, root.type, `only "object" is allowed as the type ${why}`))
     } else if (Object.keys(root as object).some((field) => isSet(root[field]) && !ROOT_WITH_STATUS.includes(field))) {
-      out.push(invalid(at, toInternalSchema(root), `only ${ROOT_SHOWN} fields are allowed ${why}`))
+      out.push(invalid(at, toInternalSchema(root), `only ${ROOT_TEXT} fields are allowed ${why}`))
     }
   }
   if (root.nullable) out.push(forbidden(`${at}.nullable`, 'nullable cannot be true at the root'))
@@ -264,17 +264,17 @@ function* schema(version: Json, leave: Leeway, unchanged: boolean, path: string,
 function deprecation(version: Json, path: string, out: Errors): void {
   const warning: Json = version.deprecationWarning
   if (!isSet(warning)) return
-  const refuse = (detail: string): unknown => out.push(invalid(path, warning, detail))
+  const reject = (detail: string): unknown => out.push(invalid(path, warning, detail))
   if (version.deprecated !== true) {
-    refuse('can only be set for deprecated versions')
+    reject('can only be set for deprecated versions')
     return
   }
-  if (Buffer.byteLength(warning) > 256) refuse('must be <= 256 characters long')
-  if (warning === '') refuse('must not be an empty string')
+  if (Buffer.byteLength(warning) > 256) reject('must be <= 256 characters long')
+  if (warning === '') reject('must not be an empty string')
   const bad = String(warning).search(/[^\P{C}]|[^\P{Z} ]/u)
   if (bad >= 0) {
     const at = Buffer.byteLength(String(warning).slice(0, bad))
-    refuse(`must only contain printable UTF-8 characters; non-printable character found at index ${at}`)
+    reject(`must only contain printable UTF-8 characters; non-printable character found at index ${at}`)
   }
 }
 

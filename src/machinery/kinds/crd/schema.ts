@@ -38,7 +38,7 @@ export interface SchemaExemptions {
 /** Finds the violations that an update may keep, from the stored schemas of all versions. */
 export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions {
   let [anyType, anySet, anyKeys, unpruned] = [false, false, false, false]
-  const look = (schema: Json): void => {
+  const visit = (schema: Json): void => {
     if (!isSet(schema) || typeof schema !== 'object') return
     if (schema.type && !TYPES.includes(schema.type)) anyType = true
     const items: Json = isSet(schema.items) && !Array.isArray(schema.items) ? schema.items : undefined
@@ -51,12 +51,12 @@ export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions
       keyRules(schema, items, '', keys)
       if (keys.length > 0) anyKeys = true
     }
-    for (const [, property] of entriesOf(schema.properties)) look(property)
-    for (const inner of [schema.additionalProperties, schema.items, schema.not]) look(inner)
-    for (const field of ['allOf', 'oneOf', 'anyOf']) listOf(schema[field]).forEach(look)
+    for (const [, property] of entriesOf(schema.properties)) visit(property)
+    for (const inner of [schema.additionalProperties, schema.items, schema.not]) visit(inner)
+    for (const field of ['allOf', 'oneOf', 'anyOf']) listOf(schema[field]).forEach(visit)
   }
   for (const schema of schemas) {
-    look(schema)
+    visit(schema)
     if (isSet(schema) && hasUnprunedDefaults(schema as SchemaProps)) unpruned = true
   }
   return { anyType, anySet, anyKeys, unpruned }

@@ -13,7 +13,7 @@ const NUMERIC: Readonly<Record<string, readonly string[]>> = {
   number: ['float', 'double'],
 }
 
-function look(schema: Json, findings: Findings): void {
+function visit(schema: Json, findings: Findings): void {
   if (!isSet(schema) || typeof schema !== 'object') return
   const { format, type } = schema
   if (format && !isKnown(format, type ?? '')) findings.formats.push(format)
@@ -22,11 +22,11 @@ function look(schema: Json, findings: Findings): void {
     const text = `x-kubernetes-list-type: set for items of type ${JSON.stringify(items.type)} is not supported by server-side apply or CEL validation rules`
     findings.sets.add(text)
   }
-  look(items, findings)
-  for (const [, property] of entriesOf(schema.properties)) look(property, findings)
-  look(schema.additionalProperties, findings)
-  for (const field of ['allOf', 'oneOf', 'anyOf']) for (const inner of listOf(schema[field])) look(inner, findings)
-  look(schema.not, findings)
+  visit(items, findings)
+  for (const [, property] of entriesOf(schema.properties)) visit(property, findings)
+  visit(schema.additionalProperties, findings)
+  for (const field of ['allOf', 'oneOf', 'anyOf']) for (const inner of listOf(schema[field])) visit(inner, findings)
+  visit(schema.not, findings)
 }
 
 function isKnown(format: string, type: string): boolean {
@@ -39,7 +39,7 @@ function collectFindings(crd: Json): Findings {
   const findings: Findings = { formats: [], sets: new Set<string>() }
   const versions = listOf(crd?.spec?.versions)
   const shared = versions.every((version) => same(version.schema, versions[0].schema))
-  for (const version of shared ? versions.slice(0, 1) : versions) look(version.schema?.openAPIV3Schema, findings)
+  for (const version of shared ? versions.slice(0, 1) : versions) visit(version.schema?.openAPIV3Schema, findings)
   return findings
 }
 

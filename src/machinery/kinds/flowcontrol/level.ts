@@ -72,16 +72,16 @@ function limits(limited: Json, out: Errors): void {
 }
 
 function queues({ queueLengthLimit = 0, queues: count = 0, handSize = 0 }: Json, path: string, out: Errors): void {
-  const refuse = (field: string, value: number, why: string): unknown =>
+  const reject = (field: string, value: number, why: string): unknown =>
     out.push(invalid(child(path, field), value, why))
-  if (queueLengthLimit <= 0) refuse('queueLengthLimit', queueLengthLimit, 'must be positive')
-  if (count <= 0) refuse('queues', count, 'must be positive')
-  else if (count > MAX_QUEUES) refuse('queues', count, `must not be greater than ${MAX_QUEUES}`)
-  if (handSize <= 0) refuse('handSize', handSize, 'must be positive')
-  else if (handSize > count) refuse('handSize', handSize, `should not be greater than queues (${count})`)
+  if (queueLengthLimit <= 0) reject('queueLengthLimit', queueLengthLimit, 'must be positive')
+  if (count <= 0) reject('queues', count, 'must be positive')
+  else if (count > MAX_QUEUES) reject('queues', count, `must not be greater than ${MAX_QUEUES}`)
+  if (handSize <= 0) reject('handSize', handSize, 'must be positive')
+  else if (handSize > count) reject('handSize', handSize, `should not be greater than queues (${count})`)
   else if (entropyBits(count, handSize) > MAX_HASH_BITS) {
     const why = `required entropy bits of deckSize ${count} and handSize ${handSize} should not be greater than ${MAX_HASH_BITS}`
-    refuse('handSize', handSize, why)
+    reject('handSize', handSize, why)
   }
 }
 

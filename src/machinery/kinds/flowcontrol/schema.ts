@@ -23,10 +23,10 @@ const NAMESPACE = "each member of this list must be '*' or a DNS-1123 label; "
 
 function validateSpec(name: string, spec: Json, out: Errors): void {
   const precedence: number = spec.matchingPrecedence ?? 0
-  const refuse = (why: string): unknown => out.push(invalid('spec.matchingPrecedence', precedence, why))
-  if (precedence <= 0) refuse('must be a positive value')
-  if (precedence > MAX_PRECEDENCE) refuse(`must not be greater than ${MAX_PRECEDENCE}`)
-  if (precedence === 1 && name !== 'exempt') refuse("only the schema named 'exempt' may have matchingPrecedence 1")
+  const reject = (why: string): unknown => out.push(invalid('spec.matchingPrecedence', precedence, why))
+  if (precedence <= 0) reject('must be a positive value')
+  if (precedence > MAX_PRECEDENCE) reject(`must not be greater than ${MAX_PRECEDENCE}`)
+  if (precedence === 1 && name !== 'exempt') reject("only the schema named 'exempt' may have matchingPrecedence 1")
   const method: Json = spec.distinguisherMethod
   if (isSet(method) && !METHODS.includes(method.type)) {
     out.push(notSupported('spec.distinguisherMethod.type', { Type: method.type ?? '' }, METHODS))

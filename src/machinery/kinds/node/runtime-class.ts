@@ -21,14 +21,14 @@ function scheduling({ nodeSelector, tolerations: list }: Json, out: Errors): voi
   listOf(list).forEach((toleration, i) => {
     const { key = '', operator = '', value = '', effect = '', tolerationSeconds } = toleration ?? {}
     const text = JSON.stringify([key, operator, value, effect])
-    const shown = {
+    const errorValue = {
       Key: key,
       Operator: operator,
       Value: value,
       Effect: effect,
       TolerationSeconds: tolerationSeconds ?? null,
     }
-    if (seen.has(text)) out.push(duplicate(index(path, i), shown))
+    if (seen.has(text)) out.push(duplicate(index(path, i), errorValue))
     seen.add(text)
   })
 }

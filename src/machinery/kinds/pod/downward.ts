@@ -47,7 +47,7 @@ const KNOWN_FIELDS = new Set([
 ])
 
 const DIVISORS = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei']
-const DIVISORS_SHOWN = DIVISORS.join(', ')
+const DIVISORS_TEXT = DIVISORS.join(', ')
 
 /** `metadata.labels['key']` → its parts. */
 function subscripted(text: string): { field: string; key: string } | undefined {
@@ -68,9 +68,9 @@ export function objectField(ref: Json, fields: readonly string[], path: string, 
     out.push(required(at))
     return
   }
-  const refuse = (why: string): unknown => out.push(invalid(at, text, `error converting fieldPath: ${why}`))
+  const reject = (why: string): unknown => out.push(invalid(at, text, `error converting fieldPath: ${why}`))
   if (ref.apiVersion !== 'v1') {
-    refuse(`unsupported pod version: ${String(ref.apiVersion)}`)
+    reject(`unsupported pod version: ${String(ref.apiVersion)}`)
     return
   }
   const parts = subscripted(text)
@@ -78,11 +78,11 @@ export function objectField(ref: Json, fields: readonly string[], path: string, 
     if (parts.field === 'metadata.annotations')
       each(isQualifiedName(parts.key.toLowerCase()), path, parts.key.toLowerCase(), out)
     else if (parts.field === 'metadata.labels') each(isQualifiedName(parts.key), path, parts.key, out)
-    else refuse(`field label does not support subscript: ${text}`)
+    else reject(`field label does not support subscript: ${text}`)
     return
   }
   const label = text === 'spec.host' ? 'spec.nodeName' : text
-  if (!KNOWN_FIELDS.has(label)) refuse(`field label not supported: ${text}`)
+  if (!KNOWN_FIELDS.has(label)) reject(`field label not supported: ${text}`)
   else if (!fields.includes(label)) out.push(notSupported(at, label, fields))
 }
 
@@ -101,14 +101,14 @@ export function resourceField(ref: Json, path: string, volume: boolean, out: Err
 function divisor(resource: string, huge: boolean, value: Json, path: string, out: Errors): void {
   const quantity = parseQuantity(String(value ?? '0'))
   if (quantity === undefined || signOf(quantity) === 0) return
-  const refuse = (values: string, what: string): unknown =>
+  const reject = (values: string, what: string): unknown =>
     out.push(invalid(path, resource, `only divisor's values ${values} are supported with the ${what} resource`))
   const plain = DIVISORS.includes(String(value))
   if (resource.endsWith('.cpu')) {
-    if (value !== '1m' && value !== '1') refuse('1m and 1', 'cpu')
+    if (value !== '1m' && value !== '1') reject('1m and 1', 'cpu')
   } else if (resource.endsWith('.memory')) {
-    if (!plain) refuse(DIVISORS_SHOWN, 'memory')
+    if (!plain) reject(DIVISORS_TEXT, 'memory')
   } else if (resource.endsWith('.ephemeral-storage')) {
-    if (!plain) refuse(DIVISORS_SHOWN, 'local ephemeral storage')
-  } else if (huge && !plain) refuse(DIVISORS_SHOWN, 'hugepages')
+    if (!plain) reject(DIVISORS_TEXT, 'local ephemeral storage')
+  } else if (huge && !plain) reject(DIVISORS_TEXT, 'hugepages')
 }

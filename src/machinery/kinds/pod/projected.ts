@@ -18,8 +18,8 @@ const MAX_KUBERNETES_EXPIRATION = 86400
 /** Checks all sources; no two may write the same file. */
 export function projectedSources(volume: Json, path: string, out: Errors): void {
   const taken = new Set<string>()
-  const take = (file: string, shown: Json): void => {
-    if (taken.has(file)) out.push(invalid(path, shown, 'conflicting duplicate paths'))
+  const take = (file: string, errorValue: Json): void => {
+    if (taken.has(file)) out.push(invalid(path, errorValue, 'conflicting duplicate paths'))
     else taken.add(file)
   }
   listOf(volume.sources).forEach((source, i) => {
@@ -79,7 +79,7 @@ function trustBundle(value: Json, path: string, out: Errors): void {
   const bySigner = isSet(value.signerName)
   if (byName && bySigner) {
     const { name, signerName: signer, labelSelector = null, optional = null, path: file = '', user } = value
-    const shown = {
+    const errorValue = {
       Name: name,
       SignerName: signer,
       LabelSelector: labelSelector,
@@ -87,7 +87,7 @@ function trustBundle(value: Json, path: string, out: Errors): void {
       Path: file,
       User: user ?? null,
     }
-    out.push(invalid(path, shown, 'only one of name and signerName may be used'))
+    out.push(invalid(path, errorValue, 'only one of name and signerName may be used'))
   } else if (byName) {
     if (value.name === '') out.push(required(child(path, 'name'), 'must be a valid object name'))
     for (const message of trustBundleName(value.name)) {
@@ -119,7 +119,7 @@ function trustBundleName(name: string): string[] {
   return isDns1123Subdomain(last < 0 ? name : name.slice(last + 1))
 }
 
-function podCertificate(value: Json, path: string, take: (file: string, shown: Json) => void, out: Errors): void {
+function podCertificate(value: Json, path: string, take: (file: string, errorValue: Json) => void, out: Errors): void {
   signerName(value.signerName ?? '', child(path, 'signerName'), out)
   for (const [name] of entriesOf(value.userAnnotations))
     userAnnotation(name.toLowerCase(), child(path, 'userAnnotations'), out)

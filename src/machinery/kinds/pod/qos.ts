@@ -31,8 +31,8 @@ function requirementsClass(resources: Json): QosClass {
 function resourceClass(resources: Json, name: string): QosClass {
   const request = quantityIn(resources.requests, name)
   const limit = quantityIn(resources.limits, name)
-  const asked = request !== undefined && signOf(request) !== 0
+  const isRequested = request !== undefined && signOf(request) !== 0
   const capped = limit !== undefined && signOf(limit) !== 0
-  if (!asked && !capped) return 'BestEffort'
-  return asked && capped && compareQuantities(request, limit) === 0 ? 'Guaranteed' : 'Burstable'
+  if (!isRequested && !capped) return 'BestEffort'
+  return isRequested && capped && compareQuantities(request, limit) === 0 ? 'Guaranteed' : 'Burstable'
 }

@@ -74,8 +74,8 @@ function seccomp(profile: Json, path: string, out: Errors): void {
     if (!isSet(profile.localhostProfile)) out.push(required(at, 'must be set when seccomp type is Localhost'))
     else relativePath(profile.localhostProfile, at, out)
   } else if (isSet(profile.localhostProfile)) {
-    const shown = { Type: type, LocalhostProfile: profile.localhostProfile }
-    out.push(invalid(at, shown, 'can only be set when seccomp type is Localhost'))
+    const errorValue = { Type: type, LocalhostProfile: profile.localhostProfile }
+    out.push(invalid(at, errorValue, 'can only be set when seccomp type is Localhost'))
   }
 }
 
@@ -107,7 +107,7 @@ export function appArmor(profile: Json, path: string, out: Errors): void {
 }
 
 const SYSCTL_SEGMENT = /^[a-z0-9](?:[-_a-z0-9]*[a-z0-9])?$/
-const SYSCTL_SHOWN =
+const SYSCTL_TEXT =
   'must have at most 253 characters and match regex ^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$'
 const IPC_SYSCTLS = [
   'kernel.sem',
@@ -132,7 +132,7 @@ function sysctls(spec: Json, path: string, out: Errors): void {
     const at = child(index(path, i), 'name')
     const name: string = sysctl.name ?? ''
     if (name === '') out.push(required(at))
-    else if (!isSysctl(name)) out.push(invalid(at, name, SYSCTL_SHOWN))
+    else if (!isSysctl(name)) out.push(invalid(at, name, SYSCTL_TEXT))
     else if (seen.has(name)) out.push(duplicate(at, name))
     const dotted = dottedSysctl(name)
     if (spec.hostNetwork && dotted.startsWith('net.')) {
@@ -171,33 +171,33 @@ function windowsOptions(options: Json, path: string, out: Errors): void {
 }
 
 function windowsUser(name: string, path: string, out: Errors): void {
-  const refuse = (detail: string): unknown => out.push(invalid(path, name, detail))
+  const reject = (detail: string): unknown => out.push(invalid(path, name, detail))
   if (name === '') {
-    refuse('runAsUserName cannot be an empty string')
+    reject('runAsUserName cannot be an empty string')
     return
   }
   if (CONTROL.test(name)) {
-    refuse('runAsUserName cannot contain control characters')
+    reject('runAsUserName cannot contain control characters')
     return
   }
   const parts = name.split('\\')
   if (parts.length > 2) {
-    refuse('runAsUserName cannot contain more than one backslash')
+    reject('runAsUserName cannot contain more than one backslash')
     return
   }
   const user = parts.at(-1)!
   if (parts.length === 2) {
     const domain = parts[0]!
-    if (Buffer.byteLength(domain) >= 256) refuse("runAsUserName's Domain length must be under 256 characters")
+    if (Buffer.byteLength(domain) >= 256) reject("runAsUserName's Domain length must be under 256 characters")
     if (!NETBIOS.test(domain) && !domain.split('.').every((label) => WINDOWS_DNS_LABEL.test(label))) {
-      refuse("runAsUserName's Domain doesn't match the NetBios nor the DNS format")
+      reject("runAsUserName's Domain doesn't match the NetBios nor the DNS format")
     }
   }
-  if (user === '') refuse("runAsUserName's User cannot be empty")
-  else if (Buffer.byteLength(user) > 104) refuse("runAsUserName's User length must not be longer than 104 characters")
-  if (/^[. ]+$/.test(user)) refuse("runAsUserName's User cannot contain only periods or spaces")
+  if (user === '') reject("runAsUserName's User cannot be empty")
+  else if (Buffer.byteLength(user) > 104) reject("runAsUserName's User length must not be longer than 104 characters")
+  if (/^[. ]+$/.test(user)) reject("runAsUserName's User cannot contain only periods or spaces")
   if (/["/\\:;|=,+*?<>@[\]]/.test(user)) {
-    refuse('runAsUserName\'s User cannot contain the following characters: "/\\:;|=,+*?<>@[]')
+    reject('runAsUserName\'s User cannot contain the following characters: "/\\:;|=,+*?<>@[]')
   }
 }
 
@@ -248,18 +248,18 @@ export function operatingSystem(spec: Json, path: string, out: Errors): void {
 }
 
 function windowsPod(spec: Json, path: string, out: Errors): void {
-  const refuse = (at: string): unknown => out.push(forbidden(at, 'cannot be set for a windows pod'))
+  const reject = (at: string): unknown => out.push(forbidden(at, 'cannot be set for a windows pod'))
   for (const field of NOT_FOR_WINDOWS_PODS) {
     const value: Json = spec.securityContext?.[field]
-    if (isSet(value) && !(field === 'sysctls' && value.length === 0)) refuse(`${path}.securityContext.${field}`)
+    if (isSet(value) && !(field === 'sysctls' && value.length === 0)) reject(`${path}.securityContext.${field}`)
   }
-  if (isSet(spec.hostUsers)) refuse(child(path, 'hostUsers'))
-  if (spec.hostPID) refuse(child(path, 'hostPID'))
-  if (spec.hostIPC) refuse(child(path, 'hostIPC'))
-  if (isSet(spec.shareProcessNamespace)) refuse(child(path, 'shareProcessNamespace'))
+  if (isSet(spec.hostUsers)) reject(child(path, 'hostUsers'))
+  if (spec.hostPID) reject(child(path, 'hostPID'))
+  if (spec.hostIPC) reject(child(path, 'hostIPC'))
+  if (isSet(spec.shareProcessNamespace)) reject(child(path, 'shareProcessNamespace'))
   eachContainer(spec, path, (container, at) => {
     for (const field of NOT_FOR_WINDOWS_CONTAINERS) {
-      if (isSet(container.securityContext?.[field])) refuse(`${at}.securityContext.${field}`)
+      if (isSet(container.securityContext?.[field])) reject(`${at}.securityContext.${field}`)
     }
   })
 }

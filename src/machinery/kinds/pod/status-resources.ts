@@ -30,7 +30,7 @@ export function containerResources(pod: Json, out: Errors): void {
       listOf(status.allocatedResourcesStatus).forEach((one, j) => {
         const at = index(path, j)
         const name: string = one.name ?? ''
-        if (container !== undefined && !isAsked(name, container, pod.status)) {
+        if (container !== undefined && !isRequested(name, container, pod.status)) {
           out.push(invalid(child(at, 'name'), name, name.startsWith(CLAIM) ? NO_CLAIM : NO_REQUEST))
         }
         devices(one.resources, child(at, 'resources'), out)
@@ -39,7 +39,7 @@ export function containerResources(pod: Json, out: Errors): void {
   }
 }
 
-function isAsked(name: string, container: Json, status: Json): boolean {
+function isRequested(name: string, container: Json, status: Json): boolean {
   if (!name.startsWith(CLAIM)) return isSet(entry(container.resources?.requests, name))
   const claims = listOf(container.resources?.claims).map(({ name: claim = '', request }) => nameOf(claim, request))
   if (claims.includes(name)) return true

@@ -28,9 +28,9 @@ export function prepareStatus(pod: Json, old: Json): void {
   if (!status.observedGeneration && old.status?.observedGeneration)
     status.observedGeneration = old.status.observedGeneration
   // ImageVolumeWithDigest is off.
-  const told = mounts(status).filter((mount) => isSet(mount.volumeStatus))
-  if (told.length > 0 && !mounts(old.status).some((mount) => isSet(mount.volumeStatus))) {
-    for (const mount of told) delete mount.volumeStatus
+  const reported = mounts(status).filter((mount) => isSet(mount.volumeStatus))
+  if (reported.length > 0 && !mounts(old.status).some((mount) => isSet(mount.volumeStatus))) {
+    for (const mount of reported) delete mount.volumeStatus
   }
   if (!listOf(old.status?.conditions).some(({ observedGeneration }) => observedGeneration)) return
   const before = new Map<string, Json[]>()
@@ -180,8 +180,8 @@ function familyPair(ips: readonly string[], path: string, out: Errors): void {
   }
   const families = new Set(parsed.map((address) => address?.bytes.length))
   if (bad >= 0 || families.size < 2 || ips.length > 2) {
-    const shown = ips.map((IP) => ({ IP }))
-    out.push(invalid(path, shown, 'may specify no more than one IP for each IP family'))
+    const errorValue = ips.map((IP) => ({ IP }))
+    out.push(invalid(path, errorValue, 'may specify no more than one IP for each IP family'))
   }
 }
 
@@ -194,8 +194,8 @@ function podIps(status: Json, before: Json, out: Errors): void {
   familyPair(ips, 'status.podIPs', out)
   const first: string = status.podIP ?? ''
   if ((first !== '') !== ips.length > 0) {
-    const shown = ips.length === 0 ? null : ips.map((IP) => ({ IP }))
-    out.push(invalid('status.podIPs', shown, 'podIP and podIPs must either both be set or both be unset'))
+    const errorValue = ips.length === 0 ? null : ips.map((IP) => ({ IP }))
+    out.push(invalid('status.podIPs', errorValue, 'podIP and podIPs must either both be set or both be unset'))
   } else if (ips.length > 0 && first !== ips[0]) {
     out.push(invalid('status.podIPs[0].ip', ips[0], 'must be equal to `podIP`'))
   }

@@ -109,13 +109,13 @@ export function validateResize(pod: Json, old: Json): FieldError[] {
     })
   }
   listOf(old.spec.containers).forEach((before, i) => {
-    if (sameBeside(pod.spec.containers[i], before)) return
+    if (equalIgnoring(pod.spec.containers[i], before)) return
     out.push(forbidden('spec', 'only cpu and memory resources are mutable'))
   })
   listOf(old.spec.initContainers).forEach((before, i) => {
     const now: Json = pod.spec.initContainers[i]
     const at = index('spec.initContainers', i)
-    if (!sameBeside(now, before)) {
+    if (!equalIgnoring(now, before)) {
       out.push(forbidden(at, 'only cpu and memory resources for init or sidecar containers are mutable'))
     }
     const restarts = listOf(now.resizePolicy).some((policy) => policy.restartPolicy === 'RestartContainer')
@@ -153,7 +153,7 @@ function withoutCompute(resources: Json): Json {
   return { requests: rest(resources?.requests), limits: rest(resources?.limits), claims: resources?.claims }
 }
 
-function sameBeside(now: Json, before: Json): boolean {
+function equalIgnoring(now: Json, before: Json): boolean {
   return same(
     { ...now, resources: withoutCompute(now.resources) },
     { ...before, resources: withoutCompute(before.resources) },

@@ -26,8 +26,8 @@ test('a label that is the hostname, too, is part of what was right', () => {
 })
 
 test('equal specs that were found to be right are one, with one text', () => {
-  const made = () => ({ containers: [{ name: 'shared' }] })
-  const [one, other, unseen] = [made(), made(), made()]
+  const build = () => ({ containers: [{ name: 'shared' }] })
+  const [one, other, unseen] = [build(), build(), build()]
   markValid(one, 'pod')
   assert.equal(sharedSpec(one), one)
   assert.ok(isKnownValid(other, 'pod'))

@@ -91,10 +91,10 @@ export function podWarnings(pod: Json, path = ''): string[] {
     }
   })
   const annotations: Json = pod?.metadata?.annotations
-  const notes = child(path, 'metadata.annotations')
+  const annotationsPath = child(path, 'metadata.annotations')
   if (isSet(annotations)) {
     for (const [name, text] of OLD_ANNOTATIONS) {
-      if (entry(annotations, name) !== undefined) out.push(`${key(notes, name)}: ${text}`)
+      if (entry(annotations, name) !== undefined) out.push(`${key(annotationsPath, name)}: ${text}`)
     }
   }
   const volumes = listOf(spec.volumes)
@@ -106,9 +106,9 @@ export function podWarnings(pod: Json, path = ''): string[] {
     if (!secret.name) out.push(`${index(child(at, 'imagePullSecrets'), i)}.name: invalid empty name ""`)
   })
   fractions(spec.overhead, child(at, 'overhead'), out)
-  if (isSet(annotations)) podSeccompWarning(annotations, spec, notes, out)
+  if (isSet(annotations)) podSeccompWarning(annotations, spec, annotationsPath, out)
   eachContainer(spec, at, (container, here) => {
-    if (isSet(annotations)) containerAnnotationWarnings(annotations, spec, container, notes, path !== '', out)
+    if (isSet(annotations)) containerAnnotationWarnings(annotations, spec, container, annotationsPath, path !== '', out)
     fractions(container.resources?.limits, `${here}.resources.limits`, out)
     fractions(container.resources?.requests, `${here}.resources.requests`, out)
     hidden(container.env, child(here, 'env'), out)
@@ -152,8 +152,8 @@ function nodeTerm(term: Json, values: boolean, path: string, out: string[]): voi
 }
 
 function volumeWarnings(volume: Json, path: string, out: string[]): void {
-  for (const [field, shown, text] of OLD_VOLUMES) {
-    if (isSet(volume[field])) out.push(`${child(path, shown)}: ${text}`)
+  for (const [field, label, text] of OLD_VOLUMES) {
+    if (isSet(volume[field])) out.push(`${child(path, label)}: ${text}`)
   }
   const claim: Json = volume.ephemeral?.volumeClaimTemplate?.spec
   if (!isSet(claim)) return
@@ -205,7 +205,7 @@ interface Port {
 }
 
 /** As Go prints the struct. */
-function shownPort({ name = '', hostPort = 0, containerPort, protocol = '', hostIP }: Json): string {
+function formatPort({ name = '', hostPort = 0, containerPort, protocol = '', hostIP }: Json): string {
   return `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`
 }
 
@@ -219,7 +219,7 @@ function ports(spec: Json, at: string, out: string[]): void {
         hostPort: port.hostPort ?? 0,
       }
       if (own.hostIp !== '' && own.hostPort === 0)
-        out.push(`${own.path}: hostIP set without hostPort: ${shownPort(port)}`)
+        out.push(`${own.path}: hostIP set without hostPort: ${formatPort(port)}`)
       const pair = `${String(port.containerPort)}/${String(port.protocol)}`
       const others = all.get(pair) ?? []
       for (const other of others) {

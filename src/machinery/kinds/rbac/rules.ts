@@ -99,8 +99,8 @@ function bindingRules(namespaced: boolean): KindRules {
     validateUpdate: (binding, old) => {
       const out: Errors = []
       const { apiGroup = '', kind = '', name = '' } = (binding['roleRef'] ?? {}) as Json
-      const shown = { APIGroup: apiGroup, Kind: kind, Name: name }
-      immutable(binding['roleRef'], old['roleRef'], 'roleRef', out, shown)
+      const errorValue = { APIGroup: apiGroup, Kind: kind, Name: name }
+      immutable(binding['roleRef'], old['roleRef'], 'roleRef', out, errorValue)
       return out
     },
     generation: false,

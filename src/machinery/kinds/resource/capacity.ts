@@ -12,7 +12,7 @@ const MILLI = 1_000_000n
 const MAX_INT = 2n ** 63n - 1n
 
 const quantity = (value: Json): Quantity => parseQuantity(String(value ?? '0')) ?? parseQuantity('0')!
-const shown = (value: Json): string => formatQuantity(quantity(value))
+const formatValue = (value: Json): string => formatQuantity(quantity(value))
 
 /** `shared`: the device can be allocated more than once. */
 export function deviceCapacity(capacity: Json, shared: boolean, path: string, out: Errors): void {
@@ -41,7 +41,7 @@ function validValues(preset: Json, most: Quantity, values: readonly Json[], path
   const parsed = values.map(quantity)
   for (let i = 1; i < parsed.length; i++) {
     if (compareQuantities(parsed[i - 1]!, parsed[i]!) <= 0) continue
-    out.push(invalid(index(path, i), shown(values[i]), 'values must be sorted in ascending order'))
+    out.push(invalid(index(path, i), formatValue(values[i]), 'values must be sorted in ascending order'))
   }
   let found = false
   if (values.length > MAX_OPTIONS) out.push(tooMany(path, values.length, MAX_OPTIONS))
@@ -50,15 +50,15 @@ function validValues(preset: Json, most: Quantity, values: readonly Json[], path
       found ||= compareQuantities(value, quantity(preset)) === 0
       if (compareQuantities(value, most) <= 0) return
       const why = `option is larger than capacity value: ${formatQuantity(most)}`
-      out.push(invalid(index(path, i), shown(values[i]), why))
+      out.push(invalid(index(path, i), formatValue(values[i]), why))
     })
     const seen = new Set<bigint>()
     parsed.forEach(({ nanos }, i) => {
-      if (seen.has(nanos)) out.push(duplicate(index(path, i), shown(values[i])))
+      if (seen.has(nanos)) out.push(duplicate(index(path, i), formatValue(values[i])))
       seen.add(nanos)
     })
   }
-  if (!found) out.push(invalid(path, shown(preset), 'default value is not valid according to the requestPolicy'))
+  if (!found) out.push(invalid(path, formatValue(preset), 'default value is not valid according to the requestPolicy'))
 }
 
 function validRange(preset: Json, most: Quantity, range: Json, path: string, out: Errors): void {
@@ -66,60 +66,66 @@ function validRange(preset: Json, most: Quantity, range: Json, path: string, out
     out.push(required(child(path, 'min'), 'required when validRange is defined'))
     return
   }
-  const refuse = (field: string, value: Json, why: string): unknown =>
-    out.push(invalid(child(path, field), shown(value), why))
+  const reject = (field: string, value: Json, why: string): unknown =>
+    out.push(invalid(child(path, field), formatValue(value), why))
   const [min, start] = [quantity(range.min), quantity(preset)]
   const capacity = formatQuantity(most)
-  if (compareQuantities(min, most) > 0) refuse('min', range.min, `min is larger than capacity value: ${capacity}`)
-  if (compareQuantities(start, min) < 0) refuse('default', preset, `default is less than min: ${shown(range.min)}`)
+  if (compareQuantities(min, most) > 0) reject('min', range.min, `min is larger than capacity value: ${capacity}`)
+  if (compareQuantities(start, min) < 0)
+    reject('default', preset, `default is less than min: ${formatValue(range.min)}`)
   if (isSet(range.max)) {
     const max = quantity(range.max)
-    if (compareQuantities(min, max) > 0) refuse('max', range.min, `min is larger than max: ${shown(range.max)}`)
-    if (compareQuantities(max, most) > 0) refuse('max', range.max, `max is larger than capacity value: ${capacity}`)
-    if (compareQuantities(start, max) > 0) refuse('default', preset, `default is more than max: ${shown(range.max)}`)
+    if (compareQuantities(min, max) > 0) reject('max', range.min, `min is larger than max: ${formatValue(range.max)}`)
+    if (compareQuantities(max, most) > 0) reject('max', range.max, `max is larger than capacity value: ${capacity}`)
+    if (compareQuantities(start, max) > 0)
+      reject('default', preset, `default is more than max: ${formatValue(range.max)}`)
   }
-  steps(preset, most, range, refuse)
+  steps(preset, most, range, reject)
 }
 
-type Refuse = (field: string, value: Json, why: string) => unknown
+type Reject = (field: string, value: Json, why: string) => unknown
 
-function steps(preset: Json, most: Quantity, range: Json, refuse: Refuse): void {
+function steps(preset: Json, most: Quantity, range: Json, reject: Reject): void {
   const all: readonly (readonly [string, Json])[] = [['default', preset], ...RANGE.map((f) => [f, range[f]] as const)]
   const parts = all.filter(([, value]) => isSet(value))
   const fractional = parts.some(([, value]) => quantity(value).nanos % NANO !== 0n)
   if (fractional) {
     const fine = parts.filter(([, value]) => quantity(value).nanos % MILLI !== 0n)
-    for (const [field, value] of fine) refuse(field, value, 'value cannot be represented as a milli value')
+    for (const [field, value] of fine) reject(field, value, 'value cannot be represented as a milli value')
     if (fine.length > 0) return
   }
   if (!isSet(range.step)) return
   const [min, step] = [quantity(range.min), quantity(range.step)]
   if (signOf(step) <= 0) {
-    refuse('step', range.step, 'must be greater than zero')
+    reject('step', range.step, 'must be greater than zero')
     return
   }
   const next = addQuantities(min, step)
   if (compareQuantities(next, most) > 0) {
     const why = `one step ${formatQuantity(next)} is larger than capacity value: ${formatQuantity(most)}`
-    refuse('step', range.step, why)
+    reject('step', range.step, why)
   }
-  if (!fractional && !inRange(parts, refuse)) return
+  if (!fractional && !inRange(parts, reject)) return
   for (const value of [preset, range.max]) {
     if (!isSet(value) || (quantity(value).nanos - min.nanos) % step.nanos === 0n) continue
-    refuse('step', value, `value is not a multiple of a given step (${shown(range.step)}) from (${shown(range.min)})`)
+    reject(
+      'step',
+      value,
+      `value is not a multiple of a given step (${formatValue(range.step)}) from (${formatValue(range.min)})`,
+    )
   }
 }
 
 const RANGE = ['min', 'max', 'step'] as const
 
 /** Whether all are integers of 64 bits and none is negative. */
-function inRange(parts: readonly (readonly [string, Json])[], refuse: Refuse): boolean {
+function inRange(parts: readonly (readonly [string, Json])[], reject: Reject): boolean {
   let sound = true
   for (const [field, value] of parts) {
     const { nanos } = quantity(value)
     if (nanos >= 0n && nanos <= MAX_INT * NANO) continue
     sound = false
-    refuse(
+    reject(
       field,
       value,
       nanos < 0n ? 'must be greater than or equal to 0' : 'must not be larger than 9223372036854775807',

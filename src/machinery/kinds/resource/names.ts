@@ -10,7 +10,7 @@ const MAX_POOL = 253
 const MAX_DOMAIN = 63
 const MAX_ID = 32
 const IDENTIFIER = /^[A-Za-z_][A-Za-z0-9_]*$/
-const IDENTIFIER_SHOWN =
+const IDENTIFIER_TEXT =
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')"
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/
 
@@ -53,7 +53,7 @@ export function uuid(value: Json, path: string, out: Errors): void {
 
 function identifier(id: string, path: string, out: Errors): void {
   if (Buffer.byteLength(id) > MAX_ID) out.push(tooLong(path, MAX_ID))
-  if (!IDENTIFIER.test(id)) out.push(invalid(path, id, IDENTIFIER_SHOWN))
+  if (!IDENTIFIER.test(id)) out.push(invalid(path, id, IDENTIFIER_TEXT))
 }
 
 /** Keys of attributes and capacities: `[domain/]identifier`. */

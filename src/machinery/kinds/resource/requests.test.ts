@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { Errors } from '../checks.ts'
 import { validateClaimSpec } from './requests.ts'
 
-function said(request: object): string[] {
+function errorsOf(request: object): string[] {
   const out: Errors = []
   const steps = validateClaimSpec({ devices: { requests: [{ name: 'r', ...request }] } }, 'spec', out)
   while (steps.next().done !== true);
@@ -16,17 +16,17 @@ const wanted = { deviceClassName: 'c', allocationMode: 'All' }
 test('the class of a request is counted in characters, that of an alternative in bytes', () => {
   const deviceClassName = 'x'.repeat(254)
   const why = (what: string) => `Invalid value: "${deviceClassName}": must be no more than 253 ${what}`
-  assert.deepEqual(said({ exactly: { ...wanted, deviceClassName } }), [
+  assert.deepEqual(errorsOf({ exactly: { ...wanted, deviceClassName } }), [
     `.exactly.deviceClassName: ${why('characters')}`,
   ])
-  assert.deepEqual(said({ firstAvailable: [{ name: 's', ...wanted, deviceClassName }] }), [
+  assert.deepEqual(errorsOf({ firstAvailable: [{ name: 's', ...wanted, deviceClassName }] }), [
     `.firstAvailable[0].deviceClassName: ${why('bytes')}`,
   ])
 })
 
 test('of the two request forms, only the alternatives are validated', () => {
   const why = 'exactly one of `exactly` or `firstAvailable` is required, but multiple fields are set'
-  assert.deepEqual(said({ exactly: {}, firstAvailable: [{ name: 's', ...wanted, deviceClassName: '' }] }), [
+  assert.deepEqual(errorsOf({ exactly: {}, firstAvailable: [{ name: 's', ...wanted, deviceClassName: '' }] }), [
     `: Invalid value: null: ${why}`,
     '.firstAvailable[0].deviceClassName: Required value',
   ])
@@ -34,6 +34,6 @@ test('of the two request forms, only the alternatives are validated', () => {
 
 test('too many alternatives are reported without further errors', () => {
   const firstAvailable = Array.from({ length: 9 }, () => ({ name: 's', ...wanted }))
-  assert.deepEqual(said({ firstAvailable }), ['.firstAvailable: Too many: 9: must have at most 8 items'])
-  assert.equal(said({ firstAvailable: firstAvailable.slice(7) }).length, 1)
+  assert.deepEqual(errorsOf({ firstAvailable }), ['.firstAvailable: Too many: 9: must have at most 8 items'])
+  assert.equal(errorsOf({ firstAvailable: firstAvailable.slice(7) }).length, 1)
 })

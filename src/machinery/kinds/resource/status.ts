@@ -90,8 +90,8 @@ function deviceStatus(device: Json, allocated: ReadonlySet<string>, path: string
   const id = deviceKey(device)
   if (!allocated.has(id)) {
     const { driver = '', pool = '', device: name = '', shareID = '' } = device
-    const shown = { Driver: driver, Pool: pool, Device: name, ShareID: shareID }
-    out.push(invalid(path, shown, 'must be an allocated device in the claim'))
+    const errorValue = { Driver: driver, Pool: pool, Device: name, ShareID: shareID }
+    out.push(invalid(path, errorValue, 'must be an allocated device in the claim'))
   }
   const list = child(path, 'conditions')
   if (listOf(device.conditions).length > 8) out.push(tooMany(list, device.conditions.length, 8))

@@ -178,8 +178,8 @@ function iscsi(value: Json, path: string, out: Errors, name: string): void {
   // For a PersistentVolume, the messages about names are shorter, and the length error is reported at the portal.
   for (const error of found) {
     if (error.message.endsWith('starting with iqn, eui, or naa')) {
-      const shown = error.field.endsWith('iqn') ? value.iqn : value.initiatorName
-      out.push(invalid(error.field, shown, ISCSI_NAME))
+      const errorValue = error.field.endsWith('iqn') ? value.iqn : value.initiatorName
+      out.push(invalid(error.field, errorValue, ISCSI_NAME))
     } else if (error.message.includes('Total length of')) {
       const detail = error.message.slice(error.message.indexOf('Total length of'))
       out.push(invalid(child(path, 'targetportal'), value.targetPortal, detail))

@@ -55,8 +55,10 @@ export const persistentVolumeRules: KindRules = {
     immutable(spec.volumeMode, before.volumeMode, 'volumeMode', out)
     if (isSet(before.nodeAffinity) && !sameAffinity(spec.nodeAffinity, before.nodeAffinity)) {
       const affinity: Json = spec.nodeAffinity
-      const shown: Json = isSet(affinity) ? toInternalValue('io.k8s.api.core.v1.VolumeNodeAffinity', affinity) : null
-      out.push(invalid('nodeAffinity', shown, 'field is immutable, except for updating from beta label to GA'))
+      const errorValue: Json = isSet(affinity)
+        ? toInternalValue('io.k8s.api.core.v1.VolumeNodeAffinity', affinity)
+        : null
+      out.push(invalid('nodeAffinity', errorValue, 'field is immutable, except for updating from beta label to GA'))
     }
     if (isSet(before.volumeAttributesClassName) && !isSet(spec.volumeAttributesClassName)) {
       out.push(forbidden('spec.volumeAttributesClassName', 'update from non-nil value to nil is forbidden'))
@@ -95,6 +97,6 @@ function warnings(volume: Json): string[] {
       'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.',
     )
   }
-  for (const [field, shown, text] of OLD_SOURCES) if (isSet(spec[field])) out.push(`spec.${shown}: ${text}`)
+  for (const [field, errorValue, text] of OLD_SOURCES) if (isSet(spec[field])) out.push(`spec.${errorValue}: ${text}`)
   return out
 }

@@ -11,13 +11,13 @@ interface Place {
 
 export function volumePathWarnings(volume: Json, out: string[]): void {
   const name = (): string => goQuote(volume.name ?? '')
-  const tell = (what: string, places: readonly Place[]): void => {
+  const warn = (what: string, places: readonly Place[]): void => {
     for (const text of overlaps(places)) out.push(`volume ${name()} (${what}): overlapping paths: ${text}`)
   }
   const { configMap, secret, downwardAPI, projected } = volume
-  if (isSet(configMap?.items)) tell(`ConfigMap ${goQuote(configMap.name ?? '')}`, placesOf(configMap.items))
-  if (isSet(secret?.items)) tell(`Secret ${goQuote(secret.secretName ?? '')}`, placesOf(secret.items))
-  if (isSet(downwardAPI?.items)) tell('DownwardAPI', placesOf(downwardAPI.items))
+  if (isSet(configMap?.items)) warn(`ConfigMap ${goQuote(configMap.name ?? '')}`, placesOf(configMap.items))
+  if (isSet(secret?.items)) warn(`Secret ${goQuote(secret.secretName ?? '')}`, placesOf(secret.items))
+  if (isSet(downwardAPI?.items)) warn('DownwardAPI', placesOf(downwardAPI.items))
   if (!isSet(projected)) return
   const places: Place[] = []
   for (const source of listOf(projected.sources)) {
@@ -25,7 +25,7 @@ export function volumePathWarnings(volume: Json, out: string[]): void {
       out.push(`volume ${name()} (Projected) has no sources provided`)
     } else places.push(...projectedPlaces(source))
   }
-  tell('Projected', places)
+  warn('Projected', places)
 }
 
 const placesOf = (items: Json, source?: Place['source']): Place[] =>
@@ -62,7 +62,7 @@ function overlaps(places: readonly Place[]): string[] {
     if (path !== '') {
       for (const other of before) {
         if (other.path !== '' && (isWithin(path, other.path) || isWithin(other.path, path)))
-          out.push(`${shown({ ...place, path })} with ${shown(other)}`)
+          out.push(`${formatPlace({ ...place, path })} with ${formatPlace(other)}`)
       }
     }
     before.push(path === place.path ? place : { ...place, path })
@@ -73,5 +73,5 @@ function overlaps(places: readonly Place[]): string[] {
 const isWithin = (path: string, holder: string): boolean =>
   path.startsWith(holder) && (path.length === holder.length || path[holder.length] === '/')
 
-const shown = ({ path, source }: Place): string =>
+const formatPlace = ({ path, source }: Place): string =>
   source === undefined ? goQuote(path) : `${goQuote(path)} (${source()})`
