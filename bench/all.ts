@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { format, meetsGoal, type Result } from './report.ts'
 
 const RUNS = [
-  { title: 'The API server beside kube-apiserver', command: ['bench/server.ts'] },
+  { title: 'The API server compared with kube-apiserver', command: ['bench/server.ts'] },
   { title: 'The same, as a client in Go sees it', command: ['bench/go-client.ts'] },
   { title: 'Two tenants of one process', command: ['bench/neighbours.ts'] },
   { title: 'A thousand custom resource definitions', command: ['bench/crds.ts'] },
@@ -57,7 +57,7 @@ let text = ''
 for (const { title, command } of RUNS) {
   if (words.length > 0 && !words.some((word) => command.some((part) => part.includes(word)))) continue
   const results = await run(command)
-  text += `## ${title}\n\n\`node ${command.join(' ')}\` on ${taken}\n\n| what | measured | goal | beside it, in the same run |\n|---|---:|---|---|\n`
+  text += `## ${title}\n\n\`node ${command.join(' ')}\` on ${taken}\n\n| metric | measured | goal | comparison from the same run |\n|---|---:|---|---|\n`
   for (const r of results) {
     const goal =
       r.goal === undefined

@@ -201,8 +201,8 @@ const LINES: readonly { of: keyof Figures; what: string; unit: string; most?: nu
   { of: 'group', what: "one group's OpenAPI v3 document", unit: 'ms' },
   { of: 'v2', what: 'OpenAPI v2 after one more', unit: 'ms' },
   { of: 'memory', what: 'memory for each definition', unit: 'KiB' },
-  { of: 'p99', what: "somebody else's get meanwhile, p99", unit: 'ms', most: 50 },
-  { of: 'worst', what: "somebody else's get meanwhile, worst", unit: 'ms' },
+  { of: 'p99', what: 'concurrent get by another client, p99', unit: 'ms', most: 50 },
+  { of: 'worst', what: 'concurrent get by another client, max', unit: 'ms' },
 ]
 
 build()

@@ -43,7 +43,7 @@ try {
     sizes.spare.push(readRss(findChildByTitle(SPARE)!))
   }
   report({
-    name: `virtual cluster created → first get answered, dedicated, p50 of ${ROUNDS}`,
+    name: `virtual cluster created → first get response, dedicated, p50 of ${ROUNDS}`,
     value: percentile(times.ahead, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 250 },

@@ -106,7 +106,7 @@ async function theirs(): Promise<Load | undefined> {
 const own = await ours()
 const other = await theirs()
 report({
-  name: 'answers of one core: Services, their endpoints and names that there are not',
+  name: 'responses on one core: Services, their endpoints and nonexistent names',
   value: own.answers,
   unit: '/s',
   goal: { sign: '>=', value: 20_000 },

@@ -131,7 +131,7 @@ const pod = (name: string): KubeObject => ({
 
 async function pods(host: HostCluster, costs: Costs): Promise<void> {
   await using tenant = await createVirtualCluster({ host, name: 'pods' })
-  costs["a pod's way"] = await each(60, async (prefix, count) => {
+  costs['a synced pod'] = await each(60, async (prefix, count) => {
     for (let i = 0; i < count; i++) {
       await tenant.client.create(resources.pods, pod(`${prefix}-${i}`), at)
       await until(
@@ -220,8 +220,8 @@ async function onDisk(costs: Costs): Promise<void> {
   const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-guard-'))
   try {
     await using host = await createCluster({ store: 'sqlite', dataDir, nodes: 10 })
-    costs['a pod beside many'] = await measureAlongside(host, requests)
-    costs['beside a Deployment'] = await measureAlongside(host, ({ client }) => deploy(client, STORM))
+    costs['a pod during a burst of pods'] = await measureAlongside(host, requests)
+    costs['a pod during a large Deployment'] = await measureAlongside(host, ({ client }) => deploy(client, STORM))
   } finally {
     rmSync(dataDir, { recursive: true, force: true })
   }
@@ -267,7 +267,7 @@ for (const { what, how, value, before } of rows(costs)) {
 if (accepts) writeFileSync(MEASURE, `${JSON.stringify(costs, undefined, 2)}\n`)
 else if (regressions(costs).length > 0) {
   const names = regressions(costs).map(({ what, how }) => `${what} (${how})`)
-  console.error(`more than a tenth dearer than in bench/guard.json: ${names.join(', ')}`)
+  console.error(`costs more than 10% above bench/guard.json: ${names.join(', ')}`)
   console.error('if it is worth that, run it with --accept and give the reason in the commit')
   process.exitCode = 1
 }

@@ -57,11 +57,11 @@ try {
   await pause(REST)
   const idle = await taken()
   // One of them is this program's own.
-  each('virtual cluster that nobody uses', COUNT, alone, idle, COUNT)
+  each('idle virtual cluster', COUNT, alone, idle, COUNT)
   await pause(MINUTE)
   const rested = await taken()
   report({
-    name: `a minute at rest with ${COUNT}: processor`,
+    name: `one idle minute with ${COUNT}: CPU`,
     value: (rested.cpu - idle.cpu) / (MINUTE / 100),
     unit: '% core',
     comparison: `${rested.requests - idle.requests} requests to the host`,

@@ -65,7 +65,7 @@ try {
   for (const one of [connection, apart])
     await one.send({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body })
   if ((await load.send(JSON.stringify(loaded))) !== 'idle')
-    loadNote = ', chrt did not work: the load keeps the processor from the server'
+    loadNote = ', chrt failed: the load generator competes with the server for CPU'
   apart.close()
   for (const atOnce of AT_ONCE) {
     // A server ends a connection that has been idle for as long as one of these may take.
@@ -102,12 +102,12 @@ async function measure(connection: Connection, atOnce: number, apart: Connection
     underLoad.push(...b)
     if (process.env['BENCH_JSON'] === '1') continue
     process.stdout.write(
-      `${atOnce} at once, round ${round}: alone ${line(a)}; under load ${line(b)}; load: ${counts}\n`,
+      `concurrency ${atOnce}, round ${round}: alone ${line(a)}; under load ${line(b)}; load: ${counts}\n`,
     )
   }
   const ratio = percentile(underLoad, 0.99) / percentile(alone, 0.99)
   const all = `alone ${line(alone)}; under load ${line(underLoad)}`
-  const name = `p99 of gets of one tenant, ${atOnce} at once, beside a loaded one, against alone`
+  const name = `p99 of one tenant's gets at concurrency ${atOnce}, with a loaded neighbour relative to alone`
   if (trips === undefined)
     return report({ name, value: ratio, unit: 'ratio', goal: { sign: '<=', value: 3 }, comparison: all })
   // The baseline: the same comparison when only the machine is shared.
@@ -119,7 +119,7 @@ async function measure(connection: Connection, atOnce: number, apart: Connection
     value: ratio / shared,
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
-    comparison: `${all}, ratio ${ratio.toFixed(1)}; the machine: p99 ${a!.toFixed(2)}, beside ${b!.toFixed(2)} ms, ratio ${shared.toFixed(1)}${loadNote}`,
+    comparison: `${all}, ratio ${ratio.toFixed(1)}; machine baseline: p99 ${a!.toFixed(2)}, under load ${b!.toFixed(2)} ms, ratio ${shared.toFixed(1)}${loadNote}`,
   })
   report({
     name: 'the same of a tenant with a process of its own',
@@ -137,7 +137,7 @@ async function gets(connection: Connection, atOnce: number, seconds: number): Pr
       while (performance.now() < end) {
         const started = performance.now()
         const { status } = await connection.send({ method: 'GET', path: PATH })
-        if (status !== 200) throw new Error(`get answered ${status}`)
+        if (status !== 200) throw new Error(`get returned ${status}`)
         times.push(performance.now() - started)
       }
     }),

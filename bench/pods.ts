@@ -112,13 +112,13 @@ async function burst(count: number, over: number): Promise<void> {
     comparison: `host ${alone.p99.toFixed(0)} ms`,
   })
   report({
-    name: `${name}: processor time a pod`,
+    name: `${name}: CPU time per pod`,
     value: through.cpu,
     unit: 'ms',
     comparison: `host ${alone.cpu.toFixed(2)} ms`,
   })
   report({
-    name: `${name}: processor time a pod, ours alone`,
+    name: `${name}: CPU time per pod, Tenantry only`,
     value: through.cpu - alone.cpu,
     unit: 'ms',
     goal: { sign: '<=', value: 1 },
@@ -170,14 +170,14 @@ async function greedy(does: string, create: (tenant: TestVirtualCluster) => Prom
   await pause(2000)
   const alone = [...before, ...(await measure('after'))]
   report({
-    name: `nine tenants beside one that ${does}: create → Running, mean against alone`,
+    name: `nine tenants while a tenth ${does}: create → Running, mean relative to alone`,
     value: mean(comparison) / mean(alone),
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
     comparison: `${mean(comparison).toFixed(1)} ms, alone ${mean(alone).toFixed(1)} ms`,
   })
   report({
-    name: `nine tenants beside one that ${does}: create → Running, max`,
+    name: `nine tenants while a tenth ${does}: create → Running, max`,
     value: Math.max(...comparison),
     unit: 'ms',
     comparison: `alone ${Math.max(...alone).toFixed(1)} ms`,
@@ -186,7 +186,7 @@ async function greedy(does: string, create: (tenant: TestVirtualCluster) => Prom
     name: 'the greedy tenant: pods/s from first create to last Running',
     value: 2000 / seconds,
     unit: '/s',
-    comparison: `it had made ${meanwhile} pods when the nine were done`,
+    comparison: `the tenth had created ${meanwhile} pods when the nine were done`,
   })
   await dispose(all)
 }
@@ -205,7 +205,7 @@ try {
   }
   if (parts.includes('greedy')) {
     await greedy('creates 2,000 pods, 64 at once over TLS', storm)
-    await greedy('has a Deployment of 2,000 made', ({ client }) => deploy(client, 2000))
+    await greedy('creates a Deployment of 2,000', ({ client }) => deploy(client, 2000))
   }
 } finally {
   await host[Symbol.asyncDispose]()

@@ -152,20 +152,20 @@ async function burst(count: number, clients: readonly Client[], copies: PodTarge
   const ours = cpuTime(manager.pid!) - before
   const name = `burst of ${count} pods in ${clients.length} ${clients.length === 1 ? 'tenant' : 'tenants'}, real control plane`
   report({
-    name: `${name}: pods/s against those made straight on it`,
+    name: `${name}: pods/s relative to pods created directly on the host`,
     value: through.rate / straight.rate,
     unit: 'ratio',
     goal: { sign: '>=', value: 0.95 },
     comparison: `${through.rate.toFixed(0)} /s, straight ${straight.rate.toFixed(0)} /s with our simulated nodes`,
   })
   report({
-    name: `${name}: begin → Running p99, added`,
+    name: `${name}: start → Running p99, added`,
     value: (through.p99 - straight.p99) / 1000,
     unit: 's',
     goal: { sign: '<=', value: 1 },
   })
   report({
-    name: `${name}: processor time of the manager for each`,
+    name: `${name}: manager CPU time per pod`,
     value: ours / count,
     unit: 'ms',
     goal: { sign: '<=', value: 1 },
@@ -174,10 +174,10 @@ async function burst(count: number, clients: readonly Client[], copies: PodTarge
   if (baseline === undefined) return
   const added = (baseline.p99 - straight.p99) / 1000
   report({
-    name: `${name}: pods/s against its floor`,
+    name: `${name}: pods/s relative to the baseline`,
     value: through.rate / baseline.rate,
     unit: 'ratio',
-    comparison: `the floor: ${(baseline.rate / straight.rate).toFixed(2)} of straight pods/s, p99 + ${added.toFixed(1)} s, ${baseline.plane.toFixed(1)} ms of the control plane`,
+    comparison: `baseline: ${(baseline.rate / straight.rate).toFixed(2)} of direct pods/s, p99 + ${added.toFixed(1)} s, ${baseline.plane.toFixed(1)} ms of control plane CPU`,
   })
 }
 

@@ -45,7 +45,7 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
       const startedAt = performance.now()
       await manager.syncer.scan()
       report({
-        name: `full scan of ${TENANTS * PODS} pods in ${TENANTS} tenants, ${which}: processor time`,
+        name: `full resync of ${TENANTS * PODS} pods in ${TENANTS} tenants, ${which}: CPU time`,
         value: cpuSince(cpu),
         unit: 'ms',
         ...(which === 'at rest' && { goal: { sign: '<=', value: 200 } as const }),
@@ -69,7 +69,7 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
     value: (performance.now() - restartedAt) / 1000,
     unit: 's',
     goal: { sign: '<=', value: 3 },
-    comparison: `${cpuSince(cpu).toFixed(0)} ms of processor time`,
+    comparison: `${cpuSince(cpu).toFixed(0)} ms of CPU time`,
   })
   await client.close()
 }
@@ -107,10 +107,10 @@ async function idle(start: () => Promise<HostCluster>): Promise<void> {
   await using host = await start()
   await serving(host)
   report({
-    name: `restart of the manager → all ${IDLE} answer`,
+    name: `manager restart → all ${IDLE} respond`,
     value: (performance.now() - startedAt) / 1000,
     unit: 's',
     goal: { sign: '<=', value: 10 },
-    comparison: `${cpuSince(cpu).toFixed(0)} ms of processor time`,
+    comparison: `${cpuSince(cpu).toFixed(0)} ms of CPU time`,
   })
 }

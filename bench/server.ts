@@ -101,7 +101,7 @@ for (const name of serverKinds.filter((n) => n !== 'real')) {
   const idle = average(name, 'idle')
   const beside = serverKinds.includes('real') ? `real ${average('real', 'idle').toPrecision(3)} %` : ''
   report({
-    name: `processor at rest, ${name}`,
+    name: `idle CPU, ${name}`,
     value: idle,
     unit: '% core',
     goal: { sign: '<=', value: 0.1 },

@@ -118,8 +118,8 @@ function messages(): void {
     return row
   })
   for (const [name, rows] of [
-    ['an object for each row, cloned; values made one after the other', alone],
-    ['an object for each row, cloned; values made among others', pooled],
+    ['one object per row, cloned; values allocated contiguously', alone],
+    ['one object per row, cloned; values allocated between other objects', pooled],
   ] as const) {
     sides(
       name,
@@ -235,10 +235,10 @@ async function sizes(): Promise<void> {
   let store = await sqliteStore({ file })
   let startedAt = performance.now()
   const ranges = await many(store, 1000)
-  console.log(`1,000 ranges made at once in ${(performance.now() - startedAt).toFixed(0)} ms`)
+  console.log(`1,000 keyspaces created concurrently in ${(performance.now() - startedAt).toFixed(0)} ms`)
   startedAt = performance.now()
   await store.open('single')
-  console.log(`one range made in ${(performance.now() - startedAt).toFixed(1)} ms`)
+  console.log(`one keyspace created in ${(performance.now() - startedAt).toFixed(1)} ms`)
   const puts = (range: Range, count: number) =>
     Promise.all(
       Array.from({ length: count }, (_, i) =>

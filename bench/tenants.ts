@@ -54,14 +54,14 @@ async function one(): Promise<void> {
     await timeGet(tenant.kubeconfig, performance.now(), floors)
   }
   report({
-    name: 'virtual cluster created → first get answered, packed, p50 of 200',
+    name: 'virtual cluster created → first get response, packed, p50 of 200',
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 10 },
-    comparison: `the floor, a new client's get from one that is there: ${percentile(floors, 0.5).toFixed(1)} ms; the first one ${times[0]!.toFixed(0)} ms`,
+    comparison: `baseline, a new client's get from a running cluster: ${percentile(floors, 0.5).toFixed(1)} ms; the first cluster ${times[0]!.toFixed(0)} ms`,
   })
   report({
-    name: 'virtual cluster created → first get answered, packed, slowest',
+    name: 'virtual cluster created → first get response, packed, slowest',
     value: Math.max(...times),
     unit: 'ms',
   })
@@ -76,7 +76,7 @@ async function many(before: number): Promise<void> {
     goal: { sign: '>=', value: 500 },
   })
   report({
-    name: 'processor time for each of them',
+    name: 'CPU time per virtual cluster',
     value: first.cpu / COUNT,
     unit: 'ms',
     goal: { sign: '<=', value: 2 },
@@ -111,7 +111,7 @@ async function many(before: number): Promise<void> {
   growth('the same later, the fourth time against the third', [times[3]!, times[2]!], 1.02)
   const cpu = process.cpuUsage()
   await useAll(host, COUNT)
-  report({ name: 'processor time for the first use of each, over TLS', value: cpuSince(cpu) / COUNT, unit: 'ms' })
+  report({ name: 'CPU time for the first use of each, over TLS', value: cpuSince(cpu) / COUNT, unit: 'ms' })
   report({
     name: 'resident memory for each that was used and is idle again',
     value: ((await settledRss()) - before) / COUNT,
@@ -211,10 +211,10 @@ async function idle(): Promise<void> {
   await settledRss()
   await pause(40_000)
   report({
-    name: `processor time of 100 idle virtual clusters and their host over ${seconds} s, 40 s after ${4 * COUNT} were deleted`,
+    name: `CPU time of 100 idle virtual clusters and their host over ${seconds} s, 40 s after ${4 * COUNT} were deleted`,
     value,
     unit: '% core',
     goal: { sign: '<=', value: 0.05 },
-    comparison: `the floor, host and manager without any: ${(await share()).toFixed(3)} %`,
+    comparison: `baseline, host and manager without virtual clusters: ${(await share()).toFixed(3)} %`,
   })
 }

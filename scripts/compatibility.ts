@@ -61,7 +61,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
     }
     // Syncing has settled when two consecutive reads of both sides are equal.
     let before = ''
-    const picture = await eventually('all is quiet', async () => {
+    const picture = await eventually('the cluster is idle', async () => {
       await new Promise((resolve) => setTimeout(resolve, 2000))
       const now = await takeSnapshot(host, clients)
       const same = before === JSON.stringify(now)
@@ -93,7 +93,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
 async function fill(tenant: HttpsClient): Promise<void> {
   for (const [resource, object] of application)
     await tenant.create(resource, object, resource.namespaced ? { namespace: 'shop' } : {})
-  await eventually('the definition is served', () => tenant.create(widgets, widget, { namespace: 'shop' }))
+  await eventually('the CRD is served', () => tenant.create(widgets, widget, { namespace: 'shop' }))
   await eventually('pods run', async () => {
     const { items } = await tenant.list(resources.pods)
     return items.length === PODS && items.every((pod) => pod['status'].phase === 'Running')

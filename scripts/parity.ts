@@ -82,13 +82,13 @@ async function main(): Promise<number> {
     await using real = await startReal(kubernetesDir())
     const started = performance.now()
     await runCases(real, fixtures, stories, missing, (testCase, given) => responses.set(testCase, given))
-    print(`parity: the real server answered ${missing.length} cases in ${seconds(started)} s`)
+    print(`parity: the real server ran ${missing.length} cases in ${seconds(started)} s`)
     responses.write()
   }
   const started = performance.now()
   const ours = new Map<string, CaseResponse[]>()
   await runCases(embedded, fixtures, stories, [...stories, ...cases], (testCase, given) => ours.set(testCase.id, given))
-  print(`parity: the embedded server answered ${cases.length} cases in ${seconds(started)} s`)
+  print(`parity: the embedded server ran ${cases.length} cases in ${seconds(started)} s`)
 
   const harmless = Harmless.read()
   const results = [...stories, ...cases].map((testCase) =>

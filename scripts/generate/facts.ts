@@ -319,5 +319,5 @@ const WIRE: Readonly<Record<ValueKind, readonly string[]>> = {
 /** The Go type and the protobuf type must agree. */
 function checkWire(where: string, kind: ValueKind, type: string): void {
   const fine = kind === 'object' ? /^[.A-Z]/.test(type) : WIRE[kind].includes(type) || /^[A-Z]/.test(type)
-  if (!fine) throw new Error(`${where}: Go says ${kind}, protobuf ${type}`)
+  if (!fine) throw new Error(`${where}: the Go type is ${kind}, but the protobuf type is ${type}`)
 }

@@ -271,7 +271,7 @@ test('an informer survives a server restart', async (t) => {
   objects.set('b', String(++version))
   await new Promise((done) => setTimeout(done, 30))
   await new Promise<void>((done) => server.listen(port, '127.0.0.1', done))
-  await eventually('what is new is known', () => informer.get('ns', 'b'))
+  await eventually('the informer has the new objects', () => informer.get('ns', 'b'))
   assert.deepEqual(seen, ['add a', 'add b'])
 })
 
@@ -497,7 +497,7 @@ test('a request can be aborted while it waits for a connection or a retry', asyn
   )
   await assert.rejects(client.get(resources.nodes, 'busy', { signal: enough.signal }), { message: 'enough' })
   const hanging = assert.rejects(client.get(resources.nodes, 'hangs'))
-  await eventually('it hangs', () => requests.length === 2)
+  await eventually('the request is pending', () => requests.length === 2)
   const waits = client.get(resources.nodes, 'waits', { signal: AbortSignal.timeout(50) })
   await assert.rejects(waits, { name: 'TimeoutError' })
   assert.deepEqual(

@@ -37,7 +37,7 @@ const waitTicks = async (count = 20): Promise<void> => {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve))
 }
 
-test('keys of all clusters are worked on, one at a time per key, in turn between clusters', async () => {
+test('the engine reconciles keys of all clusters round-robin, one worker per key', async () => {
   const { log } = recording()
   const engine = new ControllerEngine({ log, concurrency: 1 })
   const seen: string[] = []
@@ -141,6 +141,6 @@ test('keys that wait for nothing leave the event loop to others in between', asy
   }
   setImmediate(sample)
   await done.promise
-  assert.ok(most <= 12, `${most} keys of a millisecond in one turn`)
+  assert.ok(most <= 12, `${most} keys of one millisecond each in one tick`)
   await engine.close()
 })

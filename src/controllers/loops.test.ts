@@ -72,7 +72,7 @@ test('a Deployment runs, updates, rolls back and scales', async () => {
   await cluster.create(resources.deployments, deployment('web', 3))
   let object = await cluster.until('the rollout', () => rolledOut(cluster, 'web'))
   assert.equal(annotation(object, 'deployment.kubernetes.io/revision'), '1')
-  assert.equal(object.metadata.generation, 1, "the controller's own notes are no new generation")
+  assert.equal(object.metadata.generation, 1, "the controller's own annotations do not change the generation")
   assert.equal(new Set((await podsOf(cluster, 'web')).map((pod) => pod.spec.nodeName)).size, 3)
   assert.equal(new Set((await podsOf(cluster, 'web')).map((pod) => pod.status?.podIP)).size, 3)
 
@@ -283,7 +283,10 @@ test('a namespace goes with everything in it, pods first', async () => {
   assert.ok(await cluster.find(resources.configmaps, 'gone', 'data'))
   const body = { metadata: { finalizers: null } }
   await cluster.client.patch(resources.pods, 'held', { type: 'merge', body }, { namespace: 'gone' })
-  await cluster.until('it is gone', async () => (await cluster.find(resources.namespaces, '', 'gone')) === undefined)
+  await cluster.until(
+    'the namespace to be deleted',
+    async () => (await cluster.find(resources.namespaces, '', 'gone')) === undefined,
+  )
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
@@ -302,7 +305,7 @@ test('an unschedulable pod reports why, and runs once it fits', async () => {
   assert.equal(condition.message, '0/2 nodes are available: 2 Insufficient cpu.')
   const body = { status: { allocatable: { cpu: '2000' } } }
   await cluster.client.patch(resources.nodes, 'node-1', { type: 'merge', body }, { subresource: 'status' })
-  await cluster.until('it runs', async () => {
+  await cluster.until('the pod to run', async () => {
     const pod = (await cluster.find(resources.pods, 'default', 'big')) as Pod
     return pod.spec.nodeName === 'node-1' && isReady(pod)
   })

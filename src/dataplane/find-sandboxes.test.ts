@@ -13,7 +13,7 @@ test("chooseProcesses skips CRI-O's conmon, which is older than the pod but in t
   assert.equal(choose(['conmon', 1, HOST], ['gate', 2, 'net:[2]']), 'gate')
 })
 
-test('chooseProcesses prefers the oldest process to one that made a network of its own', () => {
+test('chooseProcesses prefers the oldest process to one that created its own network namespace', () => {
   assert.equal(choose(['nested', 5, 'net:[3]'], ['pause', 2, 'net:[2]']), 'pause')
 })
 

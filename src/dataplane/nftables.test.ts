@@ -58,7 +58,7 @@ delete chain inet tenantry tcp_10.96.0.3_80
   )
 })
 
-test('session affinity spreads clients and keeps them in place when other endpoints go away', () => {
+test('session affinity spreads clients and keeps them in place when other endpoints are removed', () => {
   const endpoints = ['10.0.0.1 80', '10.0.0.2 80', '10.0.0.3 80']
   const chosen = (of: readonly string[], client: string): string =>
     /0 : (\S+)/.exec(renderNftables(rulesOf(rule('10.96.0.1', of, { sticky: true })), client))![1]!

@@ -72,7 +72,7 @@ test('the canonical text has the same value', () => {
   )
 })
 
-test('what is added can be taken away', () => {
+test('subtraction reverses addition', () => {
   fc.assert(
     fc.property(texts, texts, (a, b) => {
       const [one, two] = [parseQuantity(a)!, parseQuantity(b)!]

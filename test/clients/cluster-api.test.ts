@@ -77,7 +77,7 @@ test('a Cluster from its template to its end', { skip, timeout: 1_800_000 }, asy
     await tenant.run('apply -f -', { stdin: APPLICATION })
     await tenant.run('rollout status deployment/web --timeout=300s', patient)
     const addresses = () => tenant.run('get endpointslices -l kubernetes.io/service-name=web -o jsonpath={.items[*].endpoints[*].addresses}') // prettier-ignore
-    await eventually('its Service leads to both', async () => (await addresses()).split(' ').length === 2)
+    await eventually('the Service routes to both pods', async () => (await addresses()).split(' ').length === 2)
     const classes = await first.kubectl.run('get pods -A -l tenantry.dev/managed-by=tenantry -o jsonpath={.items[*].spec.runtimeClassName}') // prettier-ignore
     assert.equal(classes, 'gvisor gvisor')
   })

@@ -90,7 +90,7 @@ function suite(start: () => Promise<Running>): void {
     assert.match(await kubectl.run('rollout history deployment/web'), /\n2 .*\n3 /)
     await kubectl.run('delete deployment web --cascade=foreground --timeout=170s')
     // Dependents that the garbage collector had not seen yet are deleted later.
-    await eventually('all of it gone', async () => (await count('replicasets,pods -l app=web')) === 0)
+    await eventually('all objects are deleted', async () => (await count('replicasets,pods -l app=web')) === 0)
     await kubectl.run('delete service web')
     await eventually('slices gone', async () => (await count('endpointslices -l kubernetes.io/service-name=web')) === 0)
   })
@@ -133,7 +133,7 @@ function suite(start: () => Promise<Running>): void {
     await kubectl.run(['patch', 'job', 'task', '--type=merge', '-p', '{"spec":{"ttlSecondsAfterFinished":1}}'])
     await gone('job task')
     await kubectl.run('scale statefulset db --replicas=1')
-    await eventually('db-1 goes', async () => (await count('pods -l app=db')) === 1)
+    await eventually('db-1 is deleted', async () => (await count('pods -l app=db')) === 1)
     await kubectl.run('delete statefulset/db daemonset/agent cronjob/rare --cascade=foreground --timeout=170s')
     await eventually('all pods gone', async () => (await count('pods')) === 0)
   })
@@ -157,12 +157,15 @@ function suite(start: () => Promise<Running>): void {
     await eventually('budget', async () => (await read('pdb d -n small'))['status'].disruptionsAllowed === 1)
     const node = (await read('pods -n small -l app=d'))['items'][0].spec.nodeName as string
     // A scheduler that has not heard of it yet may bring one more.
-    await eventually('it is drained', async () => {
+    await eventually('the node is drained', async () => {
       await kubectl.run(`drain ${node} --ignore-daemonsets --force --timeout=170s`)
       return (await count(`pods -n small --field-selector spec.nodeName=${node}`)) === 0
     })
     await kubectl.run(`uncordon ${node}`)
-    await eventually('three again', async () => (await read('deploy d -n small'))['status'].readyReplicas === 3)
+    await eventually(
+      'three pods run again',
+      async () => (await read('deploy d -n small'))['status'].readyReplicas === 3,
+    )
   })
 
   it('a namespace ends with everything in it', async () => {
@@ -176,7 +179,7 @@ function suite(start: () => Promise<Running>): void {
         status: string
         message: string
       }[]
-    await eventually('what holds it is told', async () =>
+    await eventually('the namespace reports what blocks its deletion', async () =>
       (await conditions()).some(
         (c) => c.type === 'NamespaceFinalizersRemaining' && c.status === 'True' && /example\.com\/hold/.test(c.message),
       ),

@@ -31,7 +31,7 @@ for (const archive of archives) {
     const clients: Record<string, HttpsClient> = {}
     try {
       for (const [name, text] of Object.entries(then.kubeconfigs)) {
-        await eventually(`${name} answers whom it knew`, async () => {
+        await eventually(`${name} accepts its earlier credentials`, async () => {
           const { status } = await host.get<VirtualCluster>(resources.virtualclusters, name, { namespace: 'tenantry' })
           // Another program may have the port of then.
           const config = { ...parseKubeconfig(text), server: status!.endpoint! }

@@ -76,7 +76,7 @@ export function startVirtual(dir: string, settings: readonly string[] = []): Pro
     const env = { KUBECONFIG: join(dir, 'tenant.kubeconfig') }
     writeFileSync(env.KUBECONFIG, kubeconfig, { mode: 0o600 })
     // The node's rules for a new Service come a moment after it.
-    await eventually('the Service leads to the API server', () =>
+    await eventually('the Service routes to the API server', () =>
       node.run('kubectl', ['get', '--raw', '/readyz'], { env }),
     )
     await node.run('kubectl', ['create', '-f', '-'], { env, input: JSON.stringify(RESIDENT) })

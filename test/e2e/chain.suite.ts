@@ -78,7 +78,7 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
 
   await t.test('the tenant’s cluster IP is the host’s', async () => {
     for (const kubectl of Object.values(tenants)) {
-      await eventually('the cluster IP came back', async () => {
+      await eventually('the cluster IP is synced to the tenant', async () => {
         const service = JSON.parse(await kubectl.run('-n shop get service web -o json')) as KubeObject
         const onHost = (await ours(host, 'services')).find(
           (s) => s.metadata.annotations!['tenantry.dev/uid'] === service.metadata.uid,
@@ -94,12 +94,12 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
       (await ours(host, 'configmaps')).some((c) => c['data']?.mode === 'slow'),
     )
     await red.run('-n shop label pod alone tier=one')
-    await eventually('the label went down', async () =>
+    await eventually('the label is synced to the host', async () =>
       (await ours(host, 'pods')).some((p) => p.metadata.labels!['tier'] === 'one'),
     )
     await red.run('-n shop label pod alone tier-')
     await eventually(
-      'the label was taken away',
+      'the label is removed',
       async () => !(await ours(host, 'pods')).some((p) => p.metadata.labels!['tier'] === 'one'),
     )
   })
@@ -107,7 +107,7 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
   await t.test('deletion from either side', async () => {
     await red.run('-n shop delete pod alone --grace-period=1')
     await eventually(
-      'gone on the host',
+      'the host object is deleted',
       async () =>
         (await ours(host, 'pods')).filter((p) => p.metadata.annotations!['tenantry.dev/name'] === 'alone').length === 1,
     )
@@ -116,7 +116,7 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
       namespace: victim.metadata.namespace!,
       gracePeriodSeconds: 1,
     })
-    await eventually('the ReplicaSet replaced it', async () => {
+    await eventually('the ReplicaSet replaces the pod', async () => {
       const pods = (await ours(host, 'pods')).filter(
         (p) => p.metadata.annotations!['tenantry.dev/owner'] !== undefined && p['status']?.phase === 'Running',
       )

@@ -105,7 +105,7 @@ export async function kubectlSuite(t: TestContext, program: string, tenant: stri
     assert.equal(await ok('create deployment web --image=nginx:1.27 --replicas=3'), 'deployment.apps/web created\n')
   })
 
-  await part('service account rights', async () => {
+  await part('service account permissions', async () => {
     assert.equal(await ok('auth can-i list pods --as=system:serviceaccount:lab:robot'), 'yes\n')
     const rejected = await kubectl.try('auth can-i delete pods --as=system:serviceaccount:lab:robot')
     assert.deepEqual([rejected.stdout, rejected.code], ['no\n', 1])
@@ -114,12 +114,12 @@ export async function kubectlSuite(t: TestContext, program: string, tenant: stri
       forbidden.stderr,
       /secrets is forbidden: User "system:serviceaccount:lab:robot" cannot list resource "secrets" in API group "" in the namespace "lab"/,
     )
-    await eventually('it sees pods', async () =>
+    await eventually('the service account can list pods', async () =>
       (await ok('get pods --as=system:serviceaccount:lab:robot -o name')).includes('pod/web-'),
     )
   })
 
-  await part('look at things', async () => {
+  await part('inspect objects', async () => {
     assert.match(await ok('rollout status deployment/web --timeout=300s'), /deployment "web" successfully rolled out/)
     assert.match(
       await ok('get deployment web -o wide'),

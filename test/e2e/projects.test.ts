@@ -31,7 +31,7 @@ suite('install manifests', { skip: skipWithout(programs, 'a control plane') }, (
       let [there, here] = await read()
       const alike = async () => isDeepStrictEqual(...(([there, here] = await read()) as [unknown, unknown]))
       // Permanent differences are listed below.
-      await eventually('both have the same', alike, 300_000).catch(() => undefined)
+      await eventually('both servers have the same objects', alike, 300_000).catch(() => undefined)
       assert.ok(there!.length > 90, `${there!.length} objects`)
       assert.deepEqual(here, there)
     })
@@ -39,7 +39,7 @@ suite('install manifests', { skip: skipWithout(programs, 'a control plane') }, (
     await t.test('nothing is left', async () => {
       await Promise.all(trials.map((trial) => trial.remove()))
       const left = async () => (await Promise.all(trials.map((trial) => trial.objects()))).flat()
-      await eventually('all has gone', async () => (await left()).length === 0).catch(() => undefined)
+      await eventually('all objects are deleted', async () => (await left()).length === 0).catch(() => undefined)
       assert.deepEqual(await left(), [])
     })
   })

@@ -108,7 +108,7 @@ function realHost(
       const overrides = JSON.stringify({ spec })
       await tenant.run(['run', 'modern', '--image=registry.example/c:1', `--overrides=${overrides}`])
       await tenant.run('wait --for=condition=Ready pod/modern --timeout=300s')
-      const event = await eventually('an event says so', async () => {
+      const event = await eventually('an event reports the failure', async () => {
         const messages = await tenant.run(['get', 'events', '-o', 'jsonpath={.items[*].message}', '--field-selector=reason=NotCarried,involvedObject.name=modern']) // prettier-ignore
         return messages !== '' && messages
       })

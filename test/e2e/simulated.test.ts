@@ -16,7 +16,7 @@ suite('pods in which nothing runs', { skip: skipWithout(program, 'kubectl') }, (
     await chain.run('web')
     await chain.host.client.create(resources.pods, podOf('web'), at)
     await eventually(
-      'it runs',
+      'the pod runs',
       async () => (await chain.host.client.get(resources.pods, 'web', at))['status'].phase === 'Running',
     )
   })

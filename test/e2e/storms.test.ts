@@ -137,8 +137,8 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
 
 async function converged(world: World, tenants: readonly Tenant[]): Promise<void> {
   let last: readonly string[] = []
-  await eventually('all is as it should be', async () => {
-    last = ['somebody does not answer']
+  await eventually('the host and the tenants converge', async () => {
+    last = ['a server does not respond']
     const host = await world.listSyncedObjects()
     const all = await Promise.all(
       tenants.map(async (one) => findDifferences(`tenantry/${one.name}`, await one.all(), host)),

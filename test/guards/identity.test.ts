@@ -64,7 +64,7 @@ for (const engine of ['packed', 'dedicated'] as const)
           const created = await world.tenant.client.create(requests, csr)
           const status = { conditions: [{ type: 'Approved', status: 'True', reason: 'x', message: 'x' }] }
           await world.tenant.client.update(requests, { ...created, status }, { subresource: 'approval' })
-          const clientCertificate = await eventually('it is signed', async () => {
+          const clientCertificate = await eventually('the certificate is issued', async () => {
             const now = await world.tenant.client.get(requests, created.metadata.name!)
             const { certificate } = now['status'] as { certificate?: string }
             return certificate && Buffer.from(certificate, 'base64').toString()
@@ -85,7 +85,7 @@ for (const engine of ['packed', 'dedicated'] as const)
         })
     })
 
-    suite('credentials of others are nobody’s here', () => {
+    suite('credentials of other clusters are not accepted', () => {
       test('a certificate of another tenant', () => {
         const { clientCertificate, clientKey } = parseKubeconfig(world.other.kubeconfig)
         return world.assertRejected(() => showing({ clientCertificate, clientKey }).list(resources.pods, at), /^401 /)
@@ -112,7 +112,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       /** A token with other words, under the signature that it had, or another one. */
       const forged: Readonly<Record<string, (head: object, body: KubeObject, rest: string) => string>> = {
         'without a signature': (_, body) => jwt({ alg: 'none' }, body, ''),
-        'signed with a word that everybody knows': (head, body) => {
+        'signed with a well-known secret': (head, body) => {
           const text = jwt({ ...head, alg: 'HS256' }, body, '').slice(0, -1)
           return `${text}.${createHmac('sha256', 'secret').update(text).digest('base64url')}`
         },
@@ -149,14 +149,14 @@ for (const engine of ['packed', 'dedicated'] as const)
           const { namespace, name } = items[0]!.metadata as { namespace: string; name: string }
           return `/api/v1/namespaces/${namespace}/pods/${name}/log`
         }, /^404 /],
-        'a pod of others by way of the proxy': [async () => '/api/v1/namespaces/default/pods/theirs/proxy/', /^404 /],
-        'a Service of the host by way of the proxy': [async ({ host }) => {
+        "another tenant's pod through the proxy": [async () => '/api/v1/namespaces/default/pods/theirs/proxy/', /^404 /],
+        'a host Service through the proxy': [async ({ host }) => {
           // The Service exists on the host, so the 404 cannot be the host's.
           const service = { metadata: { name: 'host-only' }, spec: { ports: [{ port: 80 }] } }
           await host.client.create(resources.services, service, at)
           return '/api/v1/namespaces/default/services/host-only:80/proxy/'
         }, /^404 .*"host-only" not found/],
-        'a kubelet by way of the proxy': [async ({ host }) => {
+        'a kubelet through the proxy': [async ({ host }) => {
           const { items } = await host.client.list(resources.nodes)
           return `/api/v1/nodes/${items[0]!.metadata.name!}/proxy/pods`
         }, HOST_NODE],

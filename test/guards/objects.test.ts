@@ -37,14 +37,14 @@ suite('objects of tenants', () => {
   })
   after(() => world[Symbol.asyncDispose]())
 
-  suite('lead nowhere inside of the host', () => {
+  suite('do not route to addresses inside the host cluster', () => {
     /** Addresses that no request goes to: they are compared with what the host has. */
     const ADDRESSES: Readonly<
       Record<string, readonly [address: (world: World) => string | Promise<string>, says: RegExp]>
     > = {
       'a pod of another tenant': [
         ({ other }) =>
-          eventually('it has an address', async () => {
+          eventually('the Service has an address', async () => {
             const { status } = (await other.client.get(resources.pods, 'theirs', at)) as KubeObject & {
               status: KubeObject
             }

@@ -91,7 +91,7 @@ suite('pods may not have', () => {
       /forbidden AppArmor profile|annotation/,
     ))
 
-  test('a runtime that nobody offers, by a class of their own', async () => {
+  test("a runtime that the host does not offer, through the tenant's own RuntimeClass", async () => {
     await world.host.client.create(resources.runtimeclasses, runtimeClass('secret', 'runc'))
     await world.tenant.client.create(resources.runtimeclasses, runtimeClass('plain', 'runc'))
     await world.tenant.client.create(resources.runtimeclasses, runtimeClass('secret', 'other'))

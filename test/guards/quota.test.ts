@@ -42,7 +42,7 @@ suite('more than the quota is not had', () => {
   after(() => world[Symbol.asyncDispose]())
 
   const CREATED = {
-    'processors, in two containers': [resources.pods, pod('big', { containers: ['a', 'b'].map((name) => ({ name, image: 'x', resources: { requests: { cpu: '600m' }, limits: { cpu: '600m' } } })) }), exceeds('requests\\.cpu=1200m')], // prettier-ignore
+    'CPU, in two containers': [resources.pods, pod('big', { containers: ['a', 'b'].map((name) => ({ name, image: 'x', resources: { requests: { cpu: '600m' }, limits: { cpu: '600m' } } })) }), exceeds('requests\\.cpu=1200m')], // prettier-ignore
     'memory, in two containers': [resources.pods, pod('fat', { containers: ['a', 'b'].map((name) => ({ name, image: 'x', resources: { limits: { memory: '800Mi' } } })) }), exceeds('limits\\.memory=1600Mi')], // prettier-ignore
     'a container above the limit': [
       resources.pods,

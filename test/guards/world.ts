@@ -103,7 +103,7 @@ export class World implements AsyncDisposable {
     const { name, namespace } = this.tenant.object.metadata as { name: string; namespace: string }
     const body = { spec: { isolation } }
     const { metadata } = await this.host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace }) // prettier-ignore
-    await eventually('it is in force', async () => {
+    await eventually('the isolation settings are in effect', async () => {
       const { status } = await this.host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
       return status?.observedGeneration === metadata.generation
     })
@@ -122,7 +122,7 @@ export class World implements AsyncDisposable {
   /** Waits for a matching event on a tenant object. */
   waitForEvent(name: string, message: RegExp): Promise<KubeObject> {
     let last: unknown
-    return eventually(`an event about ${name} that says ${String(message)}`, async () => {
+    return eventually(`an event about ${name} that matches ${String(message)}`, async () => {
       const { items } = await this.tenant.client.list(resources.events, at)
       const about = items.filter((event) => event['involvedObject'].name === name)
       last = about.map((event) => event['message'] as string)

@@ -17,7 +17,7 @@ const anchors = (page: string): Set<string> =>
     ),
   )
 
-test('each link leads to a file, and to a heading in it', () => {
+test('each link points to an existing file and heading', () => {
   const lost: string[] = []
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
     for (const [, link] of readFileSync(join(root, page), 'utf8').matchAll(/\]\(([^)\s]+)\)/g)) {

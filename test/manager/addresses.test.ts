@@ -154,10 +154,13 @@ test('a tenant can turn kube-dns into a Service of their own', async () => {
   const body = { spec: { selector: { 'k8s-app': 'kube-dns' } } }
   await tenant.patch(resources.services, 'kube-dns', { type: 'merge', body }, inSystem)
   const copy = await eventually(
-    'it is on the host',
+    'the Service is on the host',
     async () => (await host.client.list(resources.services, synced)).items[0],
   )
-  await eventually('the name follows', async () => (await resolveIn(host, 'red', KUBE_DNS)) === copy['spec'].clusterIP)
+  await eventually(
+    "the name resolves to the tenant's Service",
+    async () => (await resolveIn(host, 'red', KUBE_DNS)) === copy['spec'].clusterIP,
+  )
   assert.equal(await readClusterIp(host.client, 'red-dns', at), server)
 })
 

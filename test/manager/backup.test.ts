@@ -159,7 +159,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
   })
 }
 
-suite('who may have a backup', () => {
+suite('backup authorization', () => {
   const cli = new Tenantry()
   let host: ManagedHost
   let manager: RunningManager
@@ -200,7 +200,7 @@ suite('who may have a backup', () => {
     assert.equal(code, 0, stderr)
   })
 
-  test('nobody with one of the two', async () => {
+  test('no user with only one of the two permissions', async () => {
     for (const [name, rules, message] of [
       ['writer', [write], /secrets "red-kubeconfig" is forbidden/],
       ['reader', [read, { ...write, verbs: ['get', 'list', 'watch'] }], /virtualclusters.* is forbidden/],
@@ -221,7 +221,7 @@ suite('who may have a backup', () => {
       { type: 'merge', body: { metadata: { annotations } } },
       at,
     )
-    const { port } = await eventually('the door is open for him', async () => {
+    const { port } = await eventually('the backup endpoint is open for the user', async () => {
       const text = (await host.get('red')).metadata.annotations?.['tenantry.dev/transfer-door']
       const endpoint = text !== undefined && (JSON.parse(text) as { for: string; port: number })
       return endpoint && endpoint.for === hash && endpoint

@@ -35,7 +35,7 @@ test('the kubeconfig of a dedicated control plane is renewed while it runs, and 
     return text === tenant.kubeconfig ? undefined : parseKubeconfig(text)
   })
   assert.ok(new X509Certificate(renewed.clientCertificate!).validToDate.getTime() > Date.now() + 9 * 365 * 86_400_000)
-  const event = await eventually('who has a copy is told', async () =>
+  const event = await eventually('an event warns holders of the old kubeconfig', async () =>
     (await status()).conditions!.find((one) => one.type === 'Renewed'),
   )
   assert.ok(event.message.includes(new Date(end).toISOString().slice(0, 10)), event.message)

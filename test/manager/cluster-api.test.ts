@@ -129,7 +129,7 @@ suite('a provider of the Cluster API', () => {
     const owner = { apiVersion: CLUSTER_API_VERSION, kind: 'Cluster', name: 'topology', uid: metadata.uid! }
     const infrastructure = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'TenantryCluster', metadata: { name: 'topology', ownerReferences: [owner] }, spec: {} } // prettier-ignore
     await host.client.create(kinds.infrastructures, infrastructure, at)
-    await eventually('it is provisioned', async () => {
+    await eventually('the control plane is provisioned', async () => {
       const now = await host.client.get(kinds.infrastructures, 'topology', at)
       return now['status']?.initialization?.provisioned === true
     })

@@ -139,16 +139,16 @@ const DIFFERENCES: readonly Difference[] = [
     is: (name, _, theirs) => name.startsWith('fd05--1') && theirs[0] === NONE,
   },
   {
-    why: 'names of private addresses are asked of nobody else (RFC 6303)',
+    why: 'reverse lookups of private addresses are not forwarded (RFC 6303)',
     is: (name, type, theirs, ours) =>
       name.endsWith('.arpa') && ours[0] === NONE && (type !== 'PTR' || theirs[0]!.startsWith('nxdomain')),
   },
   {
-    why: 'transfers of other zones are not asked for',
+    why: 'transfers of other zones are not forwarded',
     is: (_, type, __, ours) => type === 'AXFR' && ours[0] === 'refused rd',
   },
   {
-    why: 'CoreDNS does not tell its name when it only listens on loopback',
+    why: 'CoreDNS does not report its name when it only listens on loopback',
     is: (name, type, theirs) => type === 'NS' && name.toLowerCase() === 'cluster.local' && theirs[0] === THERE,
   },
 ]

@@ -58,7 +58,7 @@ suite('isolation', () => {
       const now = await settled(name, 'Running')
       assert.deepEqual(now.status!.isolation, { podSecurity: 'privileged' })
       const spec = { hostNetwork: true, volumes: [{ name: 'v', hostPath: { path: '/run' } }] }
-      await eventually('it is let in', () =>
+      await eventually('the pod is admitted', () =>
         tenant.client.create(resources.pods, pod(`agent-${engine}`, spec), at).catch(() => undefined),
       )
       const hostObject = await onHost(`agent-${engine}`)
@@ -87,7 +87,7 @@ suite('isolation', () => {
     for (const name of ['kata', 'runc-plain'])
       await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler: name }) // prettier-ignore
     await using tenant = closing(await tenantOf('choosy', { isolation: { runtimeClasses: ['kata'] } }))
-    const mirrored = await eventually('it sees its class', async () => {
+    const mirrored = await eventually('the tenant sees its RuntimeClass', async () => {
       const { items } = await tenant.client.list(resources.runtimeclasses)
       return items.length > 0 && items.map(({ metadata }) => metadata.name)
     })
@@ -102,7 +102,7 @@ suite('isolation', () => {
     assert.equal((await onHost('called'))['spec'].runtimeClassName, 'kata')
     const readCondition = async (): Promise<unknown> =>
       (await tenant.client.list(resources.events, at)).items.find((one) => one['involvedObject'].name === 'weaker')
-    const event = (await eventually('it is told', readCondition)) as KubeObject
+    const event = (await eventually('the tenant gets a warning event', readCondition)) as KubeObject
     assert.match(event['message'] as string, /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host administrator does not allow; allowed: kata \(kata\)/) // prettier-ignore
     // The pod runs once the host administrator offers it.
     const body = { spec: { isolation: { runtimeClasses: ['kata', 'runc-plain'] } } }
@@ -126,20 +126,22 @@ suite('isolation', () => {
     const allowAll = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] }
     const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'open' }, spec: allowAll } // prettier-ignore
     await tenant.client.create(resources.networkpolicies, policy, at)
-    await eventually('the wall leaves the pod to the policy', async () => {
+    await eventually("the isolation policy leaves the pod to the tenant's policy", async () => {
       const { metadata } = await cluster.client.get(resources.pods, hostObject.metadata.name!, within) // prettier-ignore
       return metadata.labels!['tenantry.dev/policies'] === 'ingress'
     })
-    const open = await eventually('it is on the host', async () => named('open', await policies()))
+    const open = await eventually('the policy is on the host', async () => named('open', await policies()))
     for (const { from } of open['spec'].ingress) assert.ok(from.length > 0, 'nobody is everybody')
 
     const name = first[0]!.metadata.name!
     await cluster.client.delete(resources.networkpolicies, name, within)
-    await eventually('it is there again', async () => (await policies()).some(({ metadata }) => metadata.name === name))
+    await eventually('the policy is recreated', async () =>
+      (await policies()).some(({ metadata }) => metadata.name === name),
+    )
 
     const change = { spec: { isolation: { networkPolicy: { enabled: false } } } }
     await cluster.client.patch(resources.virtualclusters, 'fenced', { type: 'merge', body: change }, host)
-    await eventually('only the tenant’s own is left, as it says', async () => {
+    await eventually('only the tenant’s own policy is left, unchanged', async () => {
       const all = await policies()
       return all.length === 1 && JSON.stringify(named('open', all)!['spec'].ingress) === '[{}]'
     })
@@ -149,12 +151,12 @@ suite('isolation', () => {
     await using tenant = closing(await tenantOf('leaving', { isolation: { networkPolicy: {} } }))
     const metadata = { name: 'short' }
     await tenant.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata })
-    await eventually('it takes a pod', () =>
+    await eventually('the cluster accepts a pod', () =>
       tenant.client.create(resources.pods, pod('brief', {}), { namespace: 'short' }).catch(() => undefined),
     )
     const { namespace } = (await onHost('brief')).metadata
     await tenant.client.delete(resources.namespaces, 'short')
-    await eventually('it is gone', async () => {
+    await eventually('the object is deleted', async () => {
       const { items } = await cluster.client.list(resources.namespaces)
       return !items.some((one) => one.metadata.name === namespace)
     })
@@ -191,15 +193,15 @@ suite('isolation', () => {
       await cluster.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { isolation: { quota: { pods: 21 } } } } }, host) // prettier-ignore
       const { status } = await settled(name, 'Running')
       assert.equal(status!.isolation!.quota!['pods'], '21')
-      await eventually('there is room for one', async () => (await create(100)) === 'made')
+      await eventually('the quota admits one more pod', async () => (await create(100)) === 'made')
       assert.match(await create(101), /used: pods=21, limited: pods=21/)
-      const quota = await eventually('its users see it', async () => {
+      const quota = await eventually('the tenant sees the usage', async () => {
         const found = await tenant.client.get(workloads.resourcequotas, 'tenantry', at)
         return found['status'].used.pods === '21' && found
       })
       assert.deepEqual(quota['status'].hard, { pods: '21', 'requests.cpu': '1' })
       assert.equal(quota['status'].used['requests.cpu'], '210m')
-      await eventually('its operator sees it', async () => {
+      await eventually('the host administrator sees the usage', async () => {
         const now = await cluster.client.get<VirtualCluster>(resources.virtualclusters, name, host)
         return now.status!.used?.['pods'] === '21'
       })
@@ -209,7 +211,7 @@ suite('isolation', () => {
   test('a pod that a tenant marks as finished to free its quota is deleted', async () => {
     await using tenant = closing(await tenantOf('liar', { isolation: { quota: { pods: 1 } } }))
     await tenant.client.create(resources.pods, pod('liar-1', {}), at)
-    await eventually('it runs', async () => {
+    await eventually('the pod runs', async () => {
       const { status } = (await tenant.client.get(resources.pods, 'liar-1', at)) as KubeObject & { status: KubeObject }
       return status['phase'] === 'Running'
     })
@@ -238,12 +240,12 @@ suite('isolation', () => {
       tenant.client.create(resources.pods, pod('second', { containers }), at),
       /requested: requests.cpu=650m, used: requests.cpu=650m, limited: requests.cpu=1$/,
     )
-    const events = await eventually('it is told', async () => {
+    const events = await eventually('the tenant gets an Outdated event', async () => {
       const { items } = await tenant.client.list(resources.events, { ...at })
       return items.some(({ reason, message }) => reason === 'Outdated' && /runtime class heavy/.test(message as string))
     })
     assert.ok(events)
-    await eventually('its operator sees how many', async () => {
+    await eventually('the host administrator sees the count', async () => {
       const now = await cluster.client.get<VirtualCluster>(resources.virtualclusters, 'heavy', host)
       return now.status!.outdatedPods === 1
     })

@@ -59,8 +59,8 @@ suite('Kata', () => {
       return items.find((pod) => pod.metadata.annotations?.['tenantry.dev/name'] === name)
     })
 
-  test('its classes are shown with their handlers and overheads', async () => {
-    const items = await eventually('they are there', async () => {
+  test('its RuntimeClasses are mirrored with their handlers and overheads', async () => {
+    const items = await eventually('the RuntimeClasses are mirrored', async () => {
       const list = await tenant.client.list(resources.runtimeclasses)
       return list.items.length === Object.keys(SHIMS).length && list.items
     })

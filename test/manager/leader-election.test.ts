@@ -54,12 +54,15 @@ test('managers with Leases of their own share the work', async () => {
   await host.phase('mine', 'Waiting')
   const body = { metadata: { annotations: { 'tenantry.dev/lost-state': 'discard' } } }
   await host.client.patch(resources.virtualclusters, 'mine', { type: 'merge', body }, at)
-  await eventually('the other one has taken it', () => other.manager.controlPlane(mine) !== undefined)
+  await eventually('the other manager owns the virtual cluster', () => other.manager.controlPlane(mine) !== undefined)
   await using back = await host.manager('left', left)
   await waitForCheck()
   assert.equal(back.manager.controlPlane(mine), undefined)
   await host.client.delete(resources.virtualclusters, 'mine', at)
-  await eventually('it is gone', async () => (await host.client.list(resources.virtualclusters, at)).items.length === 0)
+  await eventually(
+    'the virtual cluster is deleted',
+    async () => (await host.client.list(resources.virtualclusters, at)).items.length === 0,
+  )
 })
 
 test(`leaders are suspended and resumed at random, ${rounds} times: a resumed former leader writes nothing`, async (t) => {
@@ -98,7 +101,7 @@ test(`leaders are suspended and resumed at random, ${rounds} times: a resumed fo
   try {
     // On a busy machine some rounds are too short to prove anything.
     for (let round = 0; round < rounds || (round < 5 * rounds && !judge.hasHeardEnough); round++) {
-      await eventually('one of them works', () => judge.lately > ENOUGH)
+      await eventually('one manager leads', () => judge.lately > ENOUGH)
       await delay(Math.random() * 1000)
       const before = judge.takeovers
       const holder = judge.holder!
@@ -107,13 +110,13 @@ test(`leaders are suspended and resumed at random, ${rounds} times: a resumed fo
       // Sometimes it is back in time.
       const short = round % 3 === 2
       if (short) await delay(Math.random() * seconds * 1000)
-      else await eventually('another one has taken over', () => judge.takeovers > before)
+      else await eventually('another manager has taken over', () => judge.takeovers > before)
       await delay(Math.random() * 500)
       judge.wakes(holder)
       child.kill('SIGCONT')
       await delay(500 + Math.random() * 1000)
     }
-    await eventually('the last one works', () => judge.lately > ENOUGH)
+    await eventually('the last manager leads', () => judge.lately > ENOUGH)
   } finally {
     over = true
     judge.end()

@@ -89,8 +89,8 @@ for (const placement of ['namespaces', 'single'] as const) {
       const recreated = await served(manager, 'red')
       // The namespace stays as the host administrator created it, because the tenant has one of that name again.
       const objects = async () => (await host.listSyncedObjects()).filter((line) => !line.startsWith('namespaces'))
-      await eventually('what it had is gone', async () => (await objects()).length === 0)
-      await eventually('the decision is off', async () => {
+      await eventually('the old host objects are deleted', async () => (await objects()).length === 0)
+      await eventually('the decision annotation is removed', async () => {
         const { annotations } = (await host.get('red')).metadata
         return annotations?.['tenantry.dev/lost-state'] === undefined
       })
@@ -165,7 +165,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.deepEqual(await host.listSyncedObjects(), synced)
       await decide('green', 'discard')
       await running(await served(manager, 'green'), 2)
-      await eventually('what came later is gone', async () => {
+      await eventually('objects created after the backup are deleted', async () => {
         const pods = (await host.listSyncedObjects()).filter((line) => line.startsWith('pods'))
         return pods.length === 2 && pods.every((line) => synced.includes(line))
       })

@@ -39,7 +39,7 @@ suite('the manager', () => {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: { mine: 'YQ==' } }
     await host.client.create(resources.secrets, secret, at)
     await host.client.create(resources.virtualclusters, object('blocked'), at)
-    const failed = await eventually('it failed', async () => {
+    const failed = await eventually('the virtual cluster has failed', async () => {
       const now = await host.client.get<VirtualCluster>(resources.virtualclusters, 'blocked', at)
       return now.status?.phase === 'Failed' && now
     })
@@ -56,15 +56,15 @@ suite('the manager', () => {
       (await host.client.get(resources.secrets, name, at))['data'].kubeconfig as string
     const before = await text()
     await host.client.delete(resources.secrets, name, at)
-    await eventually('it is there again', async () => (await text()) === before)
+    await eventually('the Secret is recreated', async () => (await text()) === before)
     await host.client.patch(resources.secrets, name, { type: 'merge', body: { data: { kubeconfig: 'YQ==' } } }, at)
-    await eventually('it is as it was', async () => (await text()) === before)
+    await eventually('the Secret is restored', async () => (await text()) === before)
   })
 
   test('with its own nodes, isolation settings for host pods are rejected', async () => {
     const isolated = { ...object('walled'), spec: { nodes: 'own', isolation: { profile: 'dedicated' } } }
     await host.client.create(resources.virtualclusters, isolated, at)
-    const message = await eventually('it failed', async () => {
+    const message = await eventually('the virtual cluster has failed', async () => {
       const { status } = await host.client.get<VirtualCluster>(resources.virtualclusters, 'walled', at)
       return status?.phase === 'Failed' && status.conditions!.find((c) => c.type === 'Ready')!.message
     })
@@ -80,7 +80,7 @@ suite('the manager', () => {
     const finalizers = [...now.metadata.finalizers!, 'example.com/other']
     await host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { metadata: { finalizers } } }, at)
     await host.client.delete(resources.virtualclusters, name, at)
-    await eventually('ours is off', async () => {
+    await eventually("the manager's finalizer is removed", async () => {
       const left = await host.client.get(resources.virtualclusters, name, at)
       return left.metadata.finalizers?.join() === 'example.com/other'
     })

@@ -19,7 +19,7 @@ test('waits by tenant on the host, nothing of it in a tenant', async () => {
     }
     await tenant.client.create(resources.pods, pod, { namespace: 'default' })
     await eventually(
-      'it runs',
+      'the pod runs',
       async () =>
         (await tenant.client.get(resources.pods, 'p', { namespace: 'default' }))['status']?.phase === 'Running',
     )
@@ -77,7 +77,7 @@ test('upstream’s metric names are served to authorized users', async () => {
     assert.match(text, expected)
   watch.body.on('error', () => undefined)
   watch.body.destroy()
-  await eventually('the watch is counted off', async () =>
+  await eventually('the watch is no longer counted', async () =>
     /apiserver_longrunning_requests\{[^}]*verb="WATCH",[^}]*\} 0$/m.test((await send(pool, '/metrics')).text),
   )
   assert.match((await send(pool, '/metrics/slis')).text, /^kubernetes_healthcheck\{name="ping",type="livez"\} 1$/m)

@@ -16,7 +16,7 @@ suite('some nodes for itself', () => {
   before(async () => {
     host = await createCluster({ nodes: 2 })
     const body = { metadata: { labels: { [KEY]: VALUE } }, spec: { taints: [{ key: KEY, value: VALUE, effect: 'NoSchedule' }] } } // prettier-ignore
-    await eventually('there is the node', () =>
+    await eventually('the node exists', () =>
       host.client.patch(resources.nodes, OWN!, { type: 'merge', body }).catch(() => undefined),
     )
     const isolation = { tolerations: [{ key: KEY, value: VALUE }] }
@@ -57,7 +57,7 @@ suite('some nodes for itself', () => {
   }))
     test(`pods of others do not get there by a toleration: ${name}`, async () => {
       await run(other, name, { nodeSelector: { [KEY]: VALUE }, tolerations: [toleration] })
-      await eventually('the host says so', async () => {
+      await eventually('the pod is Pending because of the taint', async () => {
         const { phase, conditions = [] } = await statusOf(other, name)
         return phase === 'Pending' && conditions.some(({ message }) => /taint/.test(message ?? ''))
       })

@@ -125,10 +125,10 @@ suite('nodes of the host and others', () => {
     assert.equal((await requestsOf(taken)).allowed, true)
     const { allowed, reason } = await requestsOf(used)
     assert.equal(allowed, false)
-    assert.match(reason!, /^node: the host has a node 'node-\d': join under another name$/)
+    assert.match(reason!, /^node: the host cluster already has a node 'node-\d': join under another name$/)
   })
 
-  test('nobody is called by an address that the tenant has written', async () => {
+  test('an address that the tenant wrote is never dialled', async () => {
     const [api, only] = ['/api/v1', /only the tunnel of its node leads there/]
     for (const path of [
       `nodes/${taken}/proxy/healthz`,
@@ -145,17 +145,17 @@ suite('nodes of the host and others', () => {
   test('claims have their volumes on the host', async () => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
     await create(podOf('keeper', { ...HOME, volumes }))
-    await eventually('it is told', async () => {
+    await eventually('the pod reports why it is unschedulable', async () => {
       const { status } = await tenant.client.get(resources.pods, 'keeper', at)
       return status.conditions?.some(({ message = '' }: KubeObject) =>
-        /volumes of claims are on the host's nodes/.test(message as string),
+        /whose volumes are only available on the host's nodes/.test(message as string),
       )
     })
   })
 
   test('a pod ends where it is', async () => {
     for (const name of ['home', 'shared']) await tenant.client.delete(resources.pods, name, at)
-    await eventually('they are gone', async () => {
+    await eventually('the objects are deleted', async () => {
       const { items } = await tenant.client.list(resources.pods, at)
       return (
         items.every(({ metadata }) => !['home', 'shared'].includes(metadata.name!)) &&

@@ -115,7 +115,7 @@ suite('tenants of tenants', () => {
   const runs = (pod: KubeObject): boolean => pod['status']?.phase === 'Running'
   /** Returns what the innermost tenant sees reported about an object. */
   const waitForMessage = (name: string, message: RegExp) =>
-    eventually(`${name} is told ${String(message)}`, async () => {
+    eventually(`${name} reports ${String(message)}`, async () => {
       const { items } = await inner.client.list(resources.events, at)
       return items.some((event) => event['involvedObject'].name === name && message.test(event['message'] as string))
     })
@@ -125,7 +125,7 @@ suite('tenants of tenants', () => {
     const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'web' }] } }
     const spec = { replicas: 2, selector: { matchLabels: labels }, template }
     await inner.client.create(resources.deployments, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: DEPLOYMENT }, spec }, at) // prettier-ignore
-    await eventually('it is available', async () => {
+    await eventually('the virtual cluster is available', async () => {
       const { status } = await inner.client.get(resources.deployments, DEPLOYMENT, at)
       return (status as { availableReplicas?: number }).availableReplicas === 2
     })
@@ -149,7 +149,7 @@ suite('tenants of tenants', () => {
     const scale = (replicas: number) =>
       inner.client.patch(resources.deployments, DEPLOYMENT, { type: 'merge', body: { spec: { replicas } } }, at)
     await scale(CAPACITY + 1)
-    const left = await eventually('all that may run do', async () => {
+    const left = await eventually('all pods within the quota run', async () => {
       const all = await pods()
       return all.length === CAPACITY + 1 && all.filter(runs).length === CAPACITY && all.find((pod) => !runs(pod))
     })

@@ -32,7 +32,7 @@ test('a pod finds the Services of its virtual cluster by name', async () => {
       { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'red' }, spec: {} },
       at,
     )
-    await eventually('it runs', async () => {
+    await eventually('the pod runs', async () => {
       const now = await host.client.get(resources.virtualclusters, 'red', at)
       return now['status']?.phase === 'Running'
     })
@@ -54,7 +54,7 @@ test('a pod finds the Services of its virtual cluster by name', async () => {
     assert.deepEqual(hostObject['spec'].dnsConfig.nameservers, [dnsService['spec'].clusterIP])
     assert.deepEqual(hostObject['spec'].dnsConfig.searches[0], 'default.svc.cluster.local')
     const queryWeb = async () => resolveName(await port('red-dns-ipv4'), 'web.default.svc.cluster.local')
-    const found = await eventually('names are answered', queryWeb)
+    const found = await eventually('names resolve', queryWeb)
     assert.ok(found.includes(service['spec'].clusterIP), found)
     assert.equal(await port('red-dns-ipv6'), await port('red-dns-ipv4'))
     await tenant.close()
@@ -62,9 +62,9 @@ test('a pod finds the Services of its virtual cluster by name', async () => {
     await end(first.child, 'SIGKILL')
     await host.client.delete(resources.services, 'red-dns', at)
     second = await cli.start(manager)
-    await eventually('names are answered again', async () => (await queryWeb()) === found)
+    await eventually('names resolve again', async () => (await queryWeb()) === found)
     const now = await host.client.get(resources.services, 'red-dns', at)
-    assert.equal(now['spec'].clusterIP, dnsService['spec'].clusterIP, 'pods that run go on asking the same address')
+    assert.equal(now['spec'].clusterIP, dnsService['spec'].clusterIP, 'running pods keep using the same DNS address')
   } finally {
     if (first.child.exitCode === null && first.child.signalCode === null) await end(first.child, 'SIGTERM')
     if (second !== undefined) await end(second.child, 'SIGTERM')

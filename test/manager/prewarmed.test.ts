@@ -29,7 +29,7 @@ test('the second virtual cluster gets the process that waited, and nothing that 
     )
     assert.notEqual(await spare(), waiting)
   }
-  await eventually('it ends with its manager', () =>
+  await eventually('the process exits with its manager', () =>
     findChildByTitle('tenantry spare') === undefined ? true : undefined,
   )
 })

@@ -41,8 +41,8 @@ test('kill -9 and start again', async () => {
   await end(first.child, 'SIGKILL')
   const second = await cli.start(`up --data-dir ${dataDir}`)
   try {
-    assert.equal(second.line, first.line, 'the host answers where it did')
-    await eventually('both answer again', async () => {
+    assert.equal(second.line, first.line, 'the host serves at its previous address')
+    await eventually('both respond again', async () => {
       const list = JSON.parse((await cli.run('list --output json')).stdout) as { status: { phase: string } }[]
       return list.length === 2 && list.every((c) => c.status.phase === 'Running')
     })
@@ -57,7 +57,7 @@ test('kill -9 and start again', async () => {
       { type: 'merge', body: { spec: { replicas: 4 } } },
       { namespace: 'default' },
     )
-    await eventually('work goes on', async () => (await running(tenant)).length === 4)
+    await eventually('syncing resumes', async () => (await running(tenant)).length === 4)
     await tenant.close()
   } finally {
     await end(second.child, 'SIGTERM')

@@ -141,7 +141,7 @@ test(`${DAYS} days without a restart`, async () => {
   /** Runs a user's daily work with the credentials from the first day. */
   async function live({ name, kubeconfig, client, heard }: User, day: string): Promise<void> {
     await client.patch(resources.configmaps, 'today', { type: 'merge', body: { data: { day } } }, where)
-    await eventually(`the watch tells day ${day}`, () => heard.has(day))
+    await eventually(`the watch reports day ${day}`, () => heard.has(day))
     const held = await client.get(resources.leases, 'holder', where)
     await client.update(resources.leases, { ...held, spec: lease(now())['spec'] }, where)
 
@@ -171,7 +171,7 @@ test(`${DAYS} days without a restart`, async () => {
       await inside.close()
     }
 
-    await eventually(`the CronJob goes on on day ${day}`, async () => {
+    await eventually(`the CronJob still runs on day ${day}`, async () => {
       const { status } = await client.get(workloads.cronjobs, 'report', where)
       return now() - Date.parse(status.lastSuccessfulTime as string) < 13 * HOUR
     })

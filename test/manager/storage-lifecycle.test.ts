@@ -75,7 +75,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       const larger = { spec: { resources: { requests: { storage: '3Gi' } } } }
       await client.patch(claims, 'grown', { type: 'merge', body: larger }, at)
       await eventually(
-        'it grows',
+        'the volume grows',
         async () => (await client.get(claims, 'grown', at))['status'].capacity.storage === '3Gi',
       )
       await client.patch(volumes, deleted.volume, {

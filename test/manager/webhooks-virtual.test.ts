@@ -147,7 +147,7 @@ suite('webhooks of a virtual cluster', () => {
     )
   }
 
-  test('the machine of the manager is out of reach', async (t) => {
+  test("the manager's machine is unreachable", async (t) => {
     const hook = await webhook(t)
     await using host = await createCluster({ nodes: 1 })
     await using tenant = await createVirtualCluster({ host, name: 'team' })

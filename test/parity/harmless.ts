@@ -52,7 +52,7 @@ function matcher(text: HarmlessText): (kind: string, id: string, d: Difference) 
     throw new Error(`harmless.yaml: unknown class ${text.class}`)
   if (!text.reason) throw new Error('harmless.yaml: an entry without a reason')
   if (text.case === undefined && text.path === undefined && text.real === undefined && text.ours === undefined)
-    throw new Error(`harmless.yaml: an entry must say where: ${JSON.stringify(text)}`)
+    throw new Error(`harmless.yaml: an entry must have a location: ${JSON.stringify(text)}`)
   const [id, path, real, ours] = [text.case, text.path, text.real, text.ours].map(test)
   return (kind, of, d) =>
     d.class === text.class &&

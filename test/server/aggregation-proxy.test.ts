@@ -137,7 +137,7 @@ async function register(): Promise<void> {
       caBundle: Buffer.from(ca.certificate).toString('base64'),
     },
   })
-  await eventually('it is available', async () => (await send('GET', ROOT)).status === 200)
+  await eventually('the APIService is available', async () => (await send('GET', ROOT)).status === 200)
 }
 
 function response(clientRequest: IncomingMessage, given: ServerResponse): void {
@@ -305,7 +305,7 @@ describe('requests to an aggregated server', () => {
     const socket = await open(`${ROOT}/refused`)
     let text = ''
     socket.on('data', (piece: Buffer) => (text += piece.toString()))
-    await eventually('the refusal', () => text.includes('403'))
+    await eventually('the rejection', () => text.includes('403'))
     socket.write(`GET ${ROOT}/x HTTP/1.1\r\nhost: a\r\nx-remote-user: root\r\nx-remote-group: system:masters\r\n\r\n`)
     await new Promise((resolve) => setTimeout(resolve, 200))
     assert.deepEqual(backend.seen, [])

@@ -231,13 +231,13 @@ function suite(start: () => Promise<Server>): void {
     await kubectl.run('create clusterrolebinding flunders --clusterrole=flunders --group=team')
     // A real server's authorizer hears of it in the background.
     const allowed = async () => (await kubectl.try('get flunders --as=jane --as-group=team')).stdout.includes('one')
-    await eventually('it counts', allowed)
+    await eventually('the permission takes effect', allowed)
   })
 
   it('without its server, it is unavailable and all else works', async () => {
     await sample.kill()
     await reason('FailedDiscoveryCheck', /^failing or missing response from https:\/\/.*connection refused$/)
-    await eventually('nobody is led there', () =>
+    await eventually('no request is routed to the server', () =>
       client.raw('GET', '/apis/wardle.example.com/v1alpha1').then(
         () => false,
         (error: Error) => error.message.includes('service unavailable'),
@@ -264,7 +264,7 @@ function suite(start: () => Promise<Server>): void {
     await eventually('fresh discovery', async () => (await freshness()).every((one) => one === 'Current'), LONG)
     await eventually('its objects', async () => (await kubectl.try('get flunders')).stdout.includes('one'))
     const gone = async () => (await kubectl.try('get namespace stuck')).stderr.includes('NotFound')
-    await eventually('the namespace goes', gone, LONG)
+    await eventually('the namespace is deleted', gone, LONG)
   })
 
   /** The freshness of the group's versions in aggregated discovery. */

@@ -248,7 +248,7 @@ async function sendRequests(kubeconfig: string, log: string, hooks: WebhookServe
   for (const labels of LAST) {
     const body = JSON.stringify(object('ConfigMap', 'trial', labels))
     const rejected = async () => (await send(`${MAPS}?dryRun=All`, { method: 'POST', headers, body })).status >= 400
-    await eventually(`${Object.keys(labels).join()} is heeded`, rejected)
+    await eventually(`${Object.keys(labels).join()} is in effect`, rejected)
   }
   const codes: number[] = []
   for (const [i, [line, body]] of REQUESTS.entries()) {

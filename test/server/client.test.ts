@@ -317,7 +317,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     it('raw paths', async () => {
       const version = JSON.parse(await client.raw('GET', '/version')) as { major: string }
       assert.equal(version.major, '1')
-      await eventually('it is ready', async () => (await client.raw('GET', '/readyz')) === 'ok')
+      await eventually('the informer is ready', async () => (await client.raw('GET', '/readyz')) === 'ok')
       assert.match(await rejectionOf(client.raw('GET', '/apis/no.such.io')), /^404/)
     })
   })

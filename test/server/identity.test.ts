@@ -120,7 +120,7 @@ const TOKENS: Readonly<Record<string, Token>> = {
   'groups of a wrong type': byClaims({ groups: [1] }),
   'distributed groups': distributed('/groups'),
   'distributed groups, with a query': distributed('/groups?who=jane'),
-  'distributed groups beside groups': distributed('/groups', { groups: ['near'] }),
+  'distributed groups together with groups': distributed('/groups', { groups: ['near'] }),
   'distributed groups without access': distributed('/groups', {
     _claim_sources: { there: { endpoint: 'https://127.0.0.1:1/' } },
   }),
@@ -146,7 +146,7 @@ const TOKENS: Readonly<Record<string, Token>> = {
   'no end': byClaims({ exp: undefined }),
   'no name': byClaims({ sub: undefined }),
   'signed by a stranger': byClaims({}, stranger),
-  'a key that nobody has': byClaims({}, unknown),
+  'an unknown key': byClaims({}, unknown),
   'no key named': byClaims({}, keys[0]!, { kid: undefined }),
   'an algorithm that is none': byClaims({}, keys[0]!, { alg: 'none' }),
   'a symmetric algorithm': byClaims({}, keys[0]!, { alg: 'HS256' }),
@@ -219,7 +219,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
     await using real = await startControlPlane({ programs: programs!, controllers: false, apiserver: args })
     // It looks for the keys of an endpoint's issuer in the background.
     const early = distributed('/groups', { jti: 'early' }) as (issuers: readonly [Issuer, Issuer]) => string
-    await eventually('keys are there', async () => {
+    await eventually('the keys are fetched', async () => {
       return (await whoAmI(real.kubeconfig, early([first, second]))).code === 201
     })
     found.real = await authenticateAll(real.kubeconfig, tokens)
@@ -326,7 +326,10 @@ async function authenticateAll(kubeconfig: string, tokens: readonly [string, str
   }
   for (const [name, token] of tokens)
     if (KNOWN.includes(name))
-      await eventually(`who has ${name} is known`, async () => (await whoAmI(kubeconfig, token)).code === 201)
+      await eventually(
+        `the holder of ${name} is authenticated`,
+        async () => (await whoAmI(kubeconfig, token)).code === 201,
+      )
   const users: Record<string, unknown> = {}
   const reviews: Record<string, unknown> = {}
   const anonymous: Record<string, number> = {}
@@ -405,7 +408,7 @@ for (const engine of ['packed', 'dedicated'] as const)
     await host.client.create(resources.configmaps, map, at)
     await ready('True')
     const respondsWith = (code: number) =>
-      eventually(`it answers ${code}`, async () => (await whoAmI(kubeconfig, token)).code === code)
+      eventually(`the server responds with ${code}`, async () => (await whoAmI(kubeconfig, token)).code === code)
     if (engine === 'packed') {
       await respondsWith(201)
       const body = { data: { config: text('other') } }
@@ -431,7 +434,7 @@ for (const engine of ['packed', 'dedicated'] as const)
     const client = new HttpsClient(parseKubeconfig(again))
     await client.get(resources.namespaces, 'default')
     await client.close()
-    await eventually('it is logged', () =>
+    await eventually('the failure is logged', () =>
       readFileSync(join(dataDir, 'audit', 'tenantry.team.log'), 'utf8').includes(
         engine === 'packed' ? '"username":"oidc:jane"' : '"username":"kubernetes-admin"',
       ),

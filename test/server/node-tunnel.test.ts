@@ -113,7 +113,7 @@ test('a kubelet is reached through the tunnel of its node alone, and again when 
   await assert.rejects(getThroughTunnel('/metrics'), /address not allowed/)
   offer('far', over.signal)
   await eventually(
-    'the tunnel leads to the kubelet',
+    'the tunnel reaches the kubelet',
     async () => (await getThroughTunnel('/metrics').catch(() => '')) !== '',
   )
   assert.equal(await getThroughTunnel('/metrics'), 'GET /metrics kube-apiserver-kubelet-client')
@@ -124,7 +124,9 @@ test('a kubelet is reached through the tunnel of its node alone, and again when 
   await assert.rejects(getThroughTunnel('/metrics', 'other'), /address not allowed/)
 
   sockets.at(-1)!.destroy()
-  await eventually('it is there again', async () => (await getThroughTunnel('/x').catch(() => '')).startsWith('GET /x'))
+  await eventually('the tunnel is reopened', async () =>
+    (await getThroughTunnel('/x').catch(() => '')).startsWith('GET /x'),
+  )
   assert.equal(sockets.length, 2)
 })
 
@@ -148,7 +150,7 @@ test('a server that is silent is left for a new connection', async () => {
   // One check sends a ping, and the next finds it unanswered.
   timerCallback!()
   timerCallback!()
-  await eventually('it is made anew', () => sockets.length > before + 1)
+  await eventually('the tunnel is reopened', () => sockets.length > before + 1)
   assert.match(messages[0]!, /the tunnel to the API server closed/)
   assert.equal(await getThroughTunnel('/x'), 'GET /x kube-apiserver-kubelet-client')
   attempt.abort()
@@ -178,21 +180,21 @@ test("only a node's own pod or a cluster administrator may open its tunnel", asy
   }
   const ofPod = await tokenOf(account.name, { boundObjectRef: pod })
   const rejected: [token: string, node: string, why: RegExp][] = [
-    [ofPod, 'far', /403.*tenantry-node-tunnel offers no tunnel of this node/],
-    [await tokenOf(account.name, {}), 'other', /403.*tenantry-node-tunnel offers no tunnel of this node/],
+    [ofPod, 'far', /403.*tenantry-node-tunnel may not open a tunnel for this node/],
+    [await tokenOf(account.name, {}), 'other', /403.*tenantry-node-tunnel may not open a tunnel for this node/],
     [await tokenOf('default', {}), 'other', /403.*cannot get path/],
     [ofPod, '..%2Fother', /failed to open the tunnel/],
   ]
   for (const [token, node, why] of rejected) {
     const attempt = new AbortController()
     const { told: messages, kept } = offer(node, attempt.signal, token)
-    await eventually(`it is refused: ${why}`, () => messages.some((text) => why.test(text)))
+    await eventually(`the tunnel is rejected: ${why}`, () => messages.some((text) => why.test(text)))
     attempt.abort()
     await kept
   }
   await assert.rejects(getThroughTunnel('/metrics', 'other'), /address not allowed/)
   offer('other', over.signal, ofPod)
-  await eventually('the pod offers it', async () =>
+  await eventually('the pod opens the tunnel', async () =>
     (await getThroughTunnel('/x', 'other').catch(() => '')).startsWith('GET /x'),
   )
 })

@@ -62,7 +62,7 @@ test('objects are whole after a restart, in a watch and behind a patch', async (
   assert.deepEqual(heard(), SPECS)
   for (const i of SPECS.keys())
     await user.patch(things, `t${i}`, { type: 'merge', body: { metadata: { labels: { seen: 'yes' } } } })
-  await eventually('the watch tells of all', () =>
+  await eventually('the watch reports every object', () =>
     informer.list().every(({ metadata }) => metadata.labels?.['seen'] === 'yes'),
   )
   assert.deepEqual(heard(), SPECS)

@@ -43,7 +43,7 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
       watched.messages
         .map((text) => JSON.parse(text) as { type: string; object: { metadata: { name: string } } })
         .filter(({ object }) => object.metadata.name !== 'kube-root-ca.crt')
-    await eventually('both are told', () => own().length === 2)
+    await eventually('both watches receive the event', () => own().length === 2)
     assert.deepEqual(
       own().map(({ type, object }) => [type, object.metadata.name]),
       [
@@ -87,13 +87,13 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
     const protocol = (token: string) =>
       `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`
     // A real server's authorizer hears of the binding in the background.
-    const opened = await eventually('it may watch', async () => {
+    const opened = await eventually('the user may watch', async () => {
       const started = open(watch, [protocol(status.token), 'base64.binary.k8s.io'])
       await started.opened
       return started
     })
     assert.equal(opened.socket.protocol, 'base64.binary.k8s.io')
-    await eventually('something is told', () => opened.messages.length > 0)
+    await eventually('an event arrives', () => opened.messages.length > 0)
     opened.socket.close()
     for (const rejected of [
       [protocol('wrong'), 'base64.binary.k8s.io'],

@@ -55,7 +55,7 @@ export async function startChain(mode: 'namespaces' | 'single', nodes = 2): Prom
       return is(now) && now
     })
   // Pods need it.
-  await eventually('the account is there', () => tenant.client.get(resources.serviceaccounts, 'default', at))
+  await eventually('the service account exists', () => tenant.client.get(resources.serviceaccounts, 'default', at))
   return {
     host,
     tenant,

@@ -40,7 +40,7 @@ export interface Ended {
 /** The reason why containers cannot be created here, for the `skip` option. @throws Error with CI=true */
 export function skipWithoutContainers(): string | false {
   if (spawnSync('unshare', ['--mount', '--pid', '--fork', 'true']).status === 0) return false
-  const reason = 'needs the rights to make namespaces, and unshare of util-linux'
+  const reason = 'needs permission to create namespaces, and unshare from util-linux'
   if (process.env['CI'] === 'true') throw new Error(reason)
   return reason
 }

@@ -224,7 +224,7 @@ async function answering(
       clientRequest.end()
     })
     if (code === 200) return
-    if (Date.now() > end) throw new Error(`${url} is not answered after 180 s (last answer ${code})`)
+    if (Date.now() > end) throw new Error(`${url} is not ready after 180 s (last status ${code})`)
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
 }

@@ -58,7 +58,7 @@ export async function startCoreDns({ kubeconfig, resolver }: CoreDnsOptions): Pr
     // CoreDNS starts responding shortly after it logs that it is ready.
     const client = new Resolver({ timeout: 1000, tries: 1 })
     client.setServers([`127.0.0.1:${port}`])
-    await eventually('CoreDNS answers', () => client.resolveTxt('dns-version.cluster.local'))
+    await eventually('CoreDNS responds', () => client.resolveTxt('dns-version.cluster.local'))
   } catch (error) {
     await end()
     throw error

@@ -87,7 +87,8 @@ export class Kubectl implements Disposable {
     }
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', check)
     child.on('error', seen.reject)
-    const late = () => seen.reject(new Error(`kubectl ${words} has not shown it after ${milliseconds} ms:\n${output}`))
+    const late = () =>
+      seen.reject(new Error(`kubectl ${words} did not print the expected output within ${milliseconds} ms:\n${output}`))
     const timer = setTimeout(late, milliseconds)
     try {
       await seen.promise

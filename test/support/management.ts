@@ -82,7 +82,7 @@ export class Management implements AsyncDisposable {
     )
     const account = kubectl.file('tenantry', await asAccount(client, plane.kubeconfig, 'tenantry', 'tenantry'))
     await start(`manager --kubeconfig ${account} --store memory`)
-    await eventually('the Cluster API takes objects', async () => {
+    await eventually('the Cluster API accepts objects', async () => {
       processes.check()
       await kubectl.run('create --dry-run=server -f -', { stdin: PROBE })
       return true

@@ -14,7 +14,7 @@ if (process.env[INSIDE] === undefined) {
   const env = { ...process.env, [INSIDE]: 'yes' }
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
   if (flags !== undefined) process.execve!(findTool('unshare')!, ['unshare', ...flags, ...again], env)
-  const reason = 'needs the rights to make network namespaces, and unshare of util-linux'
+  const reason = 'needs permission to create network namespaces, and unshare from util-linux'
   if (process.env['CI'] === 'true') throw new Error(reason)
   const skipped = `require('node:test').test('in a network without a way out', { skip: ${JSON.stringify(reason)} })`
   process.execve!(process.execPath, [process.execPath, '--eval', skipped], env)

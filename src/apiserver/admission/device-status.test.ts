@@ -42,7 +42,7 @@ function write(old: object, now: object, may: readonly string[], user: object = 
   }
 }
 
-test('who allocates, frees or reserves may bind claims everywhere', () => {
+test('allocating, releasing or reserving requires permission to bind claims in all namespaces', () => {
   const binding = 'update binding /'
   assert.deepEqual(write({}, { allocation: {} }, [binding]), { asked: [binding], causes: [] })
   assert.deepEqual(write({ allocation: {} }, {}, []).asked, [binding])

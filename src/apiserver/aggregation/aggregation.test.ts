@@ -103,7 +103,7 @@ test('groups of other servers take the place of their priority, versions too', a
   assert.equal(merged.find('/apis/none.example.com', none, {}), undefined)
 })
 
-test('definitions of one name that differ are told apart', () => {
+test('different definitions with the same name get distinct names', () => {
   const spec = (definitions: Record<string, string>) => ({
     paths: new Map([['/apis/x', '{"$ref":"#/definitions/com.X"}']]),
     definitions: new Map(Object.entries(definitions)),

@@ -65,7 +65,7 @@ export function readAuditPolicy(text: string | Uint8Array): AuditPolicy {
 
 /** @throws AuditPolicyError */
 export function checkedAuditPolicy(value: unknown): AuditPolicy {
-  if (!isMap(value)) throw new AuditPolicyError('failed decoding: the policy is no object')
+  if (!isMap(value)) throw new AuditPolicyError('failed decoding: the policy is not an object')
   const { apiVersion, kind } = value
   if (apiVersion !== 'audit.k8s.io/v1' || kind !== 'Policy') {
     const which = `${JSON.stringify(apiVersion ?? '')}, Kind=${JSON.stringify(kind ?? '')}`

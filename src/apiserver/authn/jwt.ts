@@ -41,7 +41,7 @@ export function createLazyKey(read: () => KeyObject): TokenKey {
 
 /** @throws TypeError without a private key */
 export function signToken(key: TokenKey, claims: object): string {
-  if (key.privateKey === undefined) throw new TypeError('key cannot sign')
+  if (key.privateKey === undefined) throw new TypeError('cannot sign tokens without a private key')
   const text = `${encode({ alg: 'ES256', kid: key.id })}.${encode(claims)}`
   const signature = sign('sha256', Buffer.from(text), { key: key.privateKey, dsaEncoding: 'ieee-p1363' })
   return `${text}.${signature.toString('base64url')}`

@@ -6,7 +6,7 @@ const encoded = (token: string | Buffer): string =>
   `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`
 const headers = (protocols: string, upgrade = 'websocket') => ({ upgrade, 'sec-websocket-protocol': protocols })
 
-test('the token of a WebSocket stands among its subprotocols', () => {
+test('a WebSocket token is read from the subprotocols', () => {
   const cases: readonly (readonly [string, ReturnType<typeof webSocketToken>])[] = [
     ['', undefined],
     ['v5.channel.k8s.io', undefined],

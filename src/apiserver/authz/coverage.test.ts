@@ -32,7 +32,7 @@ for (const verb of ['get', 'list', 'delete']) {
         for (const name of ['', 'a', 'c']) requests.push({ user, verb, group, resource, subresource, name })
 }
 
-test('who covers a set of rules may do all that it allows', () => {
+test('a user whose rules cover a rule set may do everything that it allows', () => {
   fc.assert(
     fc.property(rules, rules, (held, wanted) => {
       fc.pre(missing(held, wanted).length === 0)

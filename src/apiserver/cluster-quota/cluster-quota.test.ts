@@ -119,7 +119,7 @@ test('many objects that were there already are counted in slices, and writes wai
   assert.match(await captureStatusError(cluster.create('v1/pods', pod('z', 'b'))), /used: pods=351, limited: pods=10/)
 })
 
-test('what is used is shown as a quota, which is put right and decides nothing', async () => {
+test('usage is published as a ResourceQuota that is restored after edits and enforces nothing', async () => {
   const range = await memoryStore().open('test')
   const ledger = new QuotaLedger(range)
   const cluster = await testCluster({ range, plugins: defaultPlugins({ ledger }) })

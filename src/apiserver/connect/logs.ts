@@ -89,7 +89,7 @@ function messages(reply: Reply): ResponseStream {
   const protocol = offered.find((name) => byteFramings.has(name))
   if (protocol === undefined && offered.length > 0) {
     const known = [...byteFramings.keys()].join(' or ')
-    throw errors.badRequest(`none of the WebSocket protocols ${offered.join(', ')} is served here: ask for ${known}`)
+    throw errors.badRequest(`none of the WebSocket protocols ${offered.join(', ')} is supported: request ${known}`)
   }
   const agreed = protocol === undefined ? {} : { 'Sec-WebSocket-Protocol': protocol }
   const head = handshake(reply.exchange, { ...reply.headers, ...agreed })

@@ -56,7 +56,12 @@ export class NodeTunnels {
   async answer(path: string, user: UserInfo, reply: Reply): Promise<void> {
     const name = path.slice(NODE_TUNNELS_PATH.length)
     const resource = { group: '', resource: 'nodes' }
-    if (!belongsToNode(name, user)) throw errors.forbidden(resource, name, `${user.name} offers no tunnel of this node`)
+    if (!belongsToNode(name, user))
+      throw errors.forbidden(
+        resource,
+        name,
+        `${user.name} may not open a tunnel for this node: use the node's own credentials`,
+      )
     const uid = this.#objects.node(name)?.metadata.uid
     if (uid === undefined) throw errors.notFound(resource, name)
     const { exchange } = reply

@@ -43,7 +43,7 @@ class Gatherer implements Dispatcher.DispatchHandler {
     this.#options = options
     const { signal } = options
     this.#abort = () => {
-      this.#controller?.abort(new Error('given up', { cause: signal.reason }))
+      this.#controller?.abort(new Error('the request was aborted', { cause: signal.reason }))
       reject(signal.reason)
     }
     signal.addEventListener('abort', this.#abort, { once: true })
@@ -72,7 +72,7 @@ class Gatherer implements Dispatcher.DispatchHandler {
     }
     this.#chunks.length = 0
     this.#release()
-    const error = new ResponseTooLargeError('too much')
+    const error = new ResponseTooLargeError('the response exceeds its size limit')
     this.#reject(error)
     controller.abort(error)
   }

@@ -180,7 +180,7 @@ export function evaluationError(resource: ResourceAttributes | undefined): strin
     if (read < requirements.length) texts.push(`${at} ${read > 0 ? 'partially ' : ''}ignored due to parse error`)
     if (raw === '') return
     try {
-      if (raw.length > MOST_SELECTOR) throw new RangeError('too long to be read')
+      if (raw.length > MOST_SELECTOR) throw new RangeError('the selector is too long to parse')
       parse(raw)
     } catch {
       texts.push(`${at} ignored due to parse error`)

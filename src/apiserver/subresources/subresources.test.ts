@@ -139,7 +139,7 @@ test('eviction consumes the budget and is then rejected', async () => {
   assert.deepEqual(Object.keys(budget['status'].disruptedPods), ['a'])
 })
 
-test('ephemeral containers are added, never taken away', async () => {
+test('ephemeral containers can be added but not removed', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('a'))
   const target = cluster.target('v1/pods', 'default', 'a', 'ephemeralcontainers')
@@ -151,7 +151,7 @@ test('ephemeral containers are added, never taken away', async () => {
   assert.match(await captureStatusError(removal), /existing ephemeral containers "debug" may not be removed/)
 })
 
-test('who resizes a pod manages also what that cannot change', async () => {
+test('the manager of a resize also owns fields that a resize cannot change', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('a'))
   const target = cluster.target('v1/pods', 'default', 'a', 'resize')

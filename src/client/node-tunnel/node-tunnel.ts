@@ -87,7 +87,7 @@ export async function runNodeTunnel(options: NodeTunnelOptions, signal: AbortSig
 /** @throws Error if the API server is unreachable or rejects the tunnel */
 async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: AbortSignal): Promise<Duplex> {
   const late = new AbortController()
-  const cancel = clock.after(CONNECT_TIMEOUT_MS, () => late.abort(new Error('the API server does not answer')))
+  const cancel = clock.after(CONNECT_TIMEOUT_MS, () => late.abort(new Error('the API server did not respond')))
   try {
     const result = await server.open({
       method: 'GET',
@@ -163,7 +163,7 @@ function connectTo({ host, port }: HostPort): Promise<Socket> {
   const socket = connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: CONNECT_TIMEOUT_MS })
   return new Promise((resolve, reject) => {
     socket.once('error', reject)
-    socket.once('timeout', () => socket.destroy(new Error(`${host}:${port} does not answer`)))
+    socket.once('timeout', () => socket.destroy(new Error(`${host}:${port} did not respond`)))
     socket.once('connect', () => resolve(socket.setTimeout(0)))
   })
 }

@@ -78,7 +78,7 @@ test('Min takes the slowest policy, Disabled none, and a window waits before it 
   ])
 })
 
-test('random behaviours: within the bounds, never away from the proposal, history bounded', () => {
+test('random behaviours stay within bounds, never move against the proposal, and keep a bounded history', () => {
   let seed = 11
   const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
   const rules = () => ({

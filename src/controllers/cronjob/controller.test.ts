@@ -61,7 +61,7 @@ test('Forbid creates no second Job, and a deleted Job is not active', async () =
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   await cluster.create(workloads.cronjobs, cron('no', ['sleep', '1000'], { concurrencyPolicy: 'Forbid' }))
   const first = await cluster.until('a job', async () => (await jobsOf(cluster, 'no'))[0])
-  const active = await cluster.until('it is active', async () => (await find(cluster, 'no')).status?.active)
+  const active = await cluster.until('the Job is active', async () => (await find(cluster, 'no')).status?.active)
   assert.deepEqual(
     active.map(({ uid, kind, apiVersion }) => [uid, kind, apiVersion]),
     [[first.metadata.uid, 'Job', 'batch/v1']],
@@ -69,7 +69,7 @@ test('Forbid creates no second Job, and a deleted Job is not active', async () =
   const body = { spec: { suspend: true } }
   await cluster.client.patch(workloads.cronjobs, 'no', { type: 'merge', body }, { namespace: 'default' })
   await cluster.client.delete(workloads.jobs, first.metadata.name!, { namespace: 'default' })
-  await cluster.until('none active', async () => {
+  await cluster.until('no Job is active', async () => {
     const jobs = await jobsOf(cluster, 'no')
     return jobs.length === 0 && ((await find(cluster, 'no')).status?.active ?? []).length === 0
   })

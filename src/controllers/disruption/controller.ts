@@ -94,8 +94,8 @@ export function disruptionController(context: ControllerContext): Controller {
     const { total, unmanaged } = await expectedScale(client, selected, context.signal)
     if (unmanaged.length > 0) {
       const text =
-        'Pods selected by this PodDisruptionBudget were found to be unmanaged, so that its status cannot be worked ' +
-        'out correctly. To account for these pods set ".spec.minAvailable" to an integer.'
+        'Pods selected by this PodDisruptionBudget were found to be unmanaged, so its status cannot be calculated ' +
+        'correctly. To account for these pods set ".spec.minAvailable" to an integer.'
       recorder.event(budget, 'Warning', 'UnmanagedPods', text)
     }
     return total

@@ -34,13 +34,13 @@ for (const [what, tolerations, taints, ms] of cases) {
   test(`toleration: ${what}`, () => assert.equal(toleratedFor(tolerations, taints), ms))
 }
 
-test('only NoExecute drives pods away', () => {
+test('only NoExecute taints evict pods', () => {
   const node = (taints: Taint[]): Node => ({ metadata: { name: 'n' }, spec: { taints } })
   assert.deepEqual(noExecuteTaints(node([taint('a', 'NoSchedule'), taint('b')])), [taint('b')])
   assert.equal(noExecuteTaints(node([])), noExecuteTaints(undefined))
 })
 
-test('pods go from a tainted node, each in its time; who tolerates it or is spared stays', async () => {
+test('pods are evicted from a tainted node when their toleration expires; tolerating and exempt pods stay', async () => {
   const clock = new JumpingClock(Date.now())
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }), clock)
   const find = async (name: string) => (await cluster.find(resources.pods, 'default', name)) as Pod | undefined
@@ -68,17 +68,17 @@ test('pods go from a tainted node, each in its time; who tolerates it or is spar
     cluster.client.patch(resources.nodes, 'node-1', { type: 'merge', body: { spec: { taints } } })
 
   await setTaints([taint('a')])
-  const first = await cluster.until('the one that does not tolerate it', () => going('now'))
+  const first = await cluster.until('the pod without a toleration to be evicted', () => going('now'))
   const condition = findCondition(first.status?.conditions, 'DisruptionTarget')
   assert.equal(condition?.reason, 'DeletionByTaintManager')
   // The controller has seen the other pods too, which starts their toleration time.
   await cluster.engine.settled('test')
   assert.equal(await going('soon'), undefined)
   clock.jump(1_000_000)
-  await cluster.until('the one that tolerates it for a while', () => going('soon'))
+  await cluster.until('the pod with a limited toleration to be evicted', () => going('soon'))
   assert.equal(await going('later'), undefined)
   await setTaints([])
-  await cluster.until('the news', async () => {
+  await cluster.until('the event', async () => {
     const { items } = await cluster.client.list(resources.events, { namespace: 'default' })
     return items.some(({ message }) => message === 'Cancelling deletion of Pod default/later')
   })

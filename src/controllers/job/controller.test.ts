@@ -93,7 +93,7 @@ test('an indexed job runs each index once', async () => {
   ])
 })
 
-test('suspending takes the pods away, resuming brings them back; the deadline ends it', async () => {
+test('suspending a Job deletes its pods, resuming recreates them, and the deadline fails it', async () => {
   await using cluster = await host()
   await cluster.create(workloads.jobs, job('nap', ['sleep', '1000'], { parallelism: 2, completions: 2 }))
   const patch = (spec: object): Promise<unknown> =>
@@ -136,12 +136,17 @@ test('a finished job goes after its time, with its pods; an orphaned pod is free
   await ended(cluster, 'brief', 'Complete')
   const body = { spec: { ttlSecondsAfterFinished: 1 } }
   await cluster.client.patch(workloads.jobs, 'brief', { type: 'merge', body }, { namespace: 'default' })
-  await cluster.until('it is gone', async () => (await cluster.find(workloads.jobs, 'default', 'brief')) === undefined)
-  await cluster.until('its pods', async () => (await podsOf(cluster, 'brief')).length === 0)
+  await cluster.until(
+    'the Job to be deleted',
+    async () => (await cluster.find(workloads.jobs, 'default', 'brief')) === undefined,
+  )
+  await cluster.until("the Job's pods", async () => (await podsOf(cluster, 'brief')).length === 0)
   await cluster.create(workloads.jobs, job('left', ['sleep', '1000']))
-  await cluster.until('it runs', async () => (await find(cluster, 'left')).status?.ready === 1)
+  await cluster.until('the pod to run', async () => (await find(cluster, 'left')).status?.ready === 1)
   await cluster.client.delete(workloads.jobs, 'left', { namespace: 'default', propagationPolicy: 'Orphan' })
-  await cluster.until('the pod free', async () => (await podsOf(cluster, 'left')).every((one) => !isTracked(one)))
+  await cluster.until("the pod's finalizer to be removed", async () =>
+    (await podsOf(cluster, 'left')).every((one) => !isTracked(one)),
+  )
   assert.equal((await podsOf(cluster, 'left')).length, 1)
   assert.deepEqual(cluster.loggedErrors, [])
 })

@@ -30,7 +30,10 @@ test('nodes get CIDRs of both families once kubeadm is configured with them', as
   const own = { podCIDR: '10.244.0.0/24', podCIDRs: ['10.244.0.0/24'] }
   await cluster.create(resources.nodes, { metadata: { name: 'own' }, spec: own })
   await Promise.all(['a', 'b'].map((name) => cluster.create(resources.nodes, { metadata: { name } })))
-  await cluster.until('all have one', async () => (await ranges('a')) && (await ranges('b')) && ranges('early'))
+  await cluster.until(
+    'every node to have a pod CIDR',
+    async () => (await ranges('a')) && (await ranges('b')) && ranges('early'),
+  )
   const given = await Promise.all(['early', 'a', 'b'].map(ranges))
   assert.deepEqual(given.map((all) => all!.length), [2, 2, 2]) // prettier-ignore
   assert.deepEqual(new Set(given.map((all) => all![0])), new Set(['10.244.1.0/24', '10.244.2.0/24', '10.244.3.0/24']))

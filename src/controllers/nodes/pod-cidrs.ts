@@ -39,7 +39,7 @@ export function podCidrAllocator(context: ControllerContext): Controller {
         const given = all.split(',').map((range) => findFreeCidr(range.trim(), taken))
         const podCIDRs = given.filter((range) => range !== undefined)
         if (podCIDRs.length < given.length) {
-          recorder.event(node, 'Normal', 'CIDRNotAvailable', `No range of pod addresses is left in ${all}`)
+          recorder.event(node, 'Normal', 'CIDRNotAvailable', `No pod CIDR is available in ${all}`)
           continue
         }
         for (const range of podCIDRs) taken.add(range)

@@ -107,7 +107,7 @@ test('scopes: a quota is about what fits them, and finished pods are given back'
   const command = { name: 'a', image: 'busybox', command: ['true'], resources: { requests: { cpu: '1m' } } }
   const brief = { metadata: { name: 'brief' }, spec: { ...short, containers: [command] } }
   assert.equal(await outcome(cluster.create(resources.pods, brief)), 'made')
-  await cluster.until('it has ended', async () => {
+  await cluster.until('the pod to finish', async () => {
     const found = await cluster.find(resources.pods, 'default', 'brief')
     return found?.['status'].phase === 'Succeeded'
   })

@@ -39,9 +39,9 @@ test('a high-priority pod preempts a low-priority one, which is notified and ter
 
   // It would fit where the victim was, but another waits for that.
   await cluster.create(resources.pods, pod('late', 1, '100'))
-  await cluster.until('the important one', () => ready('high'))
+  await cluster.until('the high-priority pod', () => ready('high'))
   assert.ok(await ready('medium'))
-  const late = await cluster.until('the late one', async () => {
+  const late = await cluster.until('the later pod', async () => {
     const found = await find('late')
     return findCondition(found?.status?.conditions, 'PodScheduled')?.status === 'False' ? found : undefined
   })

@@ -251,7 +251,9 @@ class Scheduler implements Controller {
     const volumes = this.#volumes?.of(pod, (other) => this.#placed.has(other))
     const reachable = (node: Node): string | undefined => volumes?.problem(node)
     const needsHostVolumes = this.#runsOnOwnNodes(pod) && claimsOf(pod).length > 0
-    const problem = needsHostVolumes ? "volumes of claims are on the host's nodes" : volumes?.refusal
+    const problem = needsHostVolumes
+      ? "the pod uses PersistentVolumeClaims, whose volumes are only available on the host's nodes"
+      : volumes?.refusal
     const choice: Choice =
       problem === undefined
         ? chooseNode(facts, { ...around, nominated: nomination?.node, volumes: volumes && reachable })

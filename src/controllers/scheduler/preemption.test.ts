@@ -76,7 +76,7 @@ const antiAffinity = (app: string): Partial<PodSpec> => ({
 })
 
 const cases: readonly [what: string, incoming: Shape, nodes: Shapes, guards: readonly Guard[], answer: string][] = [
-  ['nobody is less important', { priority: 5, cpu: '4' }, [{ a: { priority: 5 } }], [], 'none'],
+  ['no pod has a lower priority', { priority: 5, cpu: '4' }, [{ a: { priority: 5 } }], [], 'none'],
   ['too big for any node', { priority: 5, cpu: '5' }, [{ a: {} }], [], 'none'],
   ['the least important', { priority: 5, cpu: '2' }, [{ a: { priority: 2, cpu: '2' }, b: { cpu: '2' } }], [], 'n0: b'],
   [
@@ -137,13 +137,19 @@ const cases: readonly [what: string, incoming: Shape, nodes: Shapes, guards: rea
     'n0: a',
   ],
   [
-    'who has a budget stays before others',
+    'pods with a disruption budget are spared first',
     { priority: 5, cpu: '2' },
     [{ a: { labels: web, cpu: '2' }, b: { priority: 1, cpu: '2' } }],
     [guard('web', 0)],
     'n0: b',
   ],
-  ['what keeps it away goes', { priority: 5, spec: antiAffinity('web') }, [{ a: { labels: web }, b: {} }], [], 'n0: a'],
+  [
+    'pods that violate its anti-affinity are preempted',
+    { priority: 5, spec: antiAffinity('web') },
+    [{ a: { labels: web }, b: {} }],
+    [],
+    'n0: a',
+  ],
   [
     'a selector is not argued with',
     { priority: 5, cpu: '4', spec: { nodeSelector: { host: 'n1' } } },

@@ -18,7 +18,7 @@ function tryInVain(line: SchedulingQueue, uid: string, now: number): void {
   line.park(waiting, now)
 }
 
-test('higher priorities go first, then who came first', () => {
+test('the queue orders pods by priority, then by arrival', () => {
   const line = new SchedulingQueue()
   for (const one of [pod('late', 5, 2), pod('low', 0, 0), pod('early', 5, 1)]) line.enter(one)
   assert.deepEqual(order(line), ['early', 'late', 'low'])
@@ -26,7 +26,7 @@ test('higher priorities go first, then who came first', () => {
   assert.deepEqual(order(line), ['late', 'low'])
 })
 
-test('who fits nowhere is ready after a change, and each time later', () => {
+test('an unschedulable pod is retried after a cluster change, with increasing backoff', () => {
   const line = new SchedulingQueue()
   line.enter(pod('a'))
   tryInVain(line, 'a', 0)

@@ -116,7 +116,7 @@ class SimulatedKubelet implements Controller {
     if (isTerminal(pod)) return
     if (!(await this.#admit(key, pod))) return
     const place = this.#placementOf(pod, pool)
-    if (place === undefined) throw new Error(`no address is left on node ${pod.spec.nodeName}`)
+    if (place === undefined) throw new Error(`no pod IP address is available on node ${pod.spec.nodeName}`)
     const now = this.#context.now()
     const config = this.#config.check(pod, now)
     if (config !== undefined && isWaiting(config) && pod.status?.startTime === undefined) {

@@ -76,7 +76,7 @@ function linesOf(pod: Pod, container: Container, state: ContainerState): Line[] 
       time: start,
       text: `simulated: container ${container.name} started with image ${container.image ?? ''} on node ${pod.spec.nodeName ?? ''}`,
     },
-    { time: start, text: `simulated: no program runs here, ${what} is only pretended` },
+    { time: start, text: `simulated: no program runs here, ${what} is not executed` },
   ]
   const { terminated } = state
   if (terminated !== undefined) {

@@ -197,7 +197,7 @@ test('the log describes what was simulated', () => {
   assert.equal(
     simulatedLog(ended, {}, START),
     'simulated: container main started with image nginx on node n\n' +
-      'simulated: no program runs here, ["false"] is only pretended\n' +
+      'simulated: no program runs here, ["false"] is not executed\n' +
       'simulated: container main exited with code 1 after 0 s\n',
   )
   assert.equal(

@@ -93,7 +93,7 @@ test('updates go from the highest down, stop at the partition, and can be taken 
   assert.deepEqual(await images(), ['up-0 nginx:1', 'up-1 nginx:1', 'up-2 nginx:2'])
   const [old] = await podsOf(cluster, 'up')
   await cluster.client.delete(resources.pods, 'up-0', { namespace: 'default' })
-  await cluster.until('it is back', async () => {
+  await cluster.until('the pod to be recreated', async () => {
     const [pod] = await podsOf(cluster, 'up')
     return pod!.metadata.name === 'up-0' && pod!.metadata.uid !== old!.metadata.uid && isReady(pod!)
   })
@@ -149,7 +149,7 @@ test('claims are created per pod, kept by default, and deleted according to the 
   await cluster.until('the claim of the second gone', async () => !(await claims(cluster)).includes('data-drop-1'))
   for (const name of ['keep', 'drop'])
     await cluster.client.delete(workloads.statefulsets, name, { namespace: 'default' })
-  await cluster.until('only the kept one', async () => String(await claims(cluster)) === 'data-keep-0')
+  await cluster.until('only the retained claim', async () => String(await claims(cluster)) === 'data-keep-0')
 })
 
 test('a failed pod is recreated under its name', async () => {

@@ -49,12 +49,12 @@ describe('tokens', () => {
     )
     assert.equal(filled.metadata.annotations!['kubernetes.io/service-account.uid'], uid)
     await cluster.until(
-      'the lost one to go',
+      'the orphaned Secret to be deleted',
       async () => (await cluster.find(resources.secrets, 'default', 'lost')) === undefined,
     )
     ca.certificate = 'RENEWED'
     for (const run of renewals) run()
-    await cluster.until('the renewed authority', async () => {
+    await cluster.until('the renewed CA', async () => {
       const found = await cluster.find(resources.secrets, 'default', 't')
       return (
         decoded(found?.['data']?.['ca.crt'] as string) === 'RENEWED' && found!['data'].token === filled['data'].token
@@ -62,7 +62,7 @@ describe('tokens', () => {
     })
     await cluster.client.delete(resources.serviceaccounts, 'robot', { namespace: 'default' })
     await cluster.until(
-      'its Secret to go',
+      'the Secret to be deleted',
       async () => (await cluster.find(resources.secrets, 'default', 't')) === undefined,
     )
     assert.deepEqual(cluster.loggedErrors, [])
@@ -83,7 +83,7 @@ describe('tokens', () => {
     await cluster.create(resources.secrets, token('cccccc', '2999-01-01T00:00:00Z'), 'kube-system')
     const gone = (id: string) =>
       cluster.until(
-        `${id} to go`,
+        `${id} to be deleted`,
         async () => (await cluster.find(resources.secrets, 'kube-system', `bootstrap-token-${id}`)) === undefined,
       )
     await gone('bbbbbb')
@@ -141,10 +141,10 @@ describe('tokens', () => {
     const isToday = async () => [startDay, today()].includes((await since()) ?? '')
     const where = { namespace: 'kube-system' }
     await cluster.client.delete(resources.configmaps, TRACKING, where)
-    await cluster.until('a day', isToday)
+    await cluster.until('the tracking date', isToday)
     const patch = (body: object) => cluster.client.patch(resources.configmaps, TRACKING, { type: 'merge', body }, where)
     await patch({ data: { since: '2020-02-30' } })
-    await cluster.until('what is no day to be corrected', isToday)
+    await cluster.until('the invalid date to be corrected', isToday)
     await patch({ data: { since: '2020-02-29' } })
     await patch({ metadata: { labels: { a: 'b' } } })
     assert.equal(await since(), '2020-02-29')
@@ -193,10 +193,13 @@ describe('tokens', () => {
     await cluster.create(resources.secrets, secret('manual'))
     await cluster.create(resources.secrets, secret('unused', { [used]: '2020-01-01' }))
     const find = (name: string) => cluster.find(resources.secrets, 'default', name)
-    await cluster.until('the mark', async () => (await find('unused'))?.metadata.labels?.[invalid] !== undefined)
+    await cluster.until(
+      'the invalid-since label',
+      async () => (await find('unused'))?.metadata.labels?.[invalid] !== undefined,
+    )
     const body = { metadata: { labels: { [invalid]: '2020-01-02' } } }
     await cluster.client.patch(resources.secrets, 'unused', { type: 'merge', body }, { namespace: 'default' })
-    await cluster.until('it to go', async () => (await find('unused')) === undefined)
+    await cluster.until('the Secret to be deleted', async () => (await find('unused')) === undefined)
     for (const name of ['mounted', 'used', 'odd', 'manual'])
       assert.equal((await find(name))?.metadata.labels?.[invalid], undefined, name)
     assert.deepEqual(cluster.loggedErrors, [])

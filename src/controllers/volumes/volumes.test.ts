@@ -68,7 +68,7 @@ test('volumes are provisioned for pods, expanded, and deleted with their claims'
   const body = { spec: { resources: { requests: { storage: '2Gi' } } } }
   await cluster.client.patch(persistentvolumeclaims, 'data', { type: 'merge', body }, { namespace: 'default' })
   await cluster.until(
-    'more room',
+    'the volume to be expanded',
     async () => (await see.one(persistentvolumeclaims, 'data'))!['status'].capacity.storage === '2Gi',
   )
 

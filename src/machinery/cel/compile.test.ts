@@ -71,7 +71,7 @@ for (const [text, expected] of CASES) {
   })
 }
 
-test('what is wrong is shown at its place', () => {
+test('compile errors are reported at their position', () => {
   assert.equal(
     evaluate("1 + 'a'"),
     "ERROR: <input>:1:3: found no matching overload for '_+_' applied to '(int, string)'\n | 1 + 'a'\n | ..^",

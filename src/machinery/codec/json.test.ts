@@ -167,7 +167,7 @@ test('what a server wrote is read back as it is', () => {
     assert.throws(() => parseJson(text), SyntaxError)
 })
 
-test('a long integer is found wherever it stands', () => {
+test('a long integer is found at any position', () => {
   for (let before = 0; before < 40; before++) {
     const text = `{"${'a'.repeat(before)}":-9007199254740993}`
     assert.equal(JSON.stringify(parseJson(text)), text)

@@ -4,7 +4,7 @@ import { toInternalValue, toInternalList } from './internal.ts'
 
 const core = (type: string): string => `io.k8s.api.core.v1.${type}`
 
-test('what is absent is shown: null, or the zero value where upstream has no pointer', () => {
+test('absent fields print as null, or as the zero value where upstream has no pointer', () => {
   assert.deepEqual(toInternalValue(core('SecurityContext'), { privileged: true, seLinuxOptions: { user: 'u' } }), {
     Capabilities: null,
     Privileged: true,
@@ -27,7 +27,7 @@ test('fields are in the order of the internal type', () => {
   assert.match(JSON.stringify(Probe), /"HTTPGet":{"Path":"","Port":80,"Host":"","Scheme":"","HTTPHeaders":null,/)
 })
 
-test('embedded metadata has the names of JSON and stands with the other fields', () => {
+test('embedded metadata keeps its JSON names and is inlined with the other fields', () => {
   const claim = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -41,7 +41,7 @@ test('embedded metadata has the names of JSON and stands with the other fields',
   )
 })
 
-test('maps are sorted; a type without an internal one is shown as it is', () => {
+test('maps are sorted, and a type without an internal version is printed unchanged', () => {
   const spec = { nodeSelector: { b: '2', a: '1' }, affinity: { podAffinity: {} } }
   const internal = toInternalValue(core('PodSpec'), spec) as Record<string, unknown>
   assert.equal(JSON.stringify(internal['NodeSelector']), '{"a":"1","b":"2"}')

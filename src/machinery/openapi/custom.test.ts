@@ -31,7 +31,7 @@ test('every object has metadata', () => {
   )
 })
 
-test('version 2 leaves out what it can not say', () => {
+test('OpenAPI v2 omits what it cannot express', () => {
   const string: SchemaProps = { type: 'string' }
   assert.deepEqual(specOf(v2(withSpec({ ...open, description: 'd', properties: { a: string } }))), {
     description: 'd',
@@ -49,7 +49,7 @@ test('version 2 leaves out what it can not say', () => {
   assert.deepEqual(specOf(v3(withSpec({ ...nullable, anyOf: [string] }))), { ...nullable, anyOf: [string] })
 })
 
-test('embedded objects say what they are', () => {
+test('embedded objects get apiVersion and kind', () => {
   const embedded: SchemaProps = {
     type: 'object',
     'x-kubernetes-embedded-resource': true,

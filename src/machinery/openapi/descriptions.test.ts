@@ -9,7 +9,7 @@ interface DescribedSchema {
   readonly 'x-kubernetes-group-version-kind'?: readonly { readonly kind: string }[]
 }
 
-test('explain tells of every kind and of every field that is served', () => {
+test('kubectl explain describes every served kind and field', () => {
   const { schemas } = partsV2(
     typeTable,
     typeTable.resources.map((info) => ({ info })),

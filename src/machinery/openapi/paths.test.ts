@@ -18,7 +18,7 @@ function operations(group: string, version: string, resource: string): Record<st
   return Object.fromEntries(ids) as Record<string, unknown>
 }
 
-test('operations have the names that generators of clients make functions of', () => {
+test('operations have the IDs from which client generators derive function names', () => {
   assert.partialDeepStrictEqual(operations('', 'v1', 'pods'), {
     'get pods': 'listCoreV1PodForAllNamespaces',
     'get namespaces/{namespace}/pods': 'listCoreV1NamespacedPod',

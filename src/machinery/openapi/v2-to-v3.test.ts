@@ -25,11 +25,11 @@ const bare = (document: unknown) => {
   return { ...rest, paths, components: Object.fromEntries(some) }
 }
 
-test("documents become what upstream's conversion makes of them", () => {
+test("documents match upstream's conversion", () => {
   for (const { document, answer: expected } of cases) assert.deepEqual(whole(document), bare(expected.document))
 })
 
-test('all references lead somewhere', () => {
+test('all references resolve', () => {
   const $ref = '#/definitions/A'
   const document = {
     consumes: ['application/json'],

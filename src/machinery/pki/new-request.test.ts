@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { newKey, stubRequest } from './new-request.ts'
 import { readRequestDer } from './request.ts'
 
-test('a request proves who has the key, of every type', async () => {
+test('a certificate request proves possession of the key, for every key type', async () => {
   for (const type of ['RSA3072', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519']) {
     const key = await newKey(type)
     // Reading it checks the signature.

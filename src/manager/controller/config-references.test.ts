@@ -21,7 +21,7 @@ test('ConfigReferences reads a referenced key and reports its changes', async ()
   const notified: string[] = []
   const references = new ConfigReferences(host.client, (uid) => notified.push(uid))
   const wasNotified = async (uid: string) => {
-    await eventually('it is told', () => notified.length > 0)
+    await eventually('the change is reported', () => notified.length > 0)
     await settle()
     assert.deepEqual(notified.splice(0), [uid])
   }

@@ -22,7 +22,7 @@ export class FencedClient extends ClientMiddleware {
   }
 
   override raw(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: string, signal?: AbortSignal) {
-    if (method !== 'GET') return Promise.reject(new Error('only reading calls go to any path'))
+    if (method !== 'GET') return Promise.reject(new Error('the fenced client allows only GET requests to raw paths'))
     return this.inner.raw(method, path, body, signal)
   }
 

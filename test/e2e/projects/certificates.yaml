@@ -1,5 +1,5 @@
-# An issuer of certificates: webhooks whose CA another program fills in, roles that join "view" and "edit", rights in
-# kube-system, a Job that checks the installation.
+# A certificate issuer: webhooks whose CA bundle another program injects, roles that aggregate into "view" and "edit",
+# RBAC permissions in kube-system, and a Job that checks the installation.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -32,10 +32,10 @@ spec:
       additionalPrinterColumns:
         - { name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status' }
         - { name: Secret, type: string, jsonPath: .spec.secretName }
-        - { name: Age, type: date, jsonPath: .metadata.creationTimestamp, description: Since when it exists. }
+        - { name: Age, type: date, jsonPath: .metadata.creationTimestamp, description: Time since creation. }
       schema:
         openAPIV3Schema:
-          description: A certificate that is renewed in time.
+          description: A certificate that is renewed before it expires.
           type: object
           required: [spec]
           properties:
@@ -47,7 +47,7 @@ spec:
               required: [issuerRef, secretName]
               properties:
                 dnsNames: { type: array, items: { type: string } }
-                duration: { type: string, description: How long it is valid. }
+                duration: { type: string, description: The validity period. }
                 revisionHistoryLimit: { type: integer, format: int32, minimum: 1 }
                 secretName: { type: string }
                 usages:
@@ -277,7 +277,7 @@ spec:
           image: registry.example/certificates/check:1.0.0
           args: [check, api, --wait=1m]
 ---
-# Refused as long as the webhook does not run.
+# Rejected until the webhook is running.
 apiVersion: certificates.example.com/v1
 kind: Certificate
 metadata:

@@ -1,5 +1,5 @@
-# An operator of databases and one of its databases: two versions with a conversion by webhook, storage that each replica
-# has for itself, a budget, a class of storage that nobody provides yet.
+# A database operator and one database: two CRD versions with a conversion webhook, per-replica storage, a
+# PodDisruptionBudget, and a StorageClass without a provisioner.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,5 +1,5 @@
-# A server that brings applications from repositories into clusters: a role made of others, network policies, empty
-# objects that its programs fill, a StatefulSet.
+# A GitOps server that deploys applications from repositories: an aggregated ClusterRole, NetworkPolicies, empty
+# objects that its components populate, and a StatefulSet.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -158,7 +158,7 @@ metadata:
   namespace: delivery
 data:
   ssh_known_hosts: |
-    # made by hand
+    # created manually
     [git.example]:443 ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl
 ---
 apiVersion: v1

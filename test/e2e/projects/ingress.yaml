@@ -1,5 +1,5 @@
-# An ingress controller: Jobs that make the webhook's certificate, a class, a load balancer that keeps addresses of clients,
-# a definition in a group that is Kubernetes' own.
+# An ingress controller: Jobs that create the webhook's certificate, an IngressClass, a LoadBalancer Service that
+# preserves client IPs, and a CRD in a group that Kubernetes reserves.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: ingress
   name: ingress
 ---
-# Long before the Ingress below: an API server knows a default class a moment after it was made.
+# Well before the Ingress below, because an API server sees a default class only shortly after its creation.
 apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata:

@@ -1,5 +1,5 @@
-# A service mesh: webhooks for each way in which a namespace or a pod may ask for a sidecar, an agent on every node,
-# autoscaling, and a resource of which one of several fields must be there.
+# A service mesh: a webhook for each method by which a namespace or a pod requests a sidecar, an agent on every node,
+# autoscaling, and a custom resource that requires one of several fields.
 apiVersion: v1
 kind: Namespace
 metadata:

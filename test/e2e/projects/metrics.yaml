@@ -1,4 +1,4 @@
-# A server of measures: an API that it serves itself, by aggregation.
+# A metrics server, which serves its API through the aggregation layer.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

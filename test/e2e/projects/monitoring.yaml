@@ -1,5 +1,5 @@
-# An operator of monitoring: a definition so large that "kubectl apply" cannot note it in an annotation, and only
-# --server-side puts it there; resources of it in the same file.
+# A monitoring operator: a CRD too large for the last-applied annotation of "kubectl apply", so that only
+# --server-side can apply it, and custom resources of that CRD in the same file.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -50,27 +50,27 @@ spec:
                 scrape: &scrape
                   type: object
                   description: >-
-                    From where, how often and as whom measures are read. What is said here goes before what is said for all;
-                    what is said nowhere is as the program has it by itself.
+                    The source, interval and credentials for scraping metrics. These settings override the global ones;
+                    settings that are specified in neither place use the program's defaults.
                   properties:
                     interval: &duration
                       type: string
                       pattern: '^(0|(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?(([0-9]+)ms)?)$'
                       description: >-
-                        A length of time, in hours, minutes, seconds and thousandths of a second, the longest unit first. A
+                        A duration in hours, minutes, seconds and milliseconds, written with the largest unit first. A
                         zero alone needs no unit.
                     timeout: *duration
                     port: &port
                       anyOf: [{ type: integer }, { type: string }]
                       x-kubernetes-int-or-string: true
                       description: >-
-                        A port, by its number or by the name that the container gives it. A name is looked up for each
-                        pod, so that it may lead to different numbers.
+                        A port, by its number or by the name that the container gives it. A name is resolved for each
+                        pod, so it may refer to different port numbers.
                     targetPort: *port
                     limits: &limits
                       type: object
                       description: >-
-                        How much may be used, by the name of what is used. Numbers have the usual suffixes: Ki, Mi and Gi for
+                        The maximum amount of each resource, by resource name. Quantities have the usual suffixes: Ki, Mi and Gi for
                         memory, m for thousandths of a core.
                       additionalProperties:
                         anyOf: [{ type: integer }, { type: string }]
@@ -81,10 +81,10 @@ spec:
                       type: object
                       required: [key]
                       description: >-
-                        A key of a Secret in the same namespace. The Secret must exist before what names it is used, unless
+                        A key of a Secret in the same namespace. The Secret must exist before the referring object is used, unless
                         it is said to be optional.
                       properties:
-                        key: { type: string, description: Which of its keys. It must be a valid one. }
+                        key: { type: string, description: The key to select. It must be a valid Secret key. }
                         name: { type: string, default: '', description: Name of the Secret. }
                         optional: { type: boolean, description: Whether the Secret or its key may be missing. }
                       x-kubernetes-map-type: atomic

@@ -1,5 +1,5 @@
-# A policy engine: policies whose content is free, clean-up by CronJobs, policies of the API server itself. Its program makes
-# webhooks by itself, with what the policies are about.
+# A policy engine: policies with free-form content, clean-up CronJobs, and admission policies of the API server. The
+# engine registers its own webhooks for the resources that the policies match.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -77,7 +77,7 @@ export class ProjectRunner implements Disposable {
   }
 
   async #observed(): Promise<void> {
-    await eventually('controllers have seen what they are to do', async () => {
+    await eventually('controllers have observed the current generations', async () => {
       const text = await this.#kubectl.run('get deployments,statefulsets,daemonsets -A -o json')
       const { items } = JSON.parse(text) as { items: readonly KubeObject[] }
       return items.every(({ metadata, status }) => status?.observedGeneration === metadata.generation)

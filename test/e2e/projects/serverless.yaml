@@ -1,5 +1,5 @@
-# Programs that start when somebody asks: settings with an example in them, roles that select by labels, webhooks whose rules
-# the program writes, a Secret that it fills, one scaler for two kinds.
+# A serverless platform: configuration with an embedded example, roles aggregated by label, webhooks whose rules the
+# platform writes, a Secret that it populates, and one autoscaler for two kinds.
 apiVersion: v1
 kind: Namespace
 metadata:

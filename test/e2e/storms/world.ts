@@ -76,7 +76,7 @@ export class World implements AsyncDisposable {
 
   async tenant(name: string, placement: 'namespaces' | 'single'): Promise<Tenant> {
     const object = { metadata: { name }, spec: { placement } }
-    await eventually('the definition is there', () => this.host.create(resources.virtualclusters, object, at))
+    await eventually('the CRD is served', () => this.host.create(resources.virtualclusters, object, at))
     const running = await eventually(`${name} runs`, async () => {
       const now = await this.host.get<VirtualCluster>(resources.virtualclusters, name, at)
       return now.status?.phase === 'Running' && now
@@ -86,7 +86,7 @@ export class World implements AsyncDisposable {
     this.#tenants.push(tenant)
     await tenant.patient.create(resources.namespaces, { metadata: { name: 'shop' } })
     for (const namespace of ['default', 'shop'])
-      await eventually('accounts are there', () => tenant.client.get(resources.serviceaccounts, 'default', { namespace })) // prettier-ignore
+      await eventually('the service accounts exist', () => tenant.client.get(resources.serviceaccounts, 'default', { namespace })) // prettier-ignore
     return tenant
   }
 

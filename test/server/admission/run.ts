@@ -100,7 +100,7 @@ async function heeded(sendRaw: SendRaw): Promise<void> {
   await must(sendRaw, `${GROUP}/mutatingadmissionpolicybindings`, { ...marker, spec: { policyName: 'zz-marker' } })
   const trial = { metadata: { name: 'marker', labels: { marker: 'true' } } }
   const path = '/api/v1/namespaces/default/configmaps?dryRun=All'
-  await eventually('policies are heeded', async () => {
+  await eventually('policies are in effect', async () => {
     const { code, body } = await send(sendRaw, 'default', { path, body: trial })
     if (code === 201) return false
     if (!JSON.stringify(body).includes('zz-marker')) throw new Error(JSON.stringify(body))

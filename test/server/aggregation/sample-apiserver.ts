@@ -118,7 +118,7 @@ export function ownAddress(): string {
   const found = all.find(
     ({ family, internal, address }) => family === 'IPv4' && !internal && !address.startsWith('169.254.'),
   )
-  if (found === undefined) throw new Error('this machine has no address beside loopback')
+  if (found === undefined) throw new Error('this machine has no address other than loopback')
   return found.address
 }
 

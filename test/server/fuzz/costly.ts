@@ -153,7 +153,7 @@ export const costly: Readonly<Record<string, Costly>> = {
     // Listing the objects that other families left would take minutes.
     request: () => ({ method: 'GET', path: `${NAMESPACE}/configmaps?labelSelector=large=true`, headers: { accept: 'application/vnd.kubernetes.protobuf' } }),
   },
-  'dear expressions of policies': {
+  'expensive policy expressions': {
     before: [
       post(`${ADMISSION}/validatingadmissionpolicies`, policy('dear', { validations: ["object.data.a.findAll('a+?').size() > 0", "object.data.a.matches('(a|aa|aaa)*b')", "object.data.a.replace('a', 'b').size() > 0", "[0,1,2,3,4,5,6,7,8,9].all(x, object.data.a.matches('(a{' + string(x + 100) + '}){8}b'))", '[1,2,3].all(x, object == object)', "object.data.a.split('').map(x, x + x).size() > 0"].map((expression) => ({ expression })) })),
       post(`${ADMISSION}/validatingadmissionpolicybindings`, { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingAdmissionPolicyBinding', metadata: { name: 'dear' }, spec: { policyName: 'dear', validationActions: ['Audit'] } }),

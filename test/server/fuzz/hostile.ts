@@ -225,7 +225,7 @@ export const huge: ReadonlySet<string> = new Set([
   'huge custom resources',
   'huge patches',
   'huge applies',
-  'huge answers',
+  'huge responses',
 ])
 
 export const families: Readonly<Record<string, Family>> = {
@@ -266,7 +266,7 @@ export const families: Readonly<Record<string, Family>> = {
     () => patch(`${BIGS}/huge?fieldManager=f&force=true&${dry(i)}`, 'apply-patch+yaml', json(big('huge', { keyed: times(15_000, (n) => ({ a: `s${n}`, b: i })) }))),
     () => patch(`${BIGS}/huge?fieldManager=g&force=true&${dry(i)}`, 'apply-patch+yaml', json(big('huge', { set: times(30_000, (n) => `s${n}`) }))),
   ])(),
-  'huge answers': (random) => ({ method: 'GET', path: `${random.of([HUGE_MAP, `${BIGS}/huge`, `${NAMESPACE}/configmaps`, BIGS])}${random.of(['', '?pretty=true', '?labelSelector=a%3Db'])}`, headers: { accept: random.of(['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf,application/json', 'application/vnd.kubernetes.protobuf', 'application/json;as=Table;v=v1;g=meta.k8s.io', 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io']) } }),
+  'huge responses': (random) => ({ method: 'GET', path: `${random.of([HUGE_MAP, `${BIGS}/huge`, `${NAMESPACE}/configmaps`, BIGS])}${random.of(['', '?pretty=true', '?labelSelector=a%3Db'])}`, headers: { accept: random.of(['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf,application/json', 'application/vnd.kubernetes.protobuf', 'application/json;as=Table;v=v1;g=meta.k8s.io', 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io']) } }),
   'mutated JSON': (random, i) => post(`${NAMESPACE}/pods`, mutated(random, json(pod(`m${i}`)))),
   'odd values': (random, i) => post(`${NAMESPACE}/pods`, odd(random, pod(`o${i}`))),
   'odd values of a deployment': (random, i) => post('/apis/apps/v1/namespaces/default/deployments', odd(random, deployment(`o${i}`))),

@@ -53,7 +53,7 @@ export class ContainerRuntime {
       [path, join(programs, 'containerd'), '--config', config],
       join(machine.dir, 'containerd.log'),
     )
-    await eventually('containerd answers', async () => {
+    await eventually('containerd responds', async () => {
       processes.check()
       const [ctr, ...args] = runtime.#words
       await machine.run(ctr!, [...args, 'version'])

@@ -176,6 +176,6 @@ function libraries(programs: readonly string[]): string[] {
 
 function tool(name: string): string {
   const path = findTool(name)
-  if (path === undefined) throw new Error(`${name} is not on PATH: a node's images are made with it`)
+  if (path === undefined) throw new Error(`${name} is not on PATH: it is needed to build a node's images`)
   return realpathSync(path)
 }

@@ -40,10 +40,10 @@ test('nothing is left of machines whose owner is killed', { skip }, async () => 
   })
   const { made: created, pid } = JSON.parse(line.toString()) as { made: { name: string; dir: string }[]; pid: number }
   for (const { name } of created) assert.notEqual(cgroupsOf(name).length, 0)
-  await eventually('it is what it becomes', () => programOf(pid) === 'sleep')
+  await eventually('the process has become sleep', () => programOf(pid) === 'sleep')
   owner.kill('SIGKILL')
   const gone = ({ name, dir }: { name: string; dir: string }) => !existsSync(dir) && cgroupsOf(name).length === 0
-  await eventually('all is gone', () => created.every(gone) && !existsSync(`/proc/${pid}`))
+  await eventually('all resources are released', () => created.every(gone) && !existsSync(`/proc/${pid}`))
 })
 
 test('what a machine mounts and sets is not seen outside', { skip }, async () => {

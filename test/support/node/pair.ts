@@ -68,10 +68,10 @@ export async function pair(kubectl: Kubectl): Promise<string[]> {
       return (await kubectl.run(words)).trim()
     }
     const where = `from ${from.spec.nodeName} to ${to.spec.nodeName}`
-    await eventually(`a way ${where}`, async () => (await fetchFrom(to.status.podIP)) === to.metadata.name)
+    await eventually(`connectivity ${where}`, async () => (await fetchFrom(to.status.podIP)) === to.metadata.name)
     const responders = new Set<string>()
     await eventually(
-      `a way ${where} through the Service`,
+      `connectivity ${where} through the Service`,
       async () => responders.add(await fetchFrom('pair')).size === 2,
     )
     assert.deepEqual(responders, new Set([one.metadata.name, other.metadata.name]))

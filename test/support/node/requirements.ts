@@ -37,7 +37,7 @@ export function findTool(name: string): string | undefined {
  */
 export function findMissingRequirement(addOns = false): string | undefined {
   if (process.platform !== 'linux') return 'a real node needs Linux'
-  if (process.getuid?.() !== 0) return 'a real node needs root: it makes namespaces, mounts and control groups'
+  if (process.getuid?.() !== 0) return 'a real node needs root: it creates namespaces, mounts and cgroups'
   const tools = { ...TOOLS, ...(addOns && ADD_ONS.tools) }
   const programs = addOns ? [...PROGRAMS, ...ADD_ONS.programs] : PROGRAMS
   const missing = Object.entries(tools).filter(([name]) => findTool(name) === undefined)

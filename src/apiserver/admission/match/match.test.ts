@@ -113,7 +113,7 @@ test('selectors: of the namespace as it is, of a namespace as it is written, of 
     assert.ok(matched(view, gold))
     assert.equal(matched(view, silver), undefined)
   }
-  assert.ok(matched(role, silver), 'cluster-wide objects have no namespace to ask')
+  assert.ok(matched(role, silver), 'cluster-scoped objects have no namespace to match')
   const app = (value: string) => ({ objectSelector: { matchLabels: { app: value } } })
   assert.deepEqual(
     [created, changed, gone].map((view) => matched(view, app('x')) !== undefined),

@@ -91,7 +91,7 @@ test('policies add the same audit annotations as kube-apiserver', async () => {
   })
 })
 
-test('Pod Security notes the enforced policy and what violates the audited one', async () => {
+test('Pod Security annotates the audit event with the enforced policy and audit violations', async () => {
   const cluster = await testCluster()
   const labels = { 'pod-security.kubernetes.io/audit': 'baseline', 'pod-security.kubernetes.io/enforce': 'baseline' }
   await cluster.create('v1/namespaces', { metadata: { name: 'n', labels } })

@@ -29,7 +29,7 @@ const MAX_PATCH = 3 * 1024 * 1024
 export function operationsOf(hook: Hook, patch: Buffer): readonly unknown[] {
   const undecodable = (why: string) =>
     new WebhookCallError(hook.name, `received undecodable patch in webhook response: ${why}`)
-  if (patch.length > MAX_PATCH) throw undecodable(`it has more than ${MAX_PATCH} bytes`)
+  if (patch.length > MAX_PATCH) throw undecodable(`the patch is larger than ${MAX_PATCH} bytes`)
   let value: unknown
   try {
     ;({ value } = decodeJsonBytes(patch))

@@ -18,7 +18,7 @@ anonymous: {enabled: false}
   assert.deepEqual([...checked.programs.keys()], ['claims claims.sub', "user user.username != ''"])
 })
 
-test('what is not is refused in upstream’s words', () => {
+test('an invalid configuration is rejected with upstream’s messages', () => {
   const cases: [object, string | RegExp][] = [
     [jwt({ issuer: { ...issuer, url: '' } }), 'jwt[0].issuer.url: Required value'],
     [

@@ -50,7 +50,7 @@ function nodeAuthorizer(range: Range, mixed: boolean): NodeAuthorizer {
       if (node === undefined) return undefined
       if (node === '') return no(`unknown node for user ${JSON.stringify(attributes.user.name)}`)
       // Its kubelet would run the host's pods once more.
-      if (mixed && isTaken(node)) return no(`the host has a node '${node}': join under another name`)
+      if (mixed && isTaken(node)) return no(`the host cluster already has a node '${node}': join under another name`)
       graph ??= new NodeGraph(range)
       const { group = '', resource } = attributes
       const judge = resource === undefined ? undefined : judges.get(group === '' ? resource : `${resource}.${group}`)

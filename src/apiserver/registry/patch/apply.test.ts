@@ -125,7 +125,7 @@ test('writes of every kind are recorded', async () => {
     managersOf(status)[0]!,
     /^controller Update v1 00:00:00 \{"f:metadata":\{"f:labels":\{"\.":\{\},"f:a":\{\}\}\},"f:spec":\{"f:containers":\{"k:\{\\"name\\":\\"main\\"\}":\{"\.":\{\},"f:image":\{\},/,
   )
-  assert.ok(!managersOf(status)[0]!.includes('serviceAccount'), "what admission adds is nobody's")
+  assert.ok(!managersOf(status)[0]!.includes('serviceAccount'), 'fields added by admission have no manager')
 
   await cluster.api.create(call, cluster.target('v1/pods', 'default', 'p', 'binding'), {
     metadata: { name: 'p' },

@@ -135,7 +135,7 @@ test('updates keep, take and free', async () => {
   assert.equal((await create(cluster, 'c', { clusterIP }))['spec'].clusterIP, clusterIP)
 })
 
-test('only the one who brings the host’s address may change it', async () => {
+test('only the syncer may change an address that the host assigned', async () => {
   const cluster = await testCluster()
   const { clusterIP } = (await create(cluster, 'a'))['spec']
   const wanted = { clusterIP: '10.96.200.7', clusterIPs: ['10.96.200.7'] }

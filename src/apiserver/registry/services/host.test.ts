@@ -65,7 +65,7 @@ test('the response to a create contains what the host allocated', async () => {
     undefined,
   )
   assert.equal((await create('kubernetes'))['spec'].clusterIP, '172.30.0.1')
-  assert.equal(requests.length, 1, 'nobody is asked for what needs nothing')
+  assert.equal(requests.length, 1, 'the host is not called for a Service that needs no address')
 })
 
 test('the host is not called for an invalid write, and a later failure is rolled back', async () => {
