@@ -1,11 +1,18 @@
 /**
- * The client that the library hands to tests. It adds to the wire client what programs expect of a test cluster: a
+ * The client that the library hands to tests. It adds what programs expect of a test cluster: a
  * default namespace, a default field manager, and informers that show the client's own writes.
  */
-import type { DeleteQuery, Informer, InformerOptions, Patch, Resource, Where, WriteQuery } from '../client/contract.ts'
-import type { Wire } from '../client/transport.ts'
+import type { Client, DeleteQuery, Informer, InformerOptions, Patch, Resource, Where, WriteQuery } from '../client/contract.ts'
+import { isUnavailable } from '../client/errors.ts'
+import type { ReflectorOptions } from '../client/informer/reflector.ts'
+import { ClientMiddleware } from '../client/middleware/base.ts'
 import { WireClient } from '../client/wire-client.ts'
 import type { KubeObject } from '../machinery/object.ts'
+import { isReason, qualified } from '../machinery/status.ts'
+import type { ClustersProcess } from './clusters-process.ts'
+import type { Client as PublicClient } from './contract.ts'
+import { ForwardedClient } from './forwarded-client.ts'
+import type { Started } from './messages.ts'
 
 /** The name that the API server derives from the user agent for every other kind of write. */
 const FIELD_MANAGER = 'tenantry'
@@ -14,13 +21,51 @@ const CATCH_UP_TIMEOUT_MS = 2000
 
 type CollectionQuery = DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string }
 
-export class LibraryClient extends WireClient {
+/** Opens a client with the credentials that the clusters' process holds for `cluster`. */
+export function openClient(running: ClustersProcess, { cluster, url, namespace }: Started): PublicClient {
+  return publish(running, new WireClient(running.wire(cluster, url), reportFailures(running)), namespace)
+}
+
+/** Opens a client that acts through a client of the clusters' process. */
+export function openForwardedClient(running: ClustersProcess, id: number): PublicClient {
+  return publish(running, new ForwardedClient(running, id, reportFailures(running)))
+}
+
+/** The client closes with the clusters' process: its informers would otherwise retry for ever. */
+function publish(running: ClustersProcess, inner: Client, namespace?: string): PublicClient {
+  const client = new LibraryClient(inner, namespace)
+  running.onEnd(() => void client.close())
+  // The caller's object types are not checked at run time.
+  return client as unknown as PublicClient
+}
+
+/** An informer retries every failure, because a test may install a CRD or grant access later. Each is reported once. */
+function reportFailures(running: ClustersProcess): ReflectorOptions {
+  const reported = new Set<string>()
+  return {
+    onError(error, resource) {
+      // Without a resource, the error is an exception of an event handler.
+      if (resource === undefined) return process.emitWarning(error instanceof Error ? error : String(error))
+      if (isUnavailable(error)) return
+      const cause = isReason(error, 'NotFound')
+        ? `the cluster does not serve this resource in version ${resource.version}; install its CRD, for example with the option crds`
+        : (error as Error).message
+      const warning = `the informer of ${qualified(resource)} cannot sync and keeps retrying: ${cause}`
+      if (!reported.has(warning)) running.warn(warning)
+      reported.add(warning)
+    },
+  }
+}
+
+class LibraryClient extends ClientMiddleware {
+  protected readonly inner: Client
   readonly #namespace: string
   readonly #open = new Map<Informer, { readonly resource: Resource; readonly options: InformerOptions }>()
 
   /** @param namespace used by calls on a single object that name no namespace */
-  constructor(wire: Wire, namespace = 'default') {
-    super(wire)
+  constructor(inner: Client, namespace = 'default') {
+    super()
+    this.inner = inner
     this.#namespace = namespace
   }
 
@@ -86,7 +131,7 @@ export class LibraryClient extends WireClient {
 
   override close(): Promise<void> {
     this.#open.clear()
-    return super.close()
+    return this.inner.close()
   }
 
   #locate<Query extends Where>(query: Query, object: Partial<KubeObject> = {}): Query {

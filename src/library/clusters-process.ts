@@ -40,7 +40,7 @@ export class ClustersProcess {
     this.#exited = new Promise((resolve) => {
       const lost = (error: Error): void => {
         // Requests fail with the error; informers would stop without a trace.
-        if (this.#ended === undefined) this.#warn(error.message)
+        if (this.#ended === undefined) this.warn(error.message)
         this.#end(error)
         resolve()
       }
@@ -52,9 +52,9 @@ export class ClustersProcess {
     child.channel?.unref()
   }
 
-  request<T>(question: WorkerRequest, signal?: AbortSignal): Promise<T> {
+  request<T>(request: WorkerRequest, signal?: AbortSignal): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      this.#sendRequest(question, { value: (value) => resolve(value as T), error: reject }, signal)
+      this.#sendRequest(request, { value: (value) => resolve(value as T), error: reject }, signal)
     })
   }
 
@@ -64,9 +64,9 @@ export class ClustersProcess {
       server,
       call: async ({ signal, guard, ...call }) => {
         guard?.()
-        return this.#logged(server, call, this.request({ do: 'call', cluster, call }, signal))
+        return this.#logged(server, call, this.request({ do: 'call', cluster, call: preferJson(call) }, signal))
       },
-      open: ({ signal, ...call }) => this.#logged(server, call, this.#open(cluster, call, signal)),
+      open: ({ signal, ...call }) => this.#logged(server, call, this.stream({ do: 'open', cluster, call: preferJson(call) }, signal)),
       close: () => Promise.resolve(),
     }
   }
@@ -103,7 +103,8 @@ export class ClustersProcess {
     }
   }
 
-  async #open(cluster: number, call: Request, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+  /** Resolves when the stream is open. Each chunk is one message of the clusters' process. */
+  async stream(request: WorkerRequest, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const pieces: Uint8Array[] = []
     let over: { readonly error?: Error } | undefined
     let wake = (): void => undefined
@@ -126,7 +127,7 @@ export class ClustersProcess {
           wake()
         },
       }
-      id = this.#sendRequest({ do: 'open', cluster, call }, waiting, signal)
+      id = this.#sendRequest(request, waiting, signal)
     })
     const abort = (): void => this.#abort(id)
     return (async function* () {
@@ -144,7 +145,7 @@ export class ClustersProcess {
     })()
   }
 
-  #sendRequest(question: WorkerRequest, waiting: PendingRequest, signal?: AbortSignal): number {
+  #sendRequest(request: WorkerRequest, waiting: PendingRequest, signal?: AbortSignal): number {
     const id = ++this.#last
     if (signal?.aborted === true || this.#ended !== undefined) {
       waiting.error(this.#ended ?? (signal!.reason as Error))
@@ -165,7 +166,7 @@ export class ClustersProcess {
       error: (error) => (done(), waiting.error(error)),
     })
     this.#child.channel?.ref()
-    this.#send({ id, ...question })
+    this.#send({ id, ...request })
     return id
   }
 
@@ -180,7 +181,8 @@ export class ClustersProcess {
     this.#child.send(message, () => undefined)
   }
 
-  #warn(message: string): void {
+  /** Reports to the log, or without one as a process warning. */
+  warn(message: string): void {
     if (this.#log === undefined) process.emitWarning(message, 'TenantryWarning')
     else this.#log.warn(message)
   }
@@ -190,14 +192,14 @@ export class ClustersProcess {
     if (this.#waiting.size === 0) this.#child.channel?.unref()
   }
 
-  #handleMessage(answer: WorkerMessage): void {
-    if ('warning' in answer) return this.#warn(answer.warning)
+  #handleMessage(message: WorkerMessage): void {
+    if ('warning' in message) return this.warn(message.warning)
     // `console` would print a missing argument as "undefined".
-    if ('log' in answer) return this.#log?.[answer.log](answer.msg, ...(answer.fields ? [answer.fields] : []))
-    const waiting = this.#waiting.get(answer.id)
-    if ('piece' in answer) waiting?.piece?.(answer.piece)
-    else if ('error' in answer) waiting?.error(decodeError(answer.error))
-    else waiting?.value(answer.value)
+    if ('log' in message) return this.#log?.[message.log](message.msg, ...(message.fields ? [message.fields] : []))
+    const waiting = this.#waiting.get(message.id)
+    if ('piece' in message) waiting?.piece?.(message.piece)
+    else if ('error' in message) waiting?.error(decodeError(message.error))
+    else waiting?.value(message.value)
   }
 
   #end(error: Error): void {
@@ -205,6 +207,11 @@ export class ClustersProcess {
     for (const handler of this.#endHandlers.splice(0)) handler()
     for (const waiting of this.#waiting.values()) waiting.error(error)
   }
+}
+
+/** The channel carries text, so a response must not be protobuf. */
+function preferJson(call: Request): Request {
+  return call.accept?.includes('protobuf') === true ? { ...call, accept: 'application/json' } : call
 }
 
 function decodeError({ message, code, status }: Failure): Error {

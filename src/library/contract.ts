@@ -163,10 +163,34 @@ export interface ControlPlane {
   readonly endpoint: { readonly host: string; readonly port: number }
   /** The content of the tenant's admin kubeconfig. */
   readonly kubeconfig: string
-  /** Acts as the syncer's user. */
+  /** Acts as the syncer, which may also set the fields that the host decides, such as a cluster IP. */
   readonly client: Client
   /** Acts as the tenant's admin. */
   readonly admin: Client
+}
+
+/** A cluster whose pods the syncer runs on the host. */
+export interface Tenant {
+  /** Labels the tenant's objects on the host. */
+  readonly uid: string
+  /** The namespace and name of the tenant on the host. */
+  readonly namespace: string
+  readonly name: string
+  readonly client: Client
+  /** Maps the tenant's namespaces and names to those on the host. */
+  readonly placement: {
+    readonly mode: 'namespaces' | 'single'
+    namespace(tenantNamespace: string): string
+    name(tenantNamespace: string, name: string): string
+    /** Labels for the host objects of a namespace. */
+    labels(tenantNamespace: string): Record<string, string>
+  }
+  /** Which host nodes the tenant sees: those that run its pods, or all. */
+  readonly nodeView: 'needed' | 'all'
+  /** The tenant's share of the syncer, relative to other tenants. */
+  readonly weight: number
+  /** The address at which pods reach the tenant's API server. */
+  readonly api: { readonly host: string; readonly port: number }
 }
 
 /** The syncer of a host. `uid` is the uid of a VirtualCluster. */
@@ -174,8 +198,11 @@ export interface Syncer {
   /** Does nothing: the syncer is already running. */
   start(): Promise<void>
   stop(): Promise<void>
-  /** Always rejects: a tenant's client cannot be passed to another process. `tenantry/in-process` supports it. */
-  add(tenant: object): Promise<void>
+  /**
+   * Starts syncing a tenant, and resolves when its objects are queued. This tenant is synced by the calling process,
+   * which needs Node 26 and must not block.
+   */
+  add(tenant: Tenant): Promise<void>
   /** Stops syncing a virtual cluster; its host objects stay. */
   remove(uid: string): void
   setWeight(uid: string, weight: number): void

@@ -10,13 +10,12 @@
  * ```
  */
 import { resolve } from 'node:path'
-import { LibraryClient } from './client.ts'
+import { openClient } from './client.ts'
 import { ClustersProcess } from './clusters-process.ts'
 import {
   HostCluster,
   virtual,
   type AddedUser,
-  type Client,
   type CreateClusterOptions,
   type CreateVirtualClusterOptions,
   type Manager,
@@ -44,6 +43,7 @@ export type {
   Log,
   Manager,
   Syncer,
+  Tenant,
   TestCluster,
   TestVirtualCluster,
   User,
@@ -62,16 +62,15 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
     let manager: Promise<Manager> | undefined
     const host: HostCluster = new HostCluster({
       ...createHandle(running, started, () => running.stop()),
-      manager: () => (manager ??= connectManager(running, (plane) => openClient(running, plane))),
-      [virtual]: async (asked) => {
-        const { host: _, ...wanted } = asked
-        const made = await running.request<Started>({ do: 'virtual', options: resolveCrdPaths(wanted) })
+      manager: () => (manager ??= connectManager(running, { kubeconfig: started.kubeconfig, rules: options.rules, log })),
+      [virtual]: async ({ host: _, ...wanted }) => {
+        const created = await running.request<Started>({ do: 'virtual', options: resolveCrdPaths(wanted) })
         // Closing the host closes its virtual clusters, so there is nothing left to fail.
         const close = () =>
-          running.request<void>({ do: 'close', cluster: made.cluster }).catch((error: unknown) => {
+          running.request<void>({ do: 'close', cluster: created.cluster }).catch((error: unknown) => {
             if (!running.ended) throw error
           })
-        return { ...createHandle(running, made, close), host, object: made.object! }
+        return { ...createHandle(running, created, close), host, object: created.object! }
       },
     })
     return host
@@ -86,8 +85,8 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
   if (options.host !== undefined) return options.host[virtual](options)
   const host = await createCluster()
   try {
-    const made = await host[virtual](options)
-    return { ...made, close: host.close, [Symbol.asyncDispose]: host.close }
+    const created = await host[virtual](options)
+    return { ...created, close: host.close, [Symbol.asyncDispose]: host.close }
   } catch (error) {
     await host.close()
     throw error
@@ -118,12 +117,4 @@ function createHandle(running: ClustersProcess, started: Started, end: () => Pro
     close,
     [Symbol.asyncDispose]: close,
   }
-}
-
-/** The client closes with the clusters' process: its informers would otherwise retry for ever. */
-function openClient(running: ClustersProcess, { cluster, url, namespace }: Started): Client {
-  const client = new LibraryClient(running.wire(cluster, url), namespace)
-  running.onEnd(() => void client.close())
-  // The caller's object types are not checked at run time.
-  return client as unknown as Client
 }

@@ -1,4 +1,5 @@
 /** The messages between a test's process and the clusters' process. They are JSON, because the Node versions differ. */
+import type { Client, Resource, WatchQuery } from '../client/contract.ts'
 import type { Call } from '../client/transport.ts'
 import type { Status } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -20,9 +21,18 @@ export type WorkerRequest =
   | { readonly do: 'virtual'; readonly options: Omit<CreateVirtualClusterOptions, 'host'> }
   | { readonly do: 'user'; readonly cluster: number; readonly user: User }
   | { readonly do: 'call' | 'open'; readonly cluster: number; readonly call: Request }
+  | ForwardedRequest
   | { readonly do: 'close'; readonly cluster: number }
   | { readonly do: 'manager' }
   | { readonly do: 'manage'; readonly call: ManagerCall }
+
+export type ClientMethod = Exclude<keyof Client, 'namespaces' | 'watch' | 'informer' | 'close'>
+
+/** A call on a client of the clusters' process. `client` is its number, and `args` is JSON that precedes `query`. */
+export type ForwardedRequest = { readonly client: number } & (
+  | { readonly do: 'invoke'; readonly method: ClientMethod; readonly args: string; readonly query: object }
+  | { readonly do: 'watch'; readonly resource: Resource; readonly query: Omit<WatchQuery, 'signal'> }
+)
 
 export interface ManagerCall {
   readonly method: Exclude<keyof Manager, 'start' | 'syncer'> | `syncer.${Exclude<keyof Syncer, 'start' | 'add'>}`
@@ -32,7 +42,8 @@ export interface ManagerCall {
 export interface RunningControlPlane {
   readonly endpoint: ControlPlane['endpoint']
   readonly admin: Started
-  readonly asSyncer: Started
+  /** The number of the syncer's client, for a {@link ForwardedRequest}. */
+  readonly syncerClient: number
 }
 
 export interface Started {
@@ -58,7 +69,7 @@ export interface Failure {
 export type WorkerMessage =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly error: Failure }
-  /** A chunk of the stream that `open` returns. A `value` message ends the stream. */
+  /** A chunk of the stream that `open` or `watch` returns. A `value` message ends the stream. */
   | { readonly id: number; readonly piece: string }
   /** Must reach the user even without a log. */
   | { readonly warning: string }

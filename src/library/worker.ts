@@ -1,12 +1,13 @@
 /** The child process that runs a test's clusters. It serves requests until the test's process disconnects. */
-import { SYNCER_USER } from '../apiserver/authn/engine.ts'
+import type { Client } from '../client/contract.ts'
 import { HttpsClient } from '../client/https.ts'
 import { waitForDefaultServiceAccount } from '../client/informer/wait.ts'
 import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import type { Connection } from '../client/connection.ts'
-import { Transport, type TransportOptions } from '../client/transport.ts'
+import { Transport } from '../client/transport.ts'
 import { createCluster, createVirtualCluster, type CreateVirtualClusterOptions, type HostCluster } from '../index.ts'
 import type { Log } from '../controllers/contract.ts'
+import { parseJson } from '../machinery/codec/json.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { ControlPlane } from '../manager/engines/engine.ts'
 import type { Manager } from '../manager/manager.ts'
@@ -16,6 +17,7 @@ import type {
   Abort,
   WorkerMessage,
   Failure,
+  ForwardedRequest,
   ManagerCall,
   WorkerRequest,
   RunningControlPlane,
@@ -30,12 +32,13 @@ interface Served {
 }
 
 const served = new Map<number, Served>()
+const forwardedClients = new Map<number, Client>()
 const pendingRequests = new Map<number, AbortController>()
 let last = 0
 let host: HostCluster | undefined
 
 /** The test's process may disconnect while a message is being written; without a callback, that error is fatal. */
-const sendMessage = (answer: WorkerMessage): void => void (process.connected && process.send!(answer, () => undefined))
+const sendMessage = (message: WorkerMessage): void => void (process.connected && process.send!(message, () => undefined))
 
 const forward = (level: keyof Log) => (msg: string, fields?: Record<string, unknown>) =>
   sendMessage({ log: level, msg, ...(fields !== undefined && { fields }) })
@@ -46,11 +49,10 @@ function serve(
   connection: Connection,
   kubeconfig: string,
   close = (): Promise<void> => Promise.resolve(),
-  options?: TransportOptions,
 ): Started {
   const cluster = ++last
   const { server: url, namespace } = connection
-  served.set(cluster, { connection, transport: new Transport(connection, options), close })
+  served.set(cluster, { connection, transport: new Transport(connection), close })
   return { cluster, url, kubeconfig, ...(namespace !== undefined && { namespace }) }
 }
 
@@ -82,17 +84,17 @@ function requireEmbeddedHost(): HostCluster {
 async function startVirtual({ options }: WorkerRequest & { do: 'virtual' }): Promise<Started> {
   const { crds, ...rest } = options
   const definitions = await readDefinitions(crds, warn)
-  const made = await createVirtualCluster({ ...rest, host: requireEmbeddedHost() } as CreateVirtualClusterOptions)
+  const tenant = await createVirtualCluster({ ...rest, host: requireEmbeddedHost() } as CreateVirtualClusterOptions)
   const close = async (): Promise<void> => {
-    await made[Symbol.asyncDispose]()
+    await tenant[Symbol.asyncDispose]()
     log.info(`virtual cluster "${rest.name}" is deleted`)
   }
   try {
-    const connection = parseKubeconfig(made.kubeconfig)
-    await waitForDefaultServiceAccount(made.client)
-    log.info(`virtual cluster "${rest.name}" is ready at ${made.url}`)
+    const connection = parseKubeconfig(tenant.kubeconfig)
+    await waitForDefaultServiceAccount(tenant.client)
+    log.info(`virtual cluster "${rest.name}" is ready at ${tenant.url}`)
     await installDefinitions(connection, definitions, log)
-    return { ...serve(connection, made.kubeconfig, close), object: made.object }
+    return { ...serve(connection, tenant.kubeconfig, close), object: tenant.object }
   } catch (error) {
     // The caller gets no handle with which to free the name.
     await close()
@@ -106,9 +108,9 @@ function servePlane(plane: ControlPlane): RunningControlPlane {
   const { endpoint, kubeconfig } = plane
   const known = planes.get(plane)
   if (known?.admin.kubeconfig === kubeconfig) return known
-  const connection = parseKubeconfig(kubeconfig)
-  const asSyncer = serve(connection, kubeconfig, undefined, { actAs: SYNCER_USER })
-  const running = { endpoint, admin: serve(connection, kubeconfig), asSyncer }
+  const syncerClient = ++last
+  forwardedClients.set(syncerClient, plane.client)
+  const running = { endpoint, admin: serve(parseKubeconfig(kubeconfig), kubeconfig), syncerClient }
   planes.set(plane, running)
   return running
 }
@@ -146,32 +148,47 @@ function callManager(manager: Manager, { method, args }: ManagerCall, signal?: A
   }
 }
 
-async function handleRequest(id: number, question: WorkerRequest, signal: AbortSignal): Promise<unknown> {
-  if (question.do === 'start') return start(question)
-  if (question.do === 'virtual') return startVirtual(question)
-  if (question.do === 'manage') return callManager(await requireEmbeddedHost().manager(), question.call, signal)
-  if (question.do === 'manager') {
+async function callClient(id: number, request: ForwardedRequest, signal: AbortSignal): Promise<string | undefined> {
+  const client = forwardedClients.get(request.client)!
+  if (request.do === 'watch') {
+    sendMessage({ id, piece: '' })
+    for await (const event of client.watch(request.resource, { ...request.query, signal }))
+      sendMessage({ id, piece: JSON.stringify(event) })
+    return undefined
+  }
+  const { method, query } = request
+  const args = parseJson(request.args) as unknown[]
+  const all = method === 'raw' ? [args[0], args[1], args[2], signal] : [...args, { ...query, signal }]
+  return JSON.stringify(await Reflect.apply(client[method], client, all))
+}
+
+async function handleRequest(id: number, request: WorkerRequest, signal: AbortSignal): Promise<unknown> {
+  if (request.do === 'start') return start(request)
+  if (request.do === 'virtual') return startVirtual(request)
+  if (request.do === 'manage') return callManager(await requireEmbeddedHost().manager(), request.call, signal)
+  if (request.do === 'manager') {
     const manager = await requireEmbeddedHost().manager()
     return serveBlockingCalls<ManagerCall>((call) => callManager(manager, call))
   }
-  const cluster = served.get(question.cluster)
+  if ('client' in request) return callClient(id, request, signal)
+  const cluster = served.get(request.cluster)
   if (cluster === undefined) throw new Error('this cluster is closed')
-  if (question.do === 'call') return cluster.transport.call({ ...question.call, signal })
-  if (question.do === 'user') {
+  if (request.do === 'call') return cluster.transport.call({ ...request.call, signal })
+  if (request.do === 'user') {
     const client = new HttpsClient(cluster.connection)
     try {
-      const connection = await createUser(client, cluster.connection, question.user)
-      return serve(connection, formatKubeconfig(question.user.name, connection))
+      const connection = await createUser(client, cluster.connection, request.user)
+      return serve(connection, formatKubeconfig(request.user.name, connection))
     } finally {
       await client.close()
     }
   }
-  if (question.do === 'close') {
-    served.delete(question.cluster)
+  if (request.do === 'close') {
+    served.delete(request.cluster)
     await cluster.transport.close()
     return cluster.close()
   }
-  const pieces = await cluster.transport.open({ ...question.call, signal })
+  const pieces = await cluster.transport.open({ ...request.call, signal })
   sendMessage({ id, piece: '' })
   const text = new TextDecoder()
   for await (const piece of pieces) sendMessage({ id, piece: text.decode(piece, { stream: true }) })
@@ -186,10 +203,10 @@ function encodeError(error: unknown): Failure {
 
 process.on('message', (message: (WorkerRequest & { readonly id: number }) | Abort) => {
   if ('abort' in message) return pendingRequests.get(message.abort)?.abort()
-  const { id, ...question } = message
+  const { id, ...request } = message
   const ended = new AbortController()
   pendingRequests.set(id, ended)
-  handleRequest(id, question as WorkerRequest, ended.signal)
+  handleRequest(id, request as WorkerRequest, ended.signal)
     .then(
       (value) => sendMessage({ id, value: value ?? null }),
       (error: unknown) => sendMessage({ id, error: encodeError(error) }),

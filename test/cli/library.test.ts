@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -218,6 +219,96 @@ suite('the library', () => {
     assert.ok(manager.syncer.clustersOnHost().has(uid))
     await tenant.close()
     assert.equal(manager.controlPlane(uid), undefined)
+  })
+
+  for (const engine of ['packed', 'dedicated'] as const)
+    test(`the client of a ${engine} control plane has the syncer's privileges`, async () => {
+      const tenant = await createVirtualCluster({ host, name: `syncer-${engine}`, engine })
+      const { client, admin } = (await host.manager()).controlPlane(tenant.object.metadata.uid!)!
+      const informer = client.informer(resources.storageclasses)
+      await informer.ready()
+      await eventually('the class of the host is mirrored', () => informer.get('', 'standard') !== undefined)
+      const patch = { type: 'merge', body: { allowVolumeExpansion: false } } as const
+      await assert.rejects(admin.patch(resources.storageclasses, 'standard', patch), StatusError)
+      const patched = await client.patch(resources.storageclasses, 'standard', patch, { dryRun: true })
+      assert.equal(patched['allowVolumeExpansion'], false)
+      await assert.rejects(client.get(resources.pods, 'absent'), { name: 'StatusError', code: 404 })
+      await client.create(resources.configmaps, { metadata: { name: 'a' } })
+      assert.equal(await client.delete(resources.configmaps, 'a'), undefined)
+      assert.match(await client.raw('GET', '/version'), /gitVersion/)
+      await client.close()
+      await tenant.close()
+    })
+
+  test("syncer.add syncs a tenant with the caller's client and placement", async () => {
+    const { syncer } = await host.manager()
+    const other = await createCluster({ nodes: 0, controllers: 'none' })
+    const placement = {
+      mode: 'single',
+      namespace: () => 'default',
+      name: (namespace: string, name: string) => `own-${namespace}-${name}`,
+      labels: () => ({}),
+    } as const
+    const added = syncer.add({
+      ...{ uid: 'own', namespace: 'default', name: 'own', nodeView: 'needed', weight: 1 },
+      client: other.client,
+      placement,
+      api: { host: '127.0.0.1', port: Number(new URL(other.url).port) },
+    })
+    if (parseInt(process.versions.node) < 24) await assert.rejects(added, /needs Node 26/)
+    else {
+      await added
+      await other.client.create(resources.serviceaccounts, { metadata: { name: 'default' } })
+      const spec = { containers: [{ name: 'c', image: 'i' }], automountServiceAccountToken: false }
+      await other.client.create(resources.pods, { metadata: { name: 'p' }, spec })
+      await eventually('the status is synced', async () => {
+        return (await other.client.get<Pod>(resources.pods, 'p')).status?.phase === 'Running'
+      })
+      assert.equal(syncer.hostPod('own', 'default', 'p')?.pod.metadata.name, 'own-default-p')
+      syncer.remove('own')
+      await syncer.purge('own')
+      await assert.rejects(host.client.get(resources.pods, 'own-default-p'), /not found/)
+    }
+    await other.close()
+  })
+
+  test('an informer of an unserved resource warns once, and syncs when the CRD is installed', async () => {
+    const late: Resource = { ...widgets, resource: 'lates', kind: 'Late' }
+    const stop = new AbortController()
+    const informer = host.client.informer(late, { signal: stop.signal })
+    await eventually('it has retried', () => logged.debug.filter((line) => /lates.*404/.test(line)).length > 1)
+    assert.deepEqual(
+      logged.warn.filter((line) => line.includes('lates')),
+      [
+        'the informer of lates.example.com cannot sync and keeps retrying: the cluster does not serve this resource in version v1; install its CRD, for example with the option crds',
+      ],
+    )
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+    await host.client.create(resources.customresourcedefinitions, {
+      metadata: { name: 'lates.example.com' },
+      spec: { group: late.group, scope: 'Namespaced', names: { plural: 'lates', kind: 'Late' }, versions },
+    })
+    await informer.ready()
+    stop.abort()
+  })
+
+  test('a server that is not Kubernetes causes an error with the released name', async () => {
+    const server = createServer((_, response) => response.end('<html>Log in</html>'))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const kubeconfig = join(folder, 'login-page')
+    const { port } = server.address() as { port: number }
+    const context = '{name: a, context: {cluster: a}}'
+    writeFileSync(
+      kubeconfig,
+      `{current-context: a, contexts: [${context}], clusters: [{name: a, cluster: {server: "http://127.0.0.1:${port}"}}]}`,
+    )
+    try {
+      const existing = await createCluster({ existing: { kubeconfig } })
+      await assert.rejects(existing.client.list(resources.nodes), { name: 'ForeignAnswer' })
+      await existing.close()
+    } finally {
+      server.close().closeAllConnections()
+    }
   })
 
   test('crds reads files as kubectl does, and names everything that it skips', async () => {

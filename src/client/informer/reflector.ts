@@ -32,8 +32,8 @@ export interface ReflectorOptions {
   readonly initialIdle?: number
   /** Objects per page of a list. @default 500 */
   readonly pageSize?: number
-  /** Receives failures, which are retried, and exceptions of handlers. @default emits a process warning */
-  readonly onError?: (error: unknown) => void
+  /** Receives failures, which are retried, and, without a resource, exceptions of handlers. @default emits a process warning */
+  readonly onError?: (error: unknown, resource?: Resource) => void
 }
 
 /** A watch that lasted this long did not fail, even if it delivered nothing or was cut. */
@@ -127,7 +127,7 @@ export class Reflector<T extends KubeObject> {
       } catch (error) {
         if (signal.aborted) return
         if (this.#recover(error) || this.#handleCutWatch(error, this.#options.now() - startedAt)) continue
-        this.#options.onError(error)
+        this.#options.onError(error, this.#resource)
         await this.#pause(signal, retryAfter(error))
       } finally {
         this.#quick = this.#options.now() - startedAt < 1000 ? this.#quick + 1 : 0
