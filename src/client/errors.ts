@@ -43,7 +43,8 @@ export class NotKubernetesError extends Error {
   constructor(server: string, text: string) {
     const start = text.trim().replace(/\s+/g, ' ').slice(0, 60)
     super(`${server} is not a Kubernetes API server: it returned ${start === '' ? 'nothing' : JSON.stringify(start)}`)
-    this.name = 'NotKubernetesError'
+    // Programs that use the library see this name.
+    this.name = 'ForeignAnswer'
   }
 }
 

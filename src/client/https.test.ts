@@ -160,7 +160,7 @@ test('HttpsClient detects a server that is not a Kubernetes API', async (t) => {
   const { client } = await serve(t, (_, response) => response.end(responses.shift()))
   const patterns = [/"<html><body>Please log in/, /hello/, /"\[\]"/, /"null"/, /text/, /it returned nothing$/]
   for (const message of patterns)
-    await assert.rejects(client.list(resources.nodes), { name: 'NotKubernetesError', message })
+    await assert.rejects(client.list(resources.nodes), { name: 'ForeignAnswer', message })
 })
 
 test('HttpsClient retries after Retry-After, up to a limit', async (t) => {
