@@ -17,8 +17,16 @@ export function readNamespace(input: Input): string {
 /** The client of a host, and the formatter of command lines for hints. */
 export type Host = Pick<OpenHost, 'client' | 'again'> & Partial<Pick<OpenHost, 'connection'>>
 
-/** @throws CliError with the exit code `notFound`; its hint names other namespaces that have a cluster of this name */
-export async function getVirtualCluster(host: Host, namespace: string, name: string): Promise<VirtualCluster> {
+/**
+ * @param formatOption returns the option that selects the cluster in another namespace
+ * @throws CliError with the exit code `notFound`; its hint names other namespaces that have a cluster of this name
+ */
+export async function getVirtualCluster(
+  host: Host,
+  namespace: string,
+  name: string,
+  formatOption = (other: string): string => `-n ${other}`,
+): Promise<VirtualCluster> {
   try {
     return await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
   } catch (error) {
@@ -29,7 +37,7 @@ export async function getVirtualCluster(host: Host, namespace: string, name: str
       exitCodes.notFound,
       others.length === 0
         ? `See "${host.again('list', 'namespace')}".`
-        : `It exists in ${others.length === 1 ? 'namespace' : 'the namespaces'} ${others.map((other) => `"${other}"`).join(', ')}. Select it with -n ${others.length === 1 ? others[0]! : 'NAMESPACE'}.`,
+        : `It exists in ${others.length === 1 ? 'namespace' : 'the namespaces'} ${others.map((other) => `"${other}"`).join(', ')}. Select it with ${formatOption(others.length === 1 ? others[0]! : 'NAMESPACE')}.`,
     )
   }
 }
@@ -144,5 +152,6 @@ function describeState(object: VirtualCluster | undefined): string {
   if (object.status === undefined) return 'no manager has reconciled it yet'
   const { phase, conditions = [] } = object.status
   const ready = conditions.find(({ type }) => type === 'Ready')
-  return ready === undefined || ready.status === 'True' ? `it is ${phase}` : `it is ${phase}: ${ready.message}`
+  if (ready?.status === 'True') return `it is ${phase}, and the manager has not finished the request yet`
+  return ready === undefined ? `it is ${phase}` : `it is ${phase}: ${ready.message}`
 }

@@ -13,8 +13,9 @@ import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { formatExplanation } from '../explain/text.ts'
 import { selectPod, listKindNames, findWorkload } from '../explain/workload.ts'
 import { openHost, type OpenHost } from '../host.ts'
+import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
-import { DEFAULT_NAMESPACE, getVirtualCluster } from '../virtual-clusters.ts'
+import { getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'explain',
@@ -54,8 +55,9 @@ export const command: Command = {
   async run(input) {
     const [word, name] = parseObjectArgument(input)
     // --namespace refers to the virtual cluster here, not to the host.
-    await using host = await openHost({ ...input, options: { ...input.options, namespace: undefined } })
-    const cluster = await resolveCluster(host, readString(input, 'cluster'))
+    const hostInput = { ...input, options: { ...input.options, namespace: undefined } }
+    await using host = await openHost(hostInput)
+    const cluster = await resolveCluster(host, hostInput)
     const kinds = kindsOf({ ...defaultRules, ...cluster.status?.rules })
     const workload = findWorkload(word)
     const synced = resolveKind(workload === undefined ? word : 'pod', kinds, cluster.spec.nodes === 'own')
@@ -113,13 +115,14 @@ function resolveKind(word: string, kinds: Kinds, own: boolean): SyncedKind {
   return kind
 }
 
-async function resolveCluster(host: OpenHost, given = host.cluster): Promise<VirtualCluster> {
+async function resolveCluster(host: OpenHost, input: Input): Promise<VirtualCluster> {
+  const given = readString(input, 'cluster') ?? host.cluster
   try {
     if (given !== undefined) {
-      const [name = '', namespace = DEFAULT_NAMESPACE] = given.split('/').reverse()
-      return await getVirtualCluster(host, namespace, name)
+      const [name = '', namespace = await resolveNamespace(host, input)] = given.split('/').reverse()
+      return await getVirtualCluster(host, namespace, name, (other) => `--cluster ${other}/${name}`)
     }
-    const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters)
+    const items = await listVirtualClusters(host, input)
     if (items.length === 1) return items[0]!
     const names = items.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`).join(', ')
     const what =

@@ -79,7 +79,7 @@ test('formatExplanation describes a running pod', () => {
     `Pod shop/web of the virtual cluster team/acme
 on the host: team/web-x-shop-x-acme
 
-What holds it up:
+Blocked by:
   nothing
 
 Changed during sync to the host:
@@ -133,7 +133,7 @@ test('formatExplanation describes an unschedulable pod with a missing Secret', (
     `Pod shop/web of the virtual cluster team/acme
 on the host: tc-acme-shop-c929fb5d38e5/web
 
-What holds it up:
+Blocked by:
   the host's status is not synced to the virtual cluster yet
   the host cannot schedule the pod: 0/3 nodes are available: 3 Insufficient cpu.
   the pod waits for Secret shop/keys, which does not exist
@@ -170,7 +170,7 @@ test('formatExplanation describes a pod that exceeds the host quota', () => {
     `Pod shop/web of the virtual cluster team/acme
 not on the host; it would be tc-acme-shop-c929fb5d38e5/web
 
-What holds it up:
+Blocked by:
   the host rejects the object: pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10
 
 Changed during sync to the host:
@@ -196,7 +196,7 @@ test('formatExplanation describes a pod that the sync policy denies', () => {
     `Pod shop/web of the virtual cluster team/acme
 not on the host; it would be tc-acme-shop-c929fb5d38e5/web
 
-What holds it up:
+Blocked by:
   the pod breaks the host's isolation rules: spec.hostNetwork would give the pod the node's network: use a Service
 `,
   )
@@ -205,7 +205,7 @@ What holds it up:
     `Pod shop/web of the virtual cluster team/acme
 not on the host; it would be tc-acme-shop-c929fb5d38e5/web
 
-What holds it up:
+Blocked by:
   the pod waits for the scheduler volcano, which has to run in the virtual cluster; start it, or remove spec.schedulerName
 `,
   )
@@ -227,7 +227,7 @@ test('formatExplanation describes a Service that waits for its load balancer', (
     `Service shop/web of the virtual cluster team/acme
 on the host: tc-acme-shop-c929fb5d38e5/web
 
-What holds it up:
+Blocked by:
   the host has not provisioned a load balancer yet: no address is free
 
 Changed during sync to the host:
@@ -264,7 +264,7 @@ test('formatExplanation gives the reason of the syncer’s latest event', () => 
   const at = (resourceVersion: string) => ({ metadata: { name: `web.${resourceVersion}`, resourceVersion } })
   const tenant = [event('SyncDelayed', 'the host hangs', at('12')), event('SyncError', 'denied', at('9'))]
   const text = said({ kind: 'Pod', object: tenantPod(), known: { events: { tenant, host: [] } } })
-  assert.match(text, /What holds it up:\n {2}the host hangs\n\n/)
+  assert.match(text, /Blocked by:\n {2}the host hangs\n\n/)
 })
 
 test('formatExplanation escapes control characters and line feeds in tenant text', () => {

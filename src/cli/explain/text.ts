@@ -16,7 +16,7 @@ export function formatExplanation(of: Explanation, now: number): string {
     [
       `${kind} ${formatName({ namespace, name })} of the virtual cluster ${cluster}`,
       formatHostLocation(host),
-      ...formatSection('What holds it up', holds.length > 0 ? holds : ['nothing']),
+      ...formatSection('Blocked by', holds.length > 0 ? holds : ['nothing']),
       ...formatSection('Changed during sync to the host', groupByReason(changed)),
       ...formatSection('Differs on the host', otherwise.map(formatChange)),
       ...formatSection(
