@@ -90,7 +90,7 @@ export function toCliError(error: unknown, doing?: string): CliError {
     )
   if (error instanceof StatusError)
     return new CliError(
-      why(readRuleMessages(error) ?? error.message),
+      why(describeInvalidFields(error) ?? error.message),
       error.reason === 'NotFound' ? exitCodes.notFound : exitCodes.failed,
       suggestNamespace(error),
     )
@@ -103,9 +103,14 @@ function suggestNamespace({ reason, message }: StatusError): string | undefined 
   return 'If you have permissions in another namespace, select it with -n NAMESPACE.'
 }
 
-/** Returns the messages of validation rules for the whole object, which are clear without a field path. */
-function readRuleMessages({ status }: StatusError): string | undefined {
+/** Rewrites causes of validation rules for the whole object, whose field the API server prints as `<nil>`. */
+function describeInvalidFields({ status }: StatusError): string | undefined {
   const causes = status.details?.causes ?? []
-  if (causes.length === 0 || causes.some(({ field }) => field !== '<nil>')) return undefined
-  return causes.map(({ message = '' }) => message.replace(/^Invalid value: ("[^"]*": )?/, '')).join('; ')
+  if (!causes.some(({ field }) => field === '<nil>')) return undefined
+  const messages = causes
+    .filter(({ message = '' }) => !message.includes('some validation rules were not checked'))
+    .map(({ field, message = '' }) =>
+      field === '<nil>' ? message.replace(/^Invalid value: ("[^"]*": )?/, '') : `${field}: ${message}`,
+    )
+  return messages.length === 0 ? undefined : messages.join('; ')
 }

@@ -49,7 +49,7 @@ async function findCurrentCluster({ kubeconfig }: ContextSource): Promise<string
 export async function openCluster(input: Input): Promise<OpenHost> {
   const kubeconfig = readString(input, 'kubeconfig')
   const context = readString(input, 'context')
-  return open(chooseKubeconfig(kubeconfig, context), input)
+  return open({ ...chooseKubeconfig(kubeconfig, context), hint: 'Name a cluster with --kubeconfig FILE or --context NAME.' }, input)
 }
 
 interface Choice {
@@ -59,6 +59,8 @@ interface Choice {
   readonly source: string
   /** Whether the host is a running `up`, which was found without reading the user's kubeconfig. */
   readonly embedded?: boolean
+  /** The advice if the kubeconfig cannot be used. @default to start a host or name one */
+  readonly hint?: string
 }
 
 function chooseKubeconfig(kubeconfig: string | undefined, context: string | undefined): Choice {
@@ -114,9 +116,9 @@ interface Found {
   readonly cluster?: string
 }
 
-async function find({ source: named, kubeconfig, context }: Choice): Promise<Found> {
+async function find({ source: named, kubeconfig, context, hint }: Choice): Promise<Found> {
   const options = { ...(kubeconfig !== undefined && { path: kubeconfig }), ...(context !== undefined && { context }) }
-  const { connection, name, fields } = await load(options)
+  const { connection, name, fields } = await load(options, hint)
   const mark = readMark(fields)
   // An explicit context is used as it is, even if it belongs to a virtual cluster.
   if (mark?.cluster === undefined || context !== undefined) {
@@ -137,14 +139,14 @@ async function find({ source: named, kubeconfig, context }: Choice): Promise<Fou
   return { connection: host.connection, way, source, cluster: mark.cluster }
 }
 
-async function load(options: LoadOptions): Promise<Context> {
+async function load(options: LoadOptions, hint = 'Start one with "tenantry up", or name one with --kubeconfig FILE.'): Promise<Context> {
   try {
     return await loadContext(options)
   } catch (error) {
     throw new CliError(
       `no host cluster: ${(error as Error).message}`,
       exitCodes.unreachable,
-      'Start one with "tenantry up", or name one with --kubeconfig FILE.',
+      hint,
     )
   }
 }

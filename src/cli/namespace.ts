@@ -31,6 +31,13 @@ export async function resolveNamespace({ client, connection }: OpenHost, input: 
   return namespace
 }
 
+/** kubectl would create an object in the namespace of the context, so a different choice is reported. */
+export function noteContextNamespace({ connection }: OpenHost, input: Input, chosen: string): void {
+  const { namespace = chosen } = connection
+  if (readString(input, 'namespace') !== undefined || namespace === chosen || namespace === 'default') return
+  printMessage(`using namespace "${chosen}"; to use the namespace of the context, add -n ${namespace}`)
+}
+
 /** Returns false only on an explicit denial, so that a failed review never redirects a command to another namespace. */
 async function hasAccess(client: Client, namespace: string): Promise<boolean> {
   const { group, resource } = resources.virtualclusters

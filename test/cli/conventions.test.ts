@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { lstatSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
 import { load } from 'js-yaml'
@@ -61,6 +61,14 @@ test('create --dry-run prints the manifest without a host, and rejects unknown f
   const { code, stderr } = await cli.run('create a --dry-run --set wieght=3')
   assert.equal(code, 1)
   assert.match(stderr, /did you mean weight\?/)
+  const foreign = await cli.run('create a --dry-run --set sync.toHost.ingresses.enabled=true')
+  assert.match(foreign.stderr, /fields of a vcluster\.yaml/)
+})
+
+test('install does not advise starting an embedded host, which it would not use', async () => {
+  const { code, stderr } = await cli.run('install', { KUBECONFIG: join(cli.home, 'absent') })
+  assert.equal(code, 5)
+  assert.match(stderr, /^Name a cluster with --kubeconfig FILE/m)
 })
 
 suite('on an embedded host', () => {
@@ -114,6 +122,9 @@ suite('on an embedded host', () => {
     assert.match((await succeed(`describe own ${asDeveloper}`)).stdout, /^Namespace: +dev$/m)
     await succeed(`top own ${asDeveloper}`)
     await succeed(`connect own --print ${asDeveloper}`)
+    const explained = await cli.run(`explain pod/absent --cluster own ${asDeveloper}`)
+    assert.match(explained.stderr, /"own" has no Pod "absent"/)
+    assert.match((await cli.run(`explain pod/absent ${asDeveloper}`)).stderr, /several virtual clusters: dev\/mine, /)
     await succeed(`delete own ${asDeveloper}`)
 
     const withoutNamespace = join(cli.home, 'plain')
@@ -138,6 +149,9 @@ suite('on an embedded host', () => {
       assert.match(stderr, /It exists in namespace "dev"\. Select it with -n dev\./)
     }
     assert.ok(await exists('dev', 'mine'))
+    assert.match((await cli.run(`explain pod/a --cluster mine ${asAdmin}`)).stderr, /Select it with --cluster dev\/mine\./)
+    const { stderr } = await succeed(`create trial --dry-run=server ${asAdmin}`)
+    assert.match(stderr, /using namespace "tenantry"; to use the namespace of the context, add -n dev/)
   })
 
   test("a tenant's kubeconfig is recognized as that of a virtual cluster", async () => {
@@ -173,6 +187,16 @@ suite('on an embedded host', () => {
     assert.match(stderr, /unknown field "spec\.wieght" \(did you mean weight\?\)/)
     assert.match(stderr, /did you mean isolation\.profile\?/)
     assert.doesNotMatch(stderr, /strict decoding/)
+  })
+
+  test('create names an invalid field without the notice about unchecked rules', async () => {
+    const { stderr } = await cli.run('create trial --set isolation.profile=none')
+    assert.match(stderr, /"trial": spec\.isolation\.profile: Unsupported value: "none": .*"trusted"$/m)
+  })
+
+  test('create warns when spec.expose is not applied', async () => {
+    const { stderr } = await succeed('create hidden --set expose.nodePort.port=30443,expose.loadBalancer.port=8443')
+    assert.match(stderr, /warning: the API server is not exposed: .*mutually exclusive/)
   })
 
   test('list -l selects by label and prints the labels', async () => {
@@ -226,8 +250,13 @@ suite('on an embedded host', () => {
     writeFileSync(file, 'notes')
     assert.equal((await cli.run(`backup team-a -o ${file} --no-clobber`)).code, 1)
     assert.equal(readFileSync(file, 'utf8'), 'notes')
-    assert.match((await succeed(`backup team-a -o ${file}`)).stderr, /warning: replaced the existing file/)
-    assert.equal(existsSync(`${file}.part`), false)
+    writeFileSync(`${file}.part`, 'other notes')
+    symlinkSync(file, `${file}.link`)
+    assert.match((await succeed(`backup team-a -o ${file}.link`)).stderr, /warning: replaced the existing file/)
+    assert.ok(lstatSync(`${file}.link`).isSymbolicLink())
+    assert.notEqual(readFileSync(file, 'utf8'), 'notes')
+    assert.equal(readFileSync(`${file}.part`, 'utf8'), 'other notes')
+    assert.deepEqual(readdirSync(cli.home).filter((name) => name.endsWith('.part')), ['existing.part'])
   })
 
   test('backup of several megabytes and of many clusters leaks no listeners', async () => {

@@ -48,11 +48,12 @@ suite('top', () => {
     const { stdout, stderr, code } = await cli.run(`top${words} --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
     return {
+      stdout,
       stderr,
       lines: stdout
         .trim()
         .split('\n')
-        // The last column has what the syncer took: test/cli/ui.test.ts.
+        // test/cli/ui.test.ts checks the sync latency.
         .map((line) => line.split(/ {3,}/).slice(0, 7)),
     }
   }
@@ -87,7 +88,8 @@ suite('top', () => {
   }
 
   test('top shows requests and limits when the host has no metrics API', async () => {
-    const { lines, stderr } = await top()
+    const { lines, stdout, stderr } = await top()
+    assert.match(stdout, / STORE\nbig .* 1Mi\/256Mi$/m)
     assert.deepEqual(lines, [
       ['NAME', 'NAMESPACE', 'PODS', 'CPU REQUESTED', 'MEMORY REQUESTED', 'CPU LIMIT', 'MEMORY LIMIT'],
       ['big', 'tenantry', '2', '500m', '128Mi', '0m', '256Mi'],
@@ -97,7 +99,7 @@ suite('top', () => {
     assert.match(stderr, /usage unavailable/)
   })
 
-  test('with one there is what they use, of all and of one', async () => {
+  test('top shows the usage of all clusters and of one when the host has a metrics API', async () => {
     await host.client.create(resources.customresourcedefinitions, definition)
     const { items } = await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
     for (const { metadata } of items) {

@@ -1,5 +1,6 @@
 /** The destination of a backup. An existing file is replaced only by a complete backup. */
-import { open, rename, rm, stat } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { CliError, exitCodes } from '../errors.ts'
@@ -23,8 +24,11 @@ export async function openOutput(
     throw new CliError(`${file} already exists`, exitCodes.failed, 'Choose another file, or leave out --no-clobber.')
   if (existing?.isDirectory() === true) throw new CliError(`cannot write ${file}: it is a directory`, exitCodes.usage)
   // A rename would replace a device or a named pipe with a regular file.
-  const partial = existing === undefined || existing.isFile() ? `${file}.part` : undefined
-  const handle = await open(partial ?? file, 'w', 0o600).catch((error: unknown) => {
+  const isRegular = existing === undefined || existing.isFile()
+  const target = existing?.isFile() === true ? await realpath(file) : file
+  // The random name keeps other files, and a concurrent backup to the same file, intact.
+  const partial = isRegular ? `${target}.${randomBytes(4).toString('hex')}.part` : undefined
+  const handle = await open(partial ?? file, isRegular ? 'wx' : 'w', 0o600).catch((error: unknown) => {
     throw new CliError(`cannot write ${file}: ${(error as Error).message}`, exitCodes.usage)
   })
   const stream = ignoreErrorEvents(handle.createWriteStream())
@@ -33,7 +37,7 @@ export async function openOutput(
     async commit() {
       await finished(stream.end())
       if (partial === undefined) return
-      await rename(partial, file)
+      await rename(partial, target)
       if (existing !== undefined && existing.size > 0)
         printMessage(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
     },

@@ -15,7 +15,7 @@ import { readInteger, readString, type Command } from '../command.ts'
 import { readAuthenticationFlags, authenticationOptions } from '../serving/authentication.ts'
 import { readAuditFlags, auditOptions } from '../serving/audit.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { createStderrLog } from '../output.ts'
+import { createStderrLog, printMessage } from '../output.ts'
 import { makeDataDir } from '../paths.ts'
 import { grantedMemory } from '../serving/granted-memory.ts'
 import { readEgressFlags, egressOptions } from '../serving/egress.ts'
@@ -33,6 +33,7 @@ export const command: Command = {
   usage: 'cluster [OPTIONS]',
   options: {
     ...runOptions,
+    port: { ...runOptions['port']!, description: 'port of the API server' },
     'data-dir': {
       type: 'string',
       value: 'DIR',
@@ -61,7 +62,7 @@ export const command: Command = {
       type: 'string',
       value: 'IP',
       description: 'cluster IP of the service "kubernetes"',
-      default: '10.96.0.1',
+      default: 'the first address of --service-cluster-ip-range',
     },
     'pod-rules': {
       type: 'string',
@@ -89,7 +90,7 @@ export const command: Command = {
     'service-cluster-ip-range': {
       type: 'string',
       value: 'CIDR',
-      description: 'range of Service cluster IPs',
+      description: 'IPv4 range of Service cluster IPs, from /8 to /30',
       default: '10.96.0.0/16',
     },
     'bootstrap-signer': {
@@ -166,6 +167,8 @@ export const command: Command = {
     const role = readString(input, 'role') ?? 'host'
     const mixed = role === 'mixed'
     const [virtual, tenants] = [role === 'virtual' || mixed, role !== 'host']
+    for (const flag of tenants ? [] : Object.keys(egressOptions))
+      if (input.options[flag] !== undefined) printMessage(`warning: --${flag} has no effect with --role host`)
     const advertisePort = readInteger(input, 'advertise-port', 1, 65_535)
     const name = readString(input, 'name') ?? 'tenantry'
     // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.

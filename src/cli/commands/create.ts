@@ -5,7 +5,7 @@ import { hostOptions, outputOption, readSeconds, readString, type Command } from
 import { runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
 import { createOnHost } from '../new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { printOnSignal } from '../signals.ts'
@@ -30,7 +30,7 @@ export const command: Command = {
       type: 'string',
       value: 'MODE',
       description: 'namespaces (one host namespace per tenant namespace) or single',
-      default: 'namespaces, if the manager may create them',
+      default: 'namespaces; single in an installation that is restricted to some namespaces',
       choices: ['namespaces', 'single'],
     },
     'node-view': {
@@ -96,6 +96,7 @@ export const command: Command = {
     const started = performance.now()
     await using host = await openHost(input)
     const namespace = await resolveNamespace(host, input)
+    noteContextNamespace(host, input, namespace)
     const object = { ...manifest, metadata: { ...manifest.metadata, namespace } }
     try {
       if (dryRun === 'server') {
@@ -113,6 +114,9 @@ export const command: Command = {
     if (silence !== undefined) printMessage(silence)
     const running = await waitUntilRunning(host, { namespace, name, seconds: timeout })
     printMessage(`virtual cluster "${name}" is ready at ${running.status!.endpoint!} ${elapsed()}`)
+    const exposed = running.status!.conditions?.find(({ type }) => type === 'Exposed')
+    if (exposed?.reason === 'Refused' || exposed?.reason === 'Waiting')
+      printMessage(`warning: the API server is not exposed: ${exposed.message}`)
     print(readString(input, 'output'), summarizeCluster(running), () => `${name}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')

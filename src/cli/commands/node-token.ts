@@ -26,6 +26,7 @@ import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
 import { getVirtualCluster, readAdminKubeconfig } from '../virtual-clusters.ts'
 
+const DEFAULT_POD_CIDR = '10.244.0.0/16'
 const names = ADD_ONS.map(({ name }) => name)
 
 export const command: Command = {
@@ -34,12 +35,12 @@ export const command: Command = {
   usage: 'node-token NAME [OPTIONS]',
   options: {
     ...hostOptions,
-    ttl: { type: 'string', value: 'TIME', description: 'lifetime of the bootstrap token', default: '24h' },
+    ttl: { type: 'string', value: 'TIME', description: 'lifetime of the bootstrap token, at most 24h', default: '24h' },
     'pod-cidr': {
       type: 'string',
       value: 'CIDR',
       description: 'range of pod IP addresses; only the first token sets it',
-      default: '10.244.0.0/16',
+      default: DEFAULT_POD_CIDR,
     },
     'add-ons': {
       type: 'string',
@@ -92,7 +93,10 @@ export const command: Command = {
       const tenant = await openTenant(host, cluster, cleanup)
       cleanup.defer(() => tenant.close())
       const known = await ignoreNotFound(tenant.get(resources.configmaps, KUBEADM_CONFIG, { namespace: 'kube-system' }))
-      const pods = (known && (await configuredPodCidr(known))) ?? readString(input, 'pod-cidr') ?? '10.244.0.0/16'
+      const requested = readString(input, 'pod-cidr')
+      const pods = (known && (await configuredPodCidr(known))) ?? requested ?? DEFAULT_POD_CIDR
+      if (requested !== undefined && requested !== pods)
+        printMessage(`warning: --pod-cidr has no effect: an earlier token set the pod CIDR to ${pods}`)
       // With mixed nodes, the host allocates the cluster IPs.
       const network = mixed
         ? { services: await readServiceCidrs(tenant), dns: undefined }

@@ -70,6 +70,8 @@ interface Row {
 
 interface Total extends Row {
   readonly pods: number
+  /** The stored data and its limit, as quantities. */
+  readonly store?: { readonly used: string; readonly limit: string }
   /** The sync latency in milliseconds; see VirtualClusterStatus. */
   readonly wait?: number
 }
@@ -83,6 +85,7 @@ function sumClusterUsage({ metadata, status }: VirtualCluster, { pods, measured 
     requests: sumAmounts(own.map(({ requests }) => requests)),
     limits: sumAmounts(own.map(({ limits }) => limits)),
     ...(measured && { used: sumAmounts(own.map(({ used }) => used)) }),
+    ...(status?.store !== undefined && { store: status.store }),
     ...(status?.waitMilliseconds !== undefined && { wait: status.waitMilliseconds }),
   }
 }
@@ -97,13 +100,14 @@ function sortRows<T extends Row>(rows: readonly T[], by: Order): T[] {
 
 function formatClustersTable(rows: readonly Total[], usage: Usage): string {
   return formatTable(
-    ['NAME', 'NAMESPACE', 'PODS', ...listAmountHeaders(usage), 'SYNC LATENCY'],
+    ['NAME', 'NAMESPACE', 'PODS', ...listAmountHeaders(usage), 'SYNC LATENCY', 'STORE'],
     rows.map((row) => [
       row.name,
       row.namespace,
       `${row.pods}`,
       ...listAmountCells(row, usage),
       row.wait === undefined ? '<none>' : `${row.wait}ms`,
+      row.store === undefined ? '<unknown>' : `${row.store.used}/${row.store.limit}`,
     ]),
   )
 }
