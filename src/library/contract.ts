@@ -113,7 +113,7 @@ export interface CreateClusterOptions extends Definitions {
   readonly port?: number
   /**
    * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
-   * `{ allowed: ['127.0.0.0/8'] }`. @default both external addresses and this machine's addresses are denied
+   * `{ allowed: ['127.0.0.0/8'] }`. @default external, loopback and link-local addresses are denied
    */
   readonly egress?: EgressOptions
   /** Alias of `egress`, which takes precedence if both are set. */

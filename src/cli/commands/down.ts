@@ -15,8 +15,8 @@ export const command: Command = {
     'data-dir': {
       type: 'string',
       value: 'DIR',
-      description: 'its data directory',
-      default: 'that of the most recently started one',
+      description: 'data directory of the "tenantry up" to stop',
+      default: 'the most recently started "tenantry up"',
     },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
   },

@@ -34,7 +34,7 @@ export const command: Command = {
       type: 'string',
       value: '[NAMESPACE/]NAME',
       description: 'virtual cluster that has the object',
-      default: 'that of the current context, else the only virtual cluster',
+      default: 'the virtual cluster of the current context, else the only virtual cluster',
     },
     output: {
       type: 'string',

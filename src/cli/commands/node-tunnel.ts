@@ -57,7 +57,7 @@ export const command: Command = {
       over.signal,
     )
     await ended
-    over.abort(new Error('asked to end'))
+    over.abort(new Error('the tunnel is stopping'))
     await kept
     server.close()
     return exitCodes.ok

@@ -15,7 +15,7 @@ export const command: Command = {
       type: 'string',
       value: 'FILE',
       description: 'kubeconfig of the host cluster',
-      default: 'the service account in a pod, else the current kubeconfig',
+      default: 'a running "tenantry up", else the current kubeconfig, else the service account of the pod',
     },
     node: {
       type: 'string',

@@ -16,7 +16,7 @@ export const auditOptions: Command['options'] = {
   'audit-log-maxsize': {
     type: 'string',
     value: 'MIB',
-    description: 'size at which the audit log is rotated',
+    description: 'size at which the audit log is rotated; 0 turns rotation off',
     default: '100',
   },
   'audit-log-maxage': {

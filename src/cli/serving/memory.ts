@@ -9,7 +9,7 @@ export const memoryOptions: Command['options'] = {
   'store-limit': {
     type: 'string',
     value: 'SIZE',
-    description: 'how much data a virtual cluster without spec.storeLimit may store',
+    description: 'how much data a virtual cluster without spec.storeLimit may store, at least 1Mi',
     default: DEFAULT_STORE_LIMIT,
   },
   'memory-limit': {

@@ -17,7 +17,7 @@ export const rulesOptions: Command['options'] = {
     type: 'string',
     value: 'PROFILE|FILE|{…}',
     description:
-      'default isolation for virtual clusters that do not set spec.isolation: shared, sandboxed, dedicated, trusted, or YAML: {profile: shared, quota: {pods: 50}}',
+      'default isolation for the fields that a virtual cluster does not set in spec.isolation: shared, sandboxed, dedicated, trusted, or YAML: {profile: shared, quota: {pods: 50}}',
     default: 'shared',
   },
   'sandbox-class': {
@@ -29,7 +29,7 @@ export const rulesOptions: Command['options'] = {
     type: 'string',
     value: 'IMAGE',
     aliases: ['node-agent-image'],
-    description: 'image of this program, on hosts whose nodes run "tenantry node": allows isolation.services node',
+    description: 'Tenantry image for the init container that waits for the node agent; allows isolation.services: node',
   },
 }
 

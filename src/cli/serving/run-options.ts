@@ -7,7 +7,7 @@ export const runOptions: Command['options'] = {
     type: 'string',
     value: 'DIR',
     description: 'directory for stored data',
-    default: '~/.local/share/tenantry',
+    default: '$XDG_DATA_HOME/tenantry or ~/.local/share/tenantry',
   },
   port: {
     type: 'string',
@@ -15,7 +15,7 @@ export const runOptions: Command['options'] = {
     description: "port of the host's API server",
     default: 'a free port, reused after a restart',
   },
-  nodes: { type: 'string', value: 'N', description: 'number of simulated nodes', default: '3' },
+  nodes: { type: 'string', value: 'N', description: 'number of simulated nodes, at most 10000', default: '3' },
   store: {
     type: 'string',
     value: 'KIND',
