@@ -173,12 +173,12 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
       if (!isReason(error, 'AlreadyExists')) throw error
     })
   const spec = Object.fromEntries(Object.entries(quoteQuantities(given)).filter(([, value]) => value !== undefined))
-  const made = await host.client.create<VirtualCluster>(
+  const created = await host.client.create<VirtualCluster>(
     resources.virtualclusters,
     { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name, namespace }, spec },
     { namespace },
   )
-  const uid = made.metadata.uid!
+  const uid = created.metadata.uid!
   const object = await waitUntilRunning(host.client, namespace, name, uid)
   const plane = manager.controlPlane(uid)!
   const secret = await host.client.get(resources.secrets, object.status!.kubeconfigSecret!, { namespace })
@@ -216,28 +216,28 @@ function watchUntil<T>(
   client: Client,
   namespace: string,
   name: string,
-  look: (object: VirtualCluster | undefined) => T | undefined,
+  select: (object: VirtualCluster | undefined) => T | undefined,
 ): Promise<T> {
   const informer = client.informer<VirtualCluster>(resources.virtualclusters)
   return new Promise<T>((resolve, reject) => {
     let stop: (() => void) | undefined
-    let over = false
+    let isSettled = false
     const check = (): void => {
-      if (over) return
+      if (isSettled) return
       try {
-        const found = look(informer.get(namespace, name))
+        const found = select(informer.get(namespace, name))
         if (found === undefined) return
-        over = true
+        isSettled = true
         stop?.()
         resolve(found)
       } catch (error) {
-        over = true
+        isSettled = true
         stop?.()
         reject(error as Error)
       }
     }
     stop = informer.onEvent(check)
     informer.ready().then(check, reject)
-    if (over) stop()
+    if (isSettled) stop()
   })
 }

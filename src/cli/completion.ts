@@ -90,13 +90,13 @@ complete -F _tenantry tenantry
 function buildFishScript(commands: readonly Command[]): string {
   const quoted = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`
   const lines = commands.flatMap(({ name, summary, options, completesClusterNames: names }) => {
-    const there = `complete -c tenantry -n '__fish_seen_subcommand_from ${name}'`
+    const prefix = `complete -c tenantry -n '__fish_seen_subcommand_from ${name}'`
     return [
       `complete -c tenantry -n __fish_use_subcommand -a ${name} -d ${quoted(summary)}`,
-      ...(names === true ? [`${there} -a '(${LIST_NAMES_COMMAND})'`] : []),
+      ...(names === true ? [`${prefix} -a '(${LIST_NAMES_COMMAND})'`] : []),
       ...Object.entries(options).map(([option, { type, choices, short, description, ...rest }]) =>
         [
-          `${there} -l ${option}`,
+          `${prefix} -l ${option}`,
           ...(short === undefined ? [] : [`-s ${short}`]),
           ...(type === 'boolean' ? [] : [isPath(rest as Option) ? '-r -F' : '-x']),
           ...(choices === undefined ? [] : [`-a '${choices.join(' ')}'`]),

@@ -66,10 +66,10 @@ export function isUnserved(error: unknown): boolean {
   return error instanceof StatusError && error.code === 404 && error.status.details?.name === undefined
 }
 
-/** Converts any error to a CliError. `doing` names the failed action and its object: `cannot create virtual cluster "a"`. */
-export function toCliError(error: unknown, doing?: string): CliError {
+/** Converts any error to a CliError. `action` names the failed action and its object: `cannot create virtual cluster "a"`. */
+export function toCliError(error: unknown, action?: string): CliError {
   if (error instanceof CliError) return error
-  const why = (message: string): string => (doing === undefined ? message : `${doing}: ${message}`)
+  const why = (message: string): string => (action === undefined ? message : `${action}: ${message}`)
   if (error instanceof NotKubernetesError || error instanceof ConnectionError)
     return new CliError(
       why(error.message),

@@ -21,7 +21,7 @@ export interface OpenHost extends AsyncDisposable {
   /** `https://127.0.0.1:7443 (tenantry up, /home/me/.local/share/tenantry)` */
   readonly label: string
   /** The kubeconfig and context by which another command finds this host. */
-  readonly way: ContextSource
+  readonly contextSource: ContextSource
   /** The virtual cluster, `namespace/name`, whose context pointed to this host. */
   readonly cluster?: string
   /** Formats a command line for the same host, optionally `without` one option: `tenantry status a --kubeconfig host`. */
@@ -35,7 +35,7 @@ export interface OpenHost extends AsyncDisposable {
 export async function openHost(input: Input): Promise<OpenHost> {
   const choice = choose(input)
   const host = await open(choice, input)
-  const cluster = choice.embedded === true ? await findCurrentCluster(host.way) : undefined
+  const cluster = choice.embedded === true ? await findCurrentCluster(host.contextSource) : undefined
   return cluster === undefined ? host : { ...host, cluster }
 }
 
@@ -76,8 +76,8 @@ const MAX_WATCH_ERRORS = 100
 const REQUEST_TIMEOUT_MS = 35_000
 
 async function open(choice: Choice, input: Input): Promise<OpenHost> {
-  const { source, way, cluster, ...found } = await find(choice)
-  const connection: Connection = { ...found.connection, source: way }
+  const { source, contextSource, cluster, ...found } = await find(choice)
+  const connection: Connection = { ...found.connection, source: contextSource }
   const label = `${connection.server} (${source})`
   printMessage(`host: ${label}`)
   if (connection.ca === undefined) trustSystemCas()
@@ -90,7 +90,7 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
     client,
     connection,
     label,
-    way,
+    contextSource,
     ...(cluster !== undefined && { cluster }),
     again: (words, without) => formatCommandLine(words, input, without),
     [Symbol.asyncDispose]: () => client.close(),
@@ -111,7 +111,7 @@ function createWatchErrorPrinter(server: string): (error: unknown) => void {
 
 interface Found {
   readonly connection: Connection
-  readonly way: ContextSource
+  readonly contextSource: ContextSource
   readonly source: string
   readonly cluster?: string
 }
@@ -123,20 +123,20 @@ async function find({ source: named, kubeconfig, context, hint }: Choice): Promi
   // An explicit context is used as it is, even if it belongs to a virtual cluster.
   if (mark?.cluster === undefined || context !== undefined) {
     const files = kubeconfig === undefined ? kubeconfigPaths() : [kubeconfig]
-    const way = {
+    const contextSource = {
       kubeconfig: files.map((file) => resolve(file)).join(delimiter),
       ...(name !== undefined && { context: name }),
     }
-    return { connection, way, source: named }
+    return { connection, contextSource, source: named }
   }
-  const way = mark.host!
+  const contextSource = mark.host!
   const host = await load({
-    env: { ...process.env, KUBECONFIG: way.kubeconfig },
-    ...(way.context !== undefined && { context: way.context }),
+    env: { ...process.env, KUBECONFIG: contextSource.kubeconfig },
+    ...(contextSource.context !== undefined && { context: contextSource.context }),
   })
-  const where = way.context === undefined ? way.kubeconfig : `${way.kubeconfig}, context ${way.context}`
+  const where = contextSource.context === undefined ? contextSource.kubeconfig : `${contextSource.kubeconfig}, context ${contextSource.context}`
   const source = `${where}; the current context belongs to virtual cluster ${mark.cluster}`
-  return { connection: host.connection, way, source, cluster: mark.cluster }
+  return { connection: host.connection, contextSource, source, cluster: mark.cluster }
 }
 
 async function load(options: LoadOptions, hint = 'Start one with "tenantry up", or name one with --kubeconfig FILE.'): Promise<Context> {

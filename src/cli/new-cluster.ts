@@ -58,9 +58,9 @@ async function createOnce({ client }: Host, object: VirtualCluster, again: boole
     await client.raw('POST', path, JSON.stringify(object))
   } catch (error) {
     if (!again || !isReason(error, 'AlreadyExists')) throw error
-    const there = await client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
-    const asked = Object.entries(object.spec).every(([field, value]) => equalJson(there.spec[field as 'engine'], value))
-    const age = Date.now() - Date.parse(there.metadata.creationTimestamp!)
-    if (!asked || age > MAX_OWN_AGE_MS) throw error
+    const existing = await client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
+    const matchesSpec = Object.entries(object.spec).every(([field, value]) => equalJson(existing.spec[field as 'engine'], value))
+    const age = Date.now() - Date.parse(existing.metadata.creationTimestamp!)
+    if (!matchesSpec || age > MAX_OWN_AGE_MS) throw error
   }
 }

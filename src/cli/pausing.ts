@@ -38,8 +38,8 @@ async function setOnePaused(host: Host, { namespace, name, paused, phase, timeou
       throw new CliError(`cannot pause virtual cluster "${name}": its data is stored only in memory and would be lost`)
     const body = { metadata: { uid }, spec: { paused: paused || null } }
     const { metadata } = await host.client.patch<VirtualCluster>(resources.virtualclusters, name, { type: 'merge', body }, { namespace }) // prettier-ignore
-    const silence = await checkManagerLease(host.client)
-    if (silence !== undefined) printMessage(silence)
+    const managerWarning = await checkManagerLease(host.client)
+    if (managerWarning !== undefined) printMessage(managerWarning)
     await waitFor(host, {
       namespace,
       name,

@@ -43,11 +43,11 @@ export function waitForParentExit(): Promise<void> {
  */
 export function waitForSignal(): Promise<void> {
   return new Promise((resolve) => {
-    let asked = false
+    let isStopping = false
     for (const signal of SIGNALS) {
       process.on(signal, () => {
-        if (asked) process.exit(toExitCode(signal))
-        asked = true
+        if (isStopping) process.exit(toExitCode(signal))
+        isStopping = true
         resolve()
       })
     }

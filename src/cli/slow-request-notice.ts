@@ -10,10 +10,10 @@ export class SlowRequestWire implements Wire {
   readonly #delayMs: number
   #noticePrinted = false
 
-  constructor(wire: Wire, say: (line: string) => void, long = NOTICE_DELAY_MS) {
+  constructor(wire: Wire, print: (line: string) => void, delayMs = NOTICE_DELAY_MS) {
     this.#wire = wire
-    this.#print = say
-    this.#delayMs = long
+    this.#print = print
+    this.#delayMs = delayMs
   }
 
   get server(): string {
@@ -32,14 +32,14 @@ export class SlowRequestWire implements Wire {
     return this.#wire.close()
   }
 
-  async #noticeIfSlow<T>(answer: Promise<T>): Promise<T> {
+  async #noticeIfSlow<T>(response: Promise<T>): Promise<T> {
     const timer = setTimeout(() => {
       // One notice covers all requests.
       if (!this.#noticePrinted) this.#print(`waiting for ${this.server} to respond …`)
       this.#noticePrinted = true
     }, this.#delayMs)
     try {
-      return await answer
+      return await response
     } finally {
       clearTimeout(timer)
     }

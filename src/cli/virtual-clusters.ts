@@ -107,14 +107,14 @@ const NOTICE_DELAY_MS = 3000
 /** Watches a virtual cluster until `done` returns a value. @throws CliError on timeout */
 export async function waitFor<T>(
   host: Host,
-  { namespace, name, seconds, subject: doing, done }: WaitOptions<T>,
+  { namespace, name, seconds, subject, done }: WaitOptions<T>,
 ): Promise<T> {
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
   const why = (): string => describeState(informer.get(namespace, name))
   let lastReason: string | undefined
   const printReason = (): void => {
-    if (lastReason !== why()) printMessage(`waiting for ${doing}: ${(lastReason = why())}`)
+    if (lastReason !== why()) printMessage(`waiting for ${subject}: ${(lastReason = why())}`)
   }
   let stop: (() => void) | undefined
   const timers: NodeJS.Timeout[] = []
@@ -123,7 +123,7 @@ export async function waitFor<T>(
       timers.push(setTimeout(printReason, NOTICE_DELAY_MS))
       const late = (): void => {
         const hint = `See "${host.again(`status ${name}`)}" for details.`
-        reject(new CliError(`timed out after ${seconds} s waiting for ${doing}: ${why()}`, exitCodes.timeout, hint))
+        reject(new CliError(`timed out after ${seconds} s waiting for ${subject}: ${why()}`, exitCodes.timeout, hint))
       }
       timers.push(setTimeout(late, seconds * 1000))
       const check = (object: VirtualCluster | undefined): void => {

@@ -106,12 +106,12 @@ export class ClustersProcess {
   /** Resolves when the stream is open. Each chunk is one message of the clusters' process. */
   async stream(request: WorkerRequest, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const pieces: Uint8Array[] = []
-    let over: { readonly error?: Error } | undefined
+    let outcome: { readonly error?: Error } | undefined
     let wake = (): void => undefined
     let id = 0
     await new Promise<void>((resolve, reject) => {
       const end = (how: { readonly error?: Error }): void => {
-        over = how
+        outcome = how
         wake()
       }
       const waiting: PendingRequest = {
@@ -135,12 +135,12 @@ export class ClustersProcess {
         for (;;) {
           const piece = pieces.shift()
           if (piece !== undefined) yield piece
-          else if (over?.error !== undefined) throw over.error
-          else if (over !== undefined) return
+          else if (outcome?.error !== undefined) throw outcome.error
+          else if (outcome !== undefined) return
           else await new Promise<void>((resolve) => (wake = resolve))
         }
       } finally {
-        if (over === undefined) abort()
+        if (outcome === undefined) abort()
       }
     })()
   }

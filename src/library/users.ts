@@ -17,7 +17,7 @@ const requests: Resource = {
 /** @param to the admin's connection to the cluster */
 export async function createUser(client: Client, to: Connection, { name, groups = [] }: User): Promise<Connection> {
   const { request, key } = requestOf({ commonName: name, organizations: groups })
-  const made = await client.create(requests, {
+  const created = await client.create(requests, {
     metadata: { name: `tenantry-${randomUUID()}` },
     spec: {
       request: Buffer.from(request).toString('base64'),
@@ -28,12 +28,12 @@ export async function createUser(client: Client, to: Connection, { name, groups 
   const conditions = [
     { type: 'Approved', status: 'True', reason: 'Asked', message: 'requested by a test through addUser' },
   ]
-  await client.update(requests, { ...made, status: { conditions } }, { subresource: 'approval' })
+  await client.update(requests, { ...created, status: { conditions } }, { subresource: 'approval' })
   const certificate = await waitForObjects(client, requests, {}, `the certificate of ${name} is signed`, (all) => {
-    const own = all.find(({ metadata }) => metadata.uid === made.metadata.uid)
+    const own = all.find(({ metadata }) => metadata.uid === created.metadata.uid)
     return (own?.['status'] as { certificate?: string } | undefined)?.certificate
   })
-  await client.delete(requests, made.metadata.name!)
+  await client.delete(requests, created.metadata.name!)
   const { server, ca, insecureSkipTlsVerify, tlsServerName } = to
   return {
     server,

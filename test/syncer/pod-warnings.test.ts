@@ -61,7 +61,7 @@ suite('warnings about pods', () => {
     await deploy(tenant)
     const scale = (replicas: number) =>
       tenant.patch(resources.deployments, 'web', { type: 'merge', body: { spec: { replicas } } }, at)
-    const holds = async () => (await describeWorkload(tenant, resources.deployments, { ...at, name: 'web' })).holds
+    const holds = async () => (await describeWorkload(tenant, resources.deployments, { ...at, name: 'web' })).blockers
     await scale(3)
     await eventually('the quota is named', async () =>
       /^ReplicaSet web-\S+ cannot create 1 pod: .*exceeded quota/.test((await holds()).join()),

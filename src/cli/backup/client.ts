@@ -66,14 +66,14 @@ export async function connectToBackupServer(
   seconds: number,
 ): Promise<BackupConnection> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
-  const asked = own.annotations[TRANSFER_ANNOTATION]
+  const expected = own.annotations[TRANSFER_ANNOTATION]
   let backupEndpoint: BackupEndpoint | 'taken' = 'taken'
   for (
     let now = object;
     backupEndpoint === 'taken';
     now = await host.client.get(resources.virtualclusters, name, { namespace })
   ) {
-    if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== asked) await annotate(host, object, own.annotations)
+    if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== expected) await annotate(host, object, own.annotations)
     backupEndpoint = await waitFor(host, {
       namespace,
       name,
@@ -85,7 +85,7 @@ export async function connectToBackupServer(
         const announcement = announced === undefined ? undefined : (parseJson(announced) as BackupEndpoint)
         if (announcement?.for === own.hash) return announcement
         // A concurrent request has overwritten the annotation, so the loop writes it again.
-        return requested === asked ? undefined : 'taken'
+        return requested === expected ? undefined : 'taken'
       },
     })
     if (backupEndpoint === 'taken') await delay(Math.random() * 500)
@@ -104,12 +104,12 @@ export async function connectToBackupServer(
     },
     async put(file, newVolumes) {
       const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, 'x-new-volumes': String(newVolumes) } })
-      const answer = awaitResponse(outgoing)
+      const response = awaitResponse(outgoing)
       // The server may reject the request before the upload has finished.
       const sent = pipeline(file, outgoing).catch((error: unknown) => error)
       const first = await Promise.race([
-        answer,
-        sent.then((error) => (error === undefined ? answer : Promise.race([answer, rejectAfterDelay(error)]))),
+        response,
+        sent.then((error) => (error === undefined ? response : Promise.race([response, rejectAfterDelay(error)]))),
       ])
       ;(await checkResponse(first)).resume()
     },
@@ -131,9 +131,9 @@ function awaitResponse(outgoing: ReturnType<typeof request>): Promise<IncomingMe
 }
 
 /** @throws CliError with the manager's message unless the status is 200 */
-async function checkResponse(answer: IncomingMessage): Promise<IncomingMessage> {
-  if (answer.statusCode === 200) return answer
-  const { message, hint } = (await json(answer)) as { message: string; hint?: string }
+async function checkResponse(response: IncomingMessage): Promise<IncomingMessage> {
+  if (response.statusCode === 200) return response
+  const { message, hint } = (await json(response)) as { message: string; hint?: string }
   throw new CliError(message, exitCodes.failed, hint)
 }
 

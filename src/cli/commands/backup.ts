@@ -54,8 +54,8 @@ export const command: Command = {
     const timeout = readSeconds(input, 'timeout') ?? 60
     await using host = await openHost(input)
     const objects = await selectClusters(host, input)
-    const silence = await checkManagerLease(host.client)
-    if (silence !== undefined) printMessage(silence)
+    const managerWarning = await checkManagerLease(host.client)
+    if (managerWarning !== undefined) printMessage(managerWarning)
     await using output = await openOutput(file, { overwrite: input.options['no-clobber'] !== true })
     const failed = await saveAll(host, objects, output.stream, timeout)
     if (failed.length < objects.length) await output.commit()
@@ -108,13 +108,13 @@ async function selectClusters(host: OpenHost, input: Input): Promise<readonly Vi
 async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: Writable, timeoutSeconds: number) {
   const failed: CliError[] = []
   for (const object of objects) {
-    const progress = { begun: false }
+    const progress = { hasWritten: false }
     try {
       await save(host, object, out, timeoutSeconds, progress)
     } catch (error) {
       const failure = toCliError(error, `cannot save virtual cluster "${object.metadata.name!}"`)
       // A partial backup makes the whole file unreadable.
-      if (progress.begun) throw failure
+      if (progress.hasWritten) throw failure
       for (const before of failed.slice(-1)) printMessage(`tenantry: ${before.message}`)
       failed.push(failure)
     }
@@ -124,7 +124,7 @@ async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: 
 
 interface Progress {
   /** Whether any bytes have been written. */
-  begun: boolean
+  hasWritten: boolean
 }
 
 async function save(
@@ -137,8 +137,8 @@ async function save(
   const { name, namespace } = object.metadata
   const own = createTicket('backup')
   try {
-    await using way = await connectToBackupServer(host, object, own, timeoutSeconds)
-    const { objects, bytes } = await copy(await way.get(), out, progress)
+    await using server = await connectToBackupServer(host, object, own, timeoutSeconds)
+    const { objects, bytes } = await copy(await server.get(), out, progress)
     printMessage(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
   } finally {
     await cancelTransfer(host, object, own).catch(() => undefined)
@@ -158,7 +158,7 @@ async function copy(
   try {
     for await (const piece of file) {
       bytes += piece.length
-      progress.begun = true
+      progress.hasWritten = true
       await Promise.all([writeChunk(verifier, piece).catch(() => summary), writeChunk(out, piece)])
     }
     verifier.end()

@@ -154,7 +154,7 @@ export const command: Command = {
     makeDataDir(dataDir)
     applyHttp2Option(input)
     const nodes = readInteger(input, 'nodes', 0, 10_000) ?? 3
-    const loops = (readString(input, 'controllers') ?? 'all') as HostControllerSet
+    const controllerSet = (readString(input, 'controllers') ?? 'all') as HostControllerSet
     const port = readInteger(input, 'port', 0, 65_535)
     const address = readString(input, 'address')
     const advertiseAddress = readString(input, 'advertise-address')
@@ -202,7 +202,7 @@ export const command: Command = {
     const rulesFile = readString(input, 'pod-rules')
     const podRules = rulesFile === undefined ? undefined : (parseJson(readFileSync(rulesFile, 'utf8')) as PodRules)
     const signs = role === 'own-nodes' || input.options['bootstrap-signer'] === true
-    const asked = (found: ClusterFacts) => ({ ...found, bootstrapSigner: signs })
+    const withSigner = (found: ClusterFacts) => ({ ...found, bootstrapSigner: signs })
     const starting = startCluster({
       runtime,
       ...(seen !== undefined && { seen: { revision: seen, older } }),
@@ -237,10 +237,10 @@ export const command: Command = {
             mixed,
             lazyControllers: (mixed ? mixedControllers : virtualControllers).map(({ of, ...rest }) => ({
               ...rest,
-              of: (found) => of(asked(found)),
+              of: (found) => of(withSigner(found)),
             })),
           }
-        : { controllers: (found) => hostControllers({ ...asked(found), nodes }, loops) }),
+        : { controllers: (found) => hostControllers({ ...withSigner(found), nodes }, controllerSet) }),
       ...simulatedNodes(runtime.now),
       ...(virtual &&
         manager !== undefined && {

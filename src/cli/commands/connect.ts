@@ -81,14 +81,14 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
   const port = readInteger(input, 'local-port', 1, 65_535)
   const server = readServerOption(input)
   const { cluster, own } = await readCluster(host, await resolveNamespace(host, input), name)
-  const { way, connection } =
+  const { route, connection } =
     server !== undefined || input.options['no-forward'] === true
-      ? ({ way: 'straight', connection: server === undefined ? own : await overrideServer(own, server) } as const)
+      ? ({ route: 'direct', connection: server === undefined ? own : await overrideServer(own, server) } as const)
       : await resolveConnection(host.client, cluster, own)
-  if (way === 'nowhere')
+  if (route === 'unreachable')
     printMessage(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
   if (input.options['print'] === true && input.rest.length === 0) {
-    if (typeof way === 'object')
+    if (typeof route === 'object')
       printMessage(
         `${own.server} is reachable only inside the host cluster; run "${host.again(`connect ${name}`)}" for a port-forward`,
       )
@@ -100,15 +100,15 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
     name,
     context: readString(input, 'context') ?? `tenantry-${name}`,
     file: readString(input, 'write-kubeconfig') ?? kubeconfigPaths()[0],
-    leads: { cluster: `${namespace!}/${name}`, uid: uid!, host: host.way },
+    destination: { cluster: `${namespace!}/${name}`, uid: uid!, host: host.contextSource },
   }
   try {
-    if (typeof way === 'object')
-      return await connectThroughHost(input, { host, cluster, own, port, service: way, target })
+    if (typeof route === 'object')
+      return await connectThroughHost(input, { host, cluster, own, port, service: route, target })
     if (input.rest.length > 0) return await runWithKubeconfig(connection, target, input.rest)
-    const { context, file, leads } = target
-    const before = (await addContext(file, context, formatKubeconfig(name, connection), leads))?.mark?.cluster
-    const other = before === undefined || before === leads.cluster ? '' : `; it previously belonged to ${before}`
+    const { context, file, destination } = target
+    const before = (await addContext(file, context, formatKubeconfig(name, connection), destination))?.mark?.cluster
+    const other = before === undefined || before === destination.cluster ? '' : `; it previously belonged to ${before}`
     printMessage(`context "${context}" added to ${file} and set as current${other}`)
     return exitCodes.ok
   } catch (error) {
@@ -124,7 +124,7 @@ interface Target {
   readonly name: string
   readonly context: string
   readonly file: string
-  readonly leads: ContextTarget
+  readonly destination: ContextTarget
 }
 
 interface ClusterAccess {
@@ -159,12 +159,12 @@ function readServerOption(input: Input): string | undefined {
 
 /** Returns a connection to the same cluster at another address, which its certificate may not cover. */
 async function overrideServer(own: Connection, server: string): Promise<Connection> {
-  const there = { ...own, server }
-  const found = await probeEndpoint(there)
+  const overridden = { ...own, server }
+  const found = await probeEndpoint(overridden)
   // If an IP address does not respond yet, assume that the certificate does not cover it, unless it is 127.0.0.1.
   const host = hostOf(new URL(server))
   const unnamed = found === 'no' && isIP(host) !== 0 && host !== '127.0.0.1'
-  return found === 'other name' || unnamed ? { ...there, tlsServerName: own.tlsServerName ?? 'kubernetes' } : there
+  return found === 'other name' || unnamed ? { ...overridden, tlsServerName: own.tlsServerName ?? 'kubernetes' } : overridden
 }
 
 interface Forwarding extends ClusterAccess {
@@ -179,7 +179,7 @@ async function connectThroughHost(
   input: Input,
   { host, cluster, own, port, service, target }: Forwarding,
 ): Promise<number> {
-  const { name, context, file, leads } = target
+  const { name, context, file, destination } = target
   if (input.options['background'] === true && input.rest.length === 0) {
     const words = formatArguments(command, { ...input, options: { ...input.options, background: undefined } })
     await runInBackground(words, logFile(`connect-${context}`))
@@ -191,21 +191,21 @@ async function connectThroughHost(
   await using local = await openPortForward(host, service, own, port)
   if (input.rest.length > 0) return await runWithKubeconfig(local.connection, target, input.rest)
   const kubeconfig = formatKubeconfig(name, local.connection)
-  await keepContext(host, cluster, { file, context, kubeconfig, server: local.connection.server, leads })
+  await keepContext(host, cluster, { file, context, kubeconfig, server: local.connection.server, destination })
   return exitCodes.ok
 }
 
 /** Runs a command whose KUBECONFIG is the virtual cluster's. Returns its exit code. */
 async function runWithKubeconfig(
   connection: Connection,
-  { name, leads }: Target,
+  { name, destination }: Target,
   words: readonly string[],
 ): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-connect-'))
   try {
     const file = join(dir, 'kubeconfig')
     // The mark in the context lets nested tenantry commands find the host.
-    await addContext(file, name, formatKubeconfig(name, connection), leads)
+    await addContext(file, name, formatKubeconfig(name, connection), destination)
     return await runProgram(words, { ...process.env, KUBECONFIG: file })
   } finally {
     rmSync(dir, { recursive: true, force: true })

@@ -110,8 +110,8 @@ export const command: Command = {
     const elapsed = (): string => `(${Math.round(performance.now() - started)} ms)`
     printMessage(`virtual cluster "${name}" created ${elapsed()}`)
     if (!wait) return exitCodes.ok
-    const silence = await checkManagerLease(host.client)
-    if (silence !== undefined) printMessage(silence)
+    const managerWarning = await checkManagerLease(host.client)
+    if (managerWarning !== undefined) printMessage(managerWarning)
     const running = await waitUntilRunning(host, { namespace, name, seconds: timeout })
     printMessage(`virtual cluster "${name}" is ready at ${running.status!.endpoint!} ${elapsed()}`)
     const exposed = running.status!.conditions?.find(({ type }) => type === 'Exposed')
@@ -151,7 +151,7 @@ interface WaitTarget {
 
 async function waitUntilRunning(host: Host, which: WaitTarget): Promise<VirtualCluster> {
   const { name } = which
-  const takeBack = printOnSignal(
+  const cancelNotice = printOnSignal(
     () =>
       `virtual cluster "${name}" was created and is still starting; to remove it, run "${host.again(`delete ${name}`)}"`,
   )
@@ -170,5 +170,5 @@ async function waitUntilRunning(host: Host, which: WaitTarget): Promise<VirtualC
       return now?.status?.phase === 'Running' ? now : undefined
     },
   })
-  return running.finally(takeBack)
+  return running.finally(cancelNotice)
 }

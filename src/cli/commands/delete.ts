@@ -42,15 +42,15 @@ export const command: Command = {
     const names = all ? await listNames(host, namespace) : [...new Set(input.words)]
     if (names.length === 0) printMessage(`there are no virtual clusters in namespace "${namespace}"`)
     const wait = input.options['no-wait'] !== true
-    const silence = wait && names.length > 0 ? await checkManagerLease(host.client) : undefined
-    if (silence !== undefined) printMessage(silence)
-    const takeBack = printOnSignal(() => `${names.join(', ')}: deletion continues in the background`)
+    const managerWarning = wait && names.length > 0 ? await checkManagerLease(host.client) : undefined
+    if (managerWarning !== undefined) printMessage(managerWarning)
+    const cancelNotice = printOnSignal(() => `${names.join(', ')}: deletion continues in the background`)
     await runForEach(names, (name) =>
       deleteOne(host, { namespace, name, seconds: timeout, wait }).catch((error: unknown) => {
         const failure = toCliError(error, `cannot delete virtual cluster "${name}"`)
         if (!ignoreNotFound || failure.code !== exitCodes.notFound) throw failure
       }),
-    ).finally(takeBack)
+    ).finally(cancelNotice)
     return exitCodes.ok
   },
 }

@@ -85,7 +85,7 @@ export const command: Command = {
         const what = `${kind} "${named.name}"${place}`
         throw new CliError(`the virtual cluster "${cluster.metadata.name!}" has no ${what}`, exitCodes.notFound)
       }
-      const whole = { ...explanation, holds: [...(pod?.holds ?? []), ...explanation.holds] }
+      const whole = { ...explanation, holds: [...(pod?.blockers ?? []), ...explanation.holds] }
       print(readString(input, 'output'), addAliases(whole), () => formatExplanation(whole, Date.now()))
     } catch (error) {
       throw toCliError(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)

@@ -210,15 +210,15 @@ function printObjects(objects: readonly KubeObject[], format: string): void {
   process.stdout.write(text)
 }
 
-function toInstallError(error: unknown, doing: string): CliError {
+function toInstallError(error: unknown, action: string): CliError {
   if (error instanceof ForeignObjectError)
-    return new CliError(`${doing}: ${error.message}`, exitCodes.failed, error.hint)
+    return new CliError(`${action}: ${error.message}`, exitCodes.failed, error.hint)
   const conflicts = error instanceof StatusError && error.reason === 'Conflict'
   if (conflicts)
     return new CliError(
-      `${doing}: ${error.message}`,
+      `${action}: ${error.message}`,
       exitCodes.failed,
       'Set the field with --set, so that upgrades keep it, or overwrite it with --force-conflicts.',
     )
-  return toCliError(error, doing)
+  return toCliError(error, action)
 }

@@ -51,8 +51,8 @@ export const command: Command = {
         const pods = format === 'wide' ? await countPods(host.client) : undefined
         print(format, items.map(summarizeCluster), () => formatClusterTable(items, pods))
       }
-      const silence = items.length === 0 ? undefined : await checkManagerLease(host.client)
-      if (silence !== undefined) printMessage(silence)
+      const managerWarning = items.length === 0 ? undefined : await checkManagerLease(host.client)
+      if (managerWarning !== undefined) printMessage(managerWarning)
     } catch (error) {
       throw toCliError(error, 'cannot list virtual clusters')
     }

@@ -72,7 +72,7 @@ export const command: Command = {
   async run(input) {
     const name = input.words[0]!
     const ttl = readSeconds(input, 'ttl') ?? 86_400
-    const asked = parseAddOns(readString(input, 'add-ons'))
+    const requested = parseAddOns(readString(input, 'add-ons'))
     await using host = await openHost(input)
     const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
     const mixed = cluster.spec.nodes === 'mixed'
@@ -93,16 +93,16 @@ export const command: Command = {
       const tenant = await openTenant(host, cluster, cleanup)
       cleanup.defer(() => tenant.close())
       const known = await ignoreNotFound(tenant.get(resources.configmaps, KUBEADM_CONFIG, { namespace: 'kube-system' }))
-      const requested = readString(input, 'pod-cidr')
-      const pods = (known && (await configuredPodCidr(known))) ?? requested ?? DEFAULT_POD_CIDR
-      if (requested !== undefined && requested !== pods)
+      const podCidr = readString(input, 'pod-cidr')
+      const pods = (known && (await configuredPodCidr(known))) ?? podCidr ?? DEFAULT_POD_CIDR
+      if (podCidr !== undefined && podCidr !== pods)
         printMessage(`warning: --pod-cidr has no effect: an earlier token set the pod CIDR to ${pods}`)
       // With mixed nodes, the host allocates the cluster IPs.
       const network = mixed
         ? { services: await readServiceCidrs(tenant), dns: undefined }
         : { services: DEFAULT_SERVICE_CIDR, dns: DEFAULT_SERVICE_CIDR.replace(/\d+\/\d+$/, '10') }
       const facts = { name, server, ca: ca!, version: cluster.status!.version!, pods, mixed, ...network }
-      await installAddOns(tenant, facts, { ...(asked && { asked }), isNew: known === undefined, report: printMessage })
+      await installAddOns(tenant, facts, { ...(requested && { requested }), isNew: known === undefined, report: printMessage })
       await ensureJoinObjects(tenant, { ...facts, dns: facts.dns ?? (await readDnsClusterIp(tenant)) })
       const image = readString(input, 'tunnel')
       if (image !== undefined) await addTunnel(tenant, image, facts)
@@ -142,9 +142,9 @@ async function readDnsClusterIp(tenant: Client): Promise<string | undefined> {
 /** @throws CliError for an unknown add-on */
 function parseAddOns(given: string | undefined): readonly string[] | undefined {
   if (given === undefined) return undefined
-  const asked = given === 'none' ? [] : given.split(',').map((name) => name.trim())
-  const wrong = asked.find((name) => !names.includes(name))
-  if (wrong === undefined) return asked
+  const requested = given === 'none' ? [] : given.split(',').map((name) => name.trim())
+  const wrong = requested.find((name) => !names.includes(name))
+  if (wrong === undefined) return requested
   throw new CliError(`--add-ons: unknown add-on "${wrong}"; choose from ${names.join(', ')}, or none`, exitCodes.usage)
 }
 

@@ -43,9 +43,9 @@ export const command: Command = {
         'Name one with --kubeconfig.',
       )
     })
-    const over = new AbortController()
+    const stopping = new AbortController()
     const server = new Streams(connection)
-    const kept = runNodeTunnel(
+    const running = runNodeTunnel(
       {
         server,
         node: readString(input, 'node') ?? process.env['NODE_NAME'] ?? hostname(),
@@ -54,11 +54,11 @@ export const command: Command = {
         random: Math.random,
         log: createStderrLog('info'),
       },
-      over.signal,
+      stopping.signal,
     )
     await ended
-    over.abort(new Error('the tunnel is stopping'))
-    await kept
+    stopping.abort(new Error('the tunnel is stopping'))
+    await running
     server.close()
     return exitCodes.ok
   },

@@ -35,23 +35,23 @@ export const command: Command = {
 
   async run(input) {
     const nodes = readInteger(input, 'nodes', 1, 10_000) ?? 3
-    const ending = new AbortController()
-    void waitForSignal().then(() => ending.abort())
+    const stopping = new AbortController()
+    void waitForSignal().then(() => stopping.abort())
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     // After losing the Lease, try to acquire it again: the cluster may have been recreated.
-    while (!ending.signal.aborted) await simulate(host, nodes, ending.signal)
+    while (!stopping.signal.aborted) await simulate(host, nodes, stopping.signal)
     return exitCodes.ok
   },
 }
 
 /** Simulates the nodes until the signal is aborted or the Lease is lost. */
 async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Promise<void> {
-  const there = await host.client.list(resources.nodes).catch((error: unknown) => {
+  const existing = await host.client.list(resources.nodes).catch((error: unknown) => {
     throw toCliError(error, `cannot join nodes to ${host.label}`)
   })
   const log = createStderrLog('info')
-  const over = Promise.withResolvers<void>()
-  signal.addEventListener('abort', () => over.resolve(), { once: true })
+  const stopped = Promise.withResolvers<void>()
+  signal.addEventListener('abort', () => stopped.resolve(), { once: true })
   const elector = new LeaderElector({
     host: host.client,
     clock: systemClock,
@@ -62,7 +62,7 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
     onReturn: async () => {},
     onLost(reason) {
       log.warn(reason)
-      over.resolve()
+      stopped.resolve()
     },
   })
   try {
@@ -75,9 +75,9 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
   }
   const engine = new ControllerEngine({ log })
   const client = new FencedClient(host.client, elector)
-  const running = engine.add({ id: 'nodes', client }, joiningNodes(nodes, there.items))
+  const running = engine.add({ id: 'nodes', client }, joiningNodes(nodes, existing.items))
   process.stdout.write(`${nodes} simulated nodes are joining ${host.label}\n`)
-  await over.promise
+  await stopped.promise
   running.stop()
   await engine.close()
   await elector.release()

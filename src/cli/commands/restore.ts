@@ -49,8 +49,8 @@ export const command: Command = {
     })
     const wanted = selectBackups(found, names, readString(input, 'as'))
     await using host = await openHost(input)
-    const silence = await checkManagerLease(host.client)
-    if (silence !== undefined) printMessage(silence)
+    const managerWarning = await checkManagerLease(host.client)
+    if (managerWarning !== undefined) printMessage(managerWarning)
     for (const one of wanted) await restore(host, input, { ...one, file: spool.path, alone: found.length === 1 })
     return exitCodes.ok
   },
@@ -122,19 +122,19 @@ async function restore(
   const name = readString(input, 'as') ?? from.name
   const namespace = readString(input, 'namespace') ?? from.namespace
   const copy = name !== from.name || namespace !== from.namespace
-  const patience = readSeconds(input, 'timeout') ?? 120
+  const timeoutSeconds = readSeconds(input, 'timeout') ?? 120
   const own = createTicket('restore')
   let target: Target | undefined
   try {
-    target = await prepare(host, { name, namespace, copy, head, own, timeoutSeconds: patience })
-    await using way = await connectToBackupServer(host, target.object, own, patience)
+    target = await prepare(host, { name, namespace, copy, head, own, timeoutSeconds })
+    await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds)
     const bytes = alone ? createReadStream(file) : compressBackup(readBackupLines(file, index))
-    await way.put(bytes, input.options['new-volumes'] === true)
+    await server.put(bytes, input.options['new-volumes'] === true)
   } catch (error) {
     await target?.undo().catch(() => undefined)
     throw toCliError(error, `cannot restore virtual cluster "${name}"`)
   }
-  const now = await waitUntilRestored(host, namespace, name, own, patience)
+  const now = await waitUntilRestored(host, namespace, name, own, timeoutSeconds)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
   printMessage(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects} objects`) // prettier-ignore
   if (target.created && !copy && claims > 0 && input.options['new-volumes'] !== true)
@@ -161,15 +161,15 @@ interface RestoreRequest {
 }
 
 /** Returns the VirtualCluster to restore into. A missing one is created, annotated to wait for its data. */
-async function prepare(host: OpenHost, asked: RestoreRequest): Promise<Target> {
-  const { name, namespace, copy, own } = asked
+async function prepare(host: OpenHost, request: RestoreRequest): Promise<Target> {
+  const { name, namespace, copy, own } = request
   const where = { namespace }
   const find = () => host.client.get<VirtualCluster>(resources.virtualclusters, name, where)
-  const there = await find().catch((error: unknown) => {
+  const existing = await find().catch((error: unknown) => {
     if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
   })
-  if (there === undefined) {
-    await createOnHost(host, buildVirtualCluster(asked), asked.timeoutSeconds)
+  if (existing === undefined) {
+    await createOnHost(host, buildVirtualCluster(request), request.timeoutSeconds)
     const object = await find()
     const preconditions = { uid: object.metadata.uid! }
     return {
@@ -179,13 +179,13 @@ async function prepare(host: OpenHost, asked: RestoreRequest): Promise<Target> {
     }
   }
   // A copy may reuse only an object that an earlier attempt left waiting for its data.
-  if (copy && there.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') !== true)
+  if (copy && existing.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') !== true)
     throw new CliError(
       `virtual cluster "${name}" already exists in namespace "${namespace}"`,
       exitCodes.failed,
       'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.',
     )
-  return { object: there, created: false, undo: () => cancelTransfer(host, there, own) }
+  return { object: existing, created: false, undo: () => cancelTransfer(host, existing, own) }
 }
 
 /** A copy drops the labels, annotations and `spec.expose`, so that tools and routes of the original ignore it. */
@@ -224,12 +224,12 @@ function waitUntilRestored(
   namespace: string,
   name: string,
   own: Ticket,
-  patience: number,
+  timeoutSeconds: number,
 ): Promise<VirtualCluster> {
   return waitFor(host, {
     namespace,
     name,
-    seconds: patience,
+    seconds: timeoutSeconds,
     subject: `virtual cluster "${name}"`,
     done(now) {
       const { phase, conditions = [] } = now?.status ?? {}

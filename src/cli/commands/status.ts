@@ -57,8 +57,8 @@ export const command: Command = {
               ),
         ].join('\n'),
       )
-      const silence = await checkManagerLease(host.client)
-      if (silence !== undefined) printMessage(silence)
+      const managerWarning = await checkManagerLease(host.client)
+      if (managerWarning !== undefined) printMessage(managerWarning)
       return 0
     } catch (error) {
       throw toCliError(error, `cannot show virtual cluster "${name}"`)

@@ -127,7 +127,7 @@ export async function readCurrentContext(file: string): Promise<{ name: string |
  * Adds the current context of a kubeconfig text to the user's file, under a name, and makes it the current one. Its
  * cluster and user get the same name. The file is replaced at once, with mode 0600, under kubectl's lock.
  *
- * @param leads absent for a cluster that is not a virtual cluster
+ * @param destination absent for a cluster that is not a virtual cluster
  * @returns the context that was replaced, if any
  * @throws ContextTakenError, KubeconfigError when either cannot be read, or another program holds the lock
  */
@@ -135,7 +135,7 @@ export async function addContext(
   file: string,
   name: string,
   kubeconfig: string,
-  leads?: ContextTarget,
+  destination?: ContextTarget,
 ): Promise<Found | undefined> {
   const added = parseKubeconfig(kubeconfig)
   if (added.exec !== undefined) throw new KubeconfigError(`${added.exec.label} cannot be merged into another file`)
@@ -145,11 +145,11 @@ export async function addContext(
     before = findOwnContext(config, name)
     const known = before !== undefined || isSameCluster(config, fresh, name)
     // A recreated cluster has the same name but new keys.
-    const same = leads === undefined && readCaName(config, name) === `${name}-ca`
+    const same = destination === undefined && readCaName(config, name) === `${name}-ca`
     if (!known && !same && isNameInUse(config, name)) throw new ContextTakenError(file, name)
     const current = config['current-context']
     const previous = current === name ? before?.mark?.previous : current
-    const mark: Mark = { ...leads, ...(previous && { previous }) }
+    const mark: Mark = { ...destination, ...(previous && { previous }) }
     const context = {
       ...findFields(fresh.contexts, name, 'context'),
       extensions: [{ name: EXTENSION_NAME, extension: mark }],
@@ -174,8 +174,8 @@ export async function addContext(
  * @returns whether the context was removed
  */
 export async function removeContext(file: string, name: string, server?: string): Promise<boolean> {
-  const there = await readOwnContext(file, name)
-  if (there === undefined || (server !== undefined && there.server !== server)) return false
+  const existing = await readOwnContext(file, name)
+  if (existing === undefined || (server !== undefined && existing.server !== server)) return false
   let removed = false
   await updateKubeconfig(file, (config) => {
     const last = findOwnContext(config, name)

@@ -10,7 +10,7 @@ export interface HeldContext {
   readonly kubeconfig: string
   /** The server in the kubeconfig. Its port identifies this process. */
   readonly server: string
-  readonly leads: ContextTarget
+  readonly destination: ContextTarget
 }
 
 /**
@@ -20,11 +20,11 @@ export interface HeldContext {
  */
 export async function holdContext(
   file: string,
-  { name, kubeconfig, server, leads }: HeldContext,
+  { name, kubeconfig, server, destination }: HeldContext,
   ready: () => void,
   ended: Promise<unknown>,
 ): Promise<'ended' | 'taken'> {
-  await addContext(file, name, kubeconfig, leads)
+  await addContext(file, name, kubeconfig, destination)
   const taken = Promise.withResolvers<'taken'>()
   const check = (): void =>
     void readOwnContext(file, name).then(

@@ -46,21 +46,21 @@ export interface ForwardedContext {
   readonly context: string
   readonly kubeconfig: string
   readonly server: string
-  readonly leads: ContextTarget
+  readonly destination: ContextTarget
 }
 
 /** Keeps a context for the port-forward until this process is stopped or the virtual cluster is deleted. */
 export async function keepContext(
   host: OpenHost,
   cluster: VirtualCluster,
-  { file, context, kubeconfig, server, leads }: ForwardedContext,
+  { file, context, kubeconfig, server, destination }: ForwardedContext,
 ): Promise<void> {
   const ended = waitForSignal()
   const ready = (): void => {
     printMessage(`context "${context}" added to ${file} and set as current until this command exits`)
     announceReady('connected')
   }
-  const held = { name: context, kubeconfig, server, leads }
+  const held = { name: context, kubeconfig, server, destination }
   const how = await holdContext(file, held, ready, Promise.race([ended, waitUntilDeleted(host.client, cluster)]))
   printMessage(
     how === 'taken'

@@ -81,20 +81,20 @@ suite('chooseRoute', () => {
 
   test('connects directly to an endpoint that responds', async (t) => {
     const server = await serve(t, { ips: ['127.0.0.1'] })
-    assert.equal(await chooseRoute(host.client, vc, { server, ca }, outside), 'straight')
+    assert.equal(await chooseRoute(host.client, vc, { server, ca }, outside), 'direct')
   })
 
   test('routes a Service name through that Service, even if it is not named after the virtual cluster', async () => {
     const server = 'https://team-a-api.tenantry.svc:443'
-    const way = await chooseRoute(host.client, vc, { server, ca }, outside)
-    assert.deepEqual(way, { namespace: 'tenantry', name: 'team-a-api' })
+    const route = await chooseRoute(host.client, vc, { server, ca }, outside)
+    assert.deepEqual(route, { namespace: 'tenantry', name: 'team-a-api' })
   })
 
   test('falls back from an unreachable address to the Service, if it has endpoints', async (t) => {
     // Another server listens at that address.
     const server = await serve(t, { dns: ['other'] })
     const connection = { server, ca: createCa({ commonName: 'own', now }).certificate }
-    assert.equal(await chooseRoute(host.client, vc, connection, outside), 'nowhere')
+    assert.equal(await chooseRoute(host.client, vc, connection, outside), 'unreachable')
     await slice('team-a', '10.0.0.7')
     assert.deepEqual(await chooseRoute(host.client, vc, connection, outside), { namespace: 'tenantry', name: 'team-a' })
   })
@@ -108,15 +108,15 @@ suite('chooseRoute', () => {
     const server = await serve(t, { dns: ['beside.tenantry.svc'] }, outer)
     const own = { server: 'https://beside.tenantry.svc:443', ca }
     const service = { namespace: 'tenantry', name: 'beside' }
-    assert.deepEqual(await resolveConnection(host.client, vc, own), { way: service, connection: own })
+    assert.deepEqual(await resolveConnection(host.client, vc, own), { route: service, connection: own })
     await slice('beside', outer!, Number(new URL(server).port))
     assert.deepEqual(await resolveConnection(host.client, vc, own), {
-      way: 'straight',
+      route: 'direct',
       connection: { server, ca, tlsServerName: 'beside.tenantry.svc' },
     })
     // Another server responds at that address.
     const other = { ...own, ca: createCa({ commonName: 'own', now }).certificate }
-    assert.deepEqual(await resolveConnection(host.client, vc, other), { way: service, connection: other })
+    assert.deepEqual(await resolveConnection(host.client, vc, other), { route: service, connection: other })
   })
 
   test('finds the manager pod with the endpoint address in any namespace', async () => {

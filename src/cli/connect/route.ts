@@ -28,16 +28,16 @@ export async function chooseRoute(
   { metadata: { namespace = '', name = '' } }: VirtualCluster,
   connection: Connection,
   env: NodeJS.ProcessEnv = process.env,
-): Promise<'straight' | 'nowhere' | Service> {
+): Promise<'direct' | 'unreachable' | Service> {
   const service = parseServiceUrl(connection.server)
   // A Service name resolves only inside the host, and a lookup would disclose it to outside resolvers.
   if (service !== undefined && !env['KUBERNETES_SERVICE_HOST']) return service
-  if ((await probeEndpoint(connection)) === 'yes') return 'straight'
+  if ((await probeEndpoint(connection)) === 'yes') return 'direct'
   if (service !== undefined) return service
   const own = { namespace, name }
   // A user who may not list EndpointSlices cannot port-forward to them.
   const slices = await listEndpointSlices(host, own).catch(() => [])
-  return slices.length > 0 ? own : 'nowhere'
+  return slices.length > 0 ? own : 'unreachable'
 }
 
 /** Returns the route and its connection. A manager outside the cluster is reached at the endpoints of its Service. */
@@ -45,12 +45,12 @@ export async function resolveConnection(
   host: Client,
   cluster: VirtualCluster,
   own: Connection,
-): Promise<{ readonly way: Awaited<ReturnType<typeof chooseRoute>>; readonly connection: Connection }> {
-  const way = await chooseRoute(host, cluster, own)
-  if (typeof way === 'string') return { way, connection: own }
-  const inPod = await findBackingPod(host, way).then(Boolean, () => false)
-  const direct = inPod ? undefined : await findDirectEndpoint(host, way, own)
-  return direct === undefined ? { way, connection: own } : { way: 'straight', connection: direct }
+): Promise<{ readonly route: Awaited<ReturnType<typeof chooseRoute>>; readonly connection: Connection }> {
+  const route = await chooseRoute(host, cluster, own)
+  if (typeof route === 'string') return { route, connection: own }
+  const inPod = await findBackingPod(host, route).then(Boolean, () => false)
+  const direct = inPod ? undefined : await findDirectEndpoint(host, route, own)
+  return direct === undefined ? { route, connection: own } : { route: 'direct', connection: direct }
 }
 
 /** Returns a connection to an endpoint of the Service, if the virtual cluster responds there. */
@@ -60,8 +60,8 @@ async function findDirectEndpoint(host: Client, service: Service, own: Connectio
   for (const { endpoints, ports } of await listEndpointSlices(host, service).catch(() => []))
     for (const address of (endpoints ?? []).flatMap(({ addresses }) => addresses)) {
       const server = `https://${isIP(address) === 6 ? `[${address}]` : address}:${ports?.[0]?.port ?? 443}`
-      const there = { ...own, server, tlsServerName }
-      if ((await probeEndpoint(there)) === 'yes') return there
+      const candidate = { ...own, server, tlsServerName }
+      if ((await probeEndpoint(candidate)) === 'yes') return candidate
     }
   return undefined
 }

@@ -15,8 +15,8 @@ export async function openTenant(
   cleanup: AsyncDisposableStack,
 ): Promise<Client> {
   const own = parseKubeconfig(await readAdminKubeconfig(host, cluster))
-  const { way, connection } = await resolveConnection(host.client, cluster, own)
-  if (way === 'nowhere') throw new Error('the virtual cluster is unreachable from this machine')
-  if (way === 'straight') return new HttpsClient(connection)
-  return new HttpsClient(cleanup.use(await openPortForward(host, way, own, undefined)).connection)
+  const { route, connection } = await resolveConnection(host.client, cluster, own)
+  if (route === 'unreachable') throw new Error('the virtual cluster is unreachable from this machine')
+  if (route === 'direct') return new HttpsClient(connection)
+  return new HttpsClient(cleanup.use(await openPortForward(host, route, own, undefined)).connection)
 }

@@ -29,7 +29,7 @@ export interface WorkloadState {
   readonly name: string
   readonly count: number
   /** Why pods are missing. */
-  readonly holds: readonly string[]
+  readonly blockers: readonly string[]
 }
 
 /** @throws CliError when the workload has no pod */
@@ -54,10 +54,10 @@ export async function selectPod(
   const warnings = items
     .filter(({ involvedObject }) => owners.has(involvedObject.uid))
     .toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
-  const holds = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
+  const blockers = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
   const pod = found.find((one) => !isHealthy(one)) ?? found[0]
-  if (pod !== undefined) return { name: pod.metadata.name!, count: found.length, holds }
-  const why = holds[0] ?? (warnings.at(-1)?.['message'] as string | undefined)
+  if (pod !== undefined) return { name: pod.metadata.name!, count: found.length, blockers }
+  const why = blockers[0] ?? (warnings.at(-1)?.['message'] as string | undefined)
   throw new CliError(`${workload.kind} "${name}" has no pods${why === undefined ? '' : `: ${why}`}`)
 }
 

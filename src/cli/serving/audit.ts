@@ -47,7 +47,7 @@ export async function readAuditFlags(
       exitCodes.usage,
       'Set both flags.',
     )
-  const [{ readAuditPolicy, unknownIn, AuditPolicyError }, { AuditLog }, { printMessage: say }] = await Promise.all([
+  const [{ readAuditPolicy, unknownIn, AuditPolicyError }, { AuditLog }, { printMessage }] = await Promise.all([
     import('../../apiserver/audit/policy.ts'),
     import('../../apiserver/audit/log.ts'),
     import('../output.ts'),
@@ -58,7 +58,7 @@ export async function readAuditFlags(
   try {
     const policy = readAuditPolicy(readFileSync(file))
     const unknown = unknownIn(policy)
-    if (unknown.length > 0) say(`${file}: ignoring unknown fields: ${unknown.join(', ')}`)
+    if (unknown.length > 0) printMessage(`${file}: ignoring unknown fields: ${unknown.join(', ')}`)
     const output = new AuditLog({
       path,
       ...(maxSize !== undefined && { maxSize }),

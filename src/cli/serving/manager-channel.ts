@@ -30,7 +30,7 @@ export function disconnectFromManager(): void {
 /** Matches requests on the IPC channel with their responses. */
 class Channel {
   #last = 0
-  readonly #waiting = new Map<number, (answer: ManagerResponse) => void>()
+  readonly #waiting = new Map<number, (response: ManagerResponse) => void>()
   /** Handlers for messages that the manager initiates. */
   onChange: ((changes: Changes) => void) | undefined
   onSave: ((about: BackupMetadata) => AsyncIterable<Buffer>) | undefined
@@ -41,8 +41,8 @@ class Channel {
       if ('grant' in pushed) return
       if ('changes' in pushed) return this.onChange?.(pushed.changes)
       if ('save' in pushed) return void this.#save(pushed.save.id, pushed.save.about).catch(() => undefined)
-      const { id, ...answer } = message as ManagerResponse & { readonly id: number }
-      this.#waiting.get(id)?.(answer)
+      const { id, ...response } = message as ManagerResponse & { readonly id: number }
+      this.#waiting.get(id)?.(response)
       this.#waiting.delete(id)
     })
   }
@@ -58,19 +58,19 @@ class Channel {
     }
   }
 
-  request(question: ChildRequest): Promise<ManagerResponse> {
-    return this.startRequest(question).answer
+  request(request: ChildRequest): Promise<ManagerResponse> {
+    return this.startRequest(request).response
   }
 
   /** Like `request`, but also returns the id, for later messages that refer to this request. */
-  startRequest(question: ChildRequest): { readonly id: number; readonly answer: Promise<ManagerResponse> } {
+  startRequest(request: ChildRequest): { readonly id: number; readonly response: Promise<ManagerResponse> } {
     if (process.send === undefined || !process.connected) {
       throw errors.serviceUnavailable('the manager is not connected')
     }
     const id = ++this.#last
-    const answer = new Promise<ManagerResponse>((resolve) => this.#waiting.set(id, resolve))
-    process.send({ id, ...question })
-    return { id, answer }
+    const response = new Promise<ManagerResponse>((resolve) => this.#waiting.set(id, resolve))
+    process.send({ id, ...request })
+    return { id, response }
   }
 }
 
@@ -114,9 +114,9 @@ export function connectToManager(): {
     logs: async (pod, query, _node, signal) => forwardLog(await passage(pod, `log?${formatLogQuery(query)}`), signal),
     vacant: async (address) => mayBeSimulated(address) && (await channel.request({ vacant: address })).vacant === true,
     serviceHost: {
-      async ask(asked) {
-        const { id, answer } = channel.startRequest({ ask: asked })
-        const { given, error, status } = await answer
+      async ask(wanted) {
+        const { id, response } = channel.startRequest({ ask: wanted })
+        const { given, error, status } = await response
         if (status !== undefined) throw new StatusError(status)
         if (given === undefined) throw errors.serviceUnavailable(error ?? 'the manager does not allocate cluster IPs')
         return {

@@ -98,21 +98,21 @@ function createTokenGuard(token: string): Guard {
 
 /** Allows the users who may get /metrics on the host's API server. */
 function createReviewGuard(host: Client, clock: Pick<Clock, 'steady'>): Guard {
-  const answered = new Map<string, { readonly until: number; readonly answer: ReturnType<Guard> }>()
+  const decisions = new Map<string, { readonly until: number; readonly decision: ReturnType<Guard> }>()
   let inFlight = 0
   return async (token) => {
     if (token === '') return [401, 'a bearer token of the host cluster is required']
     const id = digest(token).toString('base64')
-    const before = answered.get(id)
-    if (before !== undefined && before.until > clock.steady()) return before.answer
+    const before = decisions.get(id)
+    if (before !== undefined && before.until > clock.steady()) return before.decision
     if (inFlight >= MAX_CONCURRENT_REVIEWS) return [429, 'too many token reviews in progress']
     inFlight++
-    const answer = review(host, token).finally(() => inFlight--)
-    answered.delete(id)
-    for (const oldest of answered.keys()) if (answered.size >= MAX_CACHED_TOKENS) answered.delete(oldest)
-    answered.set(id, { until: clock.steady() + REVIEW_TTL_MS, answer })
-    answer.catch(() => answered.delete(id))
-    return answer
+    const decision = review(host, token).finally(() => inFlight--)
+    decisions.delete(id)
+    for (const oldest of decisions.keys()) if (decisions.size >= MAX_CACHED_TOKENS) decisions.delete(oldest)
+    decisions.set(id, { until: clock.steady() + REVIEW_TTL_MS, decision })
+    decision.catch(() => decisions.delete(id))
+    return decision
   }
 }
 

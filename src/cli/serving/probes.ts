@@ -62,7 +62,7 @@ function end(response: ServerResponse, code: number, text: string): void {
 /** Caches the results of checks and shares them between requests. */
 class ResultCache {
   readonly #steady: () => number
-  readonly #known = new Map<Check, { readonly at: number; readonly answer: Promise<string | undefined> }>()
+  readonly #known = new Map<Check, { readonly at: number; readonly result: Promise<string | undefined> }>()
   readonly #running = new Set<Check>()
 
   constructor(steady: () => number) {
@@ -72,15 +72,15 @@ class ResultCache {
   get(check: Check): Promise<string | undefined> {
     const known = this.#known.get(check)
     if (known !== undefined && (this.#running.has(check) || this.#steady() - known.at < RESULT_TTL_MS))
-      return known.answer
+      return known.result
     this.#running.add(check)
-    const asked = Promise.resolve()
+    const running = Promise.resolve()
       .then(() => check.problem())
       .catch((error: unknown) => (error instanceof Error ? error.message : String(error)))
       .finally(() => this.#running.delete(check))
-    const answer = Promise.race([asked, reportTimeout()])
-    this.#known.set(check, { at: this.#steady(), answer })
-    return answer
+    const result = Promise.race([running, reportTimeout()])
+    this.#known.set(check, { at: this.#steady(), result })
+    return result
   }
 }
 

@@ -38,8 +38,8 @@ export async function warmUp(): Promise<string[]> {
       const socket = connect({ ...cluster.endpoint, ca: ca.certificate, cert: admin.certificate, key: admin.key })
       try {
         socket.write(`GET ${path} HTTP/1.1\r\nhost: ${NAME}\r\n\r\n`)
-        const [answer] = (await once(socket, 'data')) as [Buffer]
-        lines.push(answer.toString('latin1', 0, answer.indexOf('\r')))
+        const [response] = (await once(socket, 'data')) as [Buffer]
+        lines.push(response.toString('latin1', 0, response.indexOf('\r')))
       } finally {
         socket.destroy()
       }

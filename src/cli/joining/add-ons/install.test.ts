@@ -55,7 +55,7 @@ test('installAddOns installs all add-ons for the first token, and later only upd
 
 test('installAddOns installs only the requested add-ons and leaves those of other owners alone', async () => {
   await using one = await cluster()
-  await bring(one, { isNew: true, asked: ['dns'] })
+  await bring(one, { isNew: true, requested: ['dns'] })
   assert.ok(await find(one, resources.deployments, 'coredns'))
   assert.equal(await find(one, resources.daemonsets, 'kube-proxy'), undefined)
 
@@ -87,7 +87,7 @@ test('installAddOns keeps and reports changes by the tenant', async () => {
   assert.deepEqual(more, [])
   assert.equal(imageOf(await find(one, resources.deployments, 'coredns')), image)
 
-  assert.deepEqual(await bring(one, { asked: ['dns'] }), [])
+  assert.deepEqual(await bring(one, { requested: ['dns'] }), [])
   assert.match(imageOf(await find(one, resources.deployments, 'coredns')), /^registry\.k8s\.io/)
   assert.deepEqual((await find(one, resources.configmaps, 'coredns'))?.['data'], { Corefile: '.:53 {\n}\n' })
 })

@@ -14,8 +14,8 @@ const MANAGED_BY = 'app.kubernetes.io/managed-by'
 
 export interface InstallAddOnsOptions {
   /** The add-ons to install, overwriting changes to their workloads. @default the add-ons that are already installed */
-  readonly asked?: readonly string[]
-  /** Whether this is the first token. All add-ons are then installed, unless `asked` is set. */
+  readonly requested?: readonly string[]
+  /** Whether this is the first token. All add-ons are then installed, unless `requested` is set. */
   readonly isNew: boolean
   /** Reports an add-on that was not updated. */
   report(text: string): void
@@ -24,19 +24,19 @@ export interface InstallAddOnsOptions {
 export async function installAddOns(
   tenant: Client,
   facts: AddOnFacts,
-  { asked, isNew, report: tell }: InstallAddOnsOptions,
+  { requested, isNew, report }: InstallAddOnsOptions,
 ): Promise<void> {
   for (const addOn of ADD_ONS) {
     const objects = addOn.objects(facts)
     const program = objects.at(-1)!
-    const there = await find(tenant, program)
-    const isOurs = there?.metadata.labels?.[MANAGED_BY] === 'tenantry'
-    const isAsked = asked?.includes(addOn.name) === true
-    if (!isAsked && !isOurs && (there !== undefined || !isNew || asked !== undefined)) continue
+    const existing = await find(tenant, program)
+    const isOurs = existing?.metadata.labels?.[MANAGED_BY] === 'tenantry'
+    const isRequested = requested?.includes(addOn.name) === true
+    if (!isRequested && !isOurs && (existing !== undefined || !isNew || requested !== undefined)) continue
     for (const one of objects) {
-      const kept = await apply(tenant, one, there, isAsked)
+      const kept = await apply(tenant, one, existing, isRequested)
       if (kept !== undefined)
-        tell(`add-on ${addOn.name} was not updated, because it was modified; "--add-ons ${addOn.name}" overwrites the changes: ${kept}`) // prettier-ignore
+        report(`add-on ${addOn.name} was not updated, because it was modified; "--add-ons ${addOn.name}" overwrites the changes: ${kept}`) // prettier-ignore
     }
   }
 }
