@@ -48,7 +48,12 @@ export function programs(root: string, outdir = 'dist'): BuildOptions[] {
     {
       ...own,
       // The entry points: the library, the CLI and the worker threads.
-      entryPoints: ['src/index.ts', 'src/cli/main.ts', 'src/library/local-syncer.ts', ...globSync('src/**/worker.ts', { cwd: root }).sort()],
+      entryPoints: [
+        'src/index.ts',
+        'src/cli/main.ts',
+        'src/library/local-syncer.ts',
+        ...globSync('src/**/worker.ts', { cwd: root }).sort(),
+      ],
       splitting: true,
       format: 'esm',
     },

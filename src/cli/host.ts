@@ -49,7 +49,10 @@ async function findCurrentCluster({ kubeconfig }: ContextSource): Promise<string
 export async function openCluster(input: Input): Promise<OpenHost> {
   const kubeconfig = readString(input, 'kubeconfig')
   const context = readString(input, 'context')
-  return open({ ...chooseKubeconfig(kubeconfig, context), hint: 'Name a cluster with --kubeconfig FILE or --context NAME.' }, input)
+  return open(
+    { ...chooseKubeconfig(kubeconfig, context), hint: 'Name a cluster with --kubeconfig FILE or --context NAME.' },
+    input,
+  )
 }
 
 interface Choice {
@@ -134,20 +137,22 @@ async function find({ source: named, kubeconfig, context, hint }: Choice): Promi
     env: { ...process.env, KUBECONFIG: contextSource.kubeconfig },
     ...(contextSource.context !== undefined && { context: contextSource.context }),
   })
-  const where = contextSource.context === undefined ? contextSource.kubeconfig : `${contextSource.kubeconfig}, context ${contextSource.context}`
+  const where =
+    contextSource.context === undefined
+      ? contextSource.kubeconfig
+      : `${contextSource.kubeconfig}, context ${contextSource.context}`
   const source = `${where}; the current context belongs to virtual cluster ${mark.cluster}`
   return { connection: host.connection, contextSource, source, cluster: mark.cluster }
 }
 
-async function load(options: LoadOptions, hint = 'Start one with "tenantry up", or name one with --kubeconfig FILE.'): Promise<Context> {
+async function load(
+  options: LoadOptions,
+  hint = 'Start one with "tenantry up", or name one with --kubeconfig FILE.',
+): Promise<Context> {
   try {
     return await loadContext(options)
   } catch (error) {
-    throw new CliError(
-      `no host cluster: ${(error as Error).message}`,
-      exitCodes.unreachable,
-      hint,
-    )
+    throw new CliError(`no host cluster: ${(error as Error).message}`, exitCodes.unreachable, hint)
   }
 }
 

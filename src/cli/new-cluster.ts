@@ -59,7 +59,9 @@ async function createOnce({ client }: Host, object: VirtualCluster, again: boole
   } catch (error) {
     if (!again || !isReason(error, 'AlreadyExists')) throw error
     const existing = await client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
-    const matchesSpec = Object.entries(object.spec).every(([field, value]) => equalJson(existing.spec[field as 'engine'], value))
+    const matchesSpec = Object.entries(object.spec).every(([field, value]) =>
+      equalJson(existing.spec[field as 'engine'], value),
+    )
     const age = Date.now() - Date.parse(existing.metadata.creationTimestamp!)
     if (!matchesSpec || age > MAX_OWN_AGE_MS) throw error
   }

@@ -105,10 +105,7 @@ export interface WaitOptions<T> {
 const NOTICE_DELAY_MS = 3000
 
 /** Watches a virtual cluster until `done` returns a value. @throws CliError on timeout */
-export async function waitFor<T>(
-  host: Host,
-  { namespace, name, seconds, subject, done }: WaitOptions<T>,
-): Promise<T> {
+export async function waitFor<T>(host: Host, { namespace, name, seconds, subject, done }: WaitOptions<T>): Promise<T> {
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
   const why = (): string => describeState(informer.get(namespace, name))

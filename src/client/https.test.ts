@@ -159,8 +159,7 @@ test('HttpsClient detects a server that is not a Kubernetes API', async (t) => {
   const responses = ['<html><body>Please log in</body></html>', '{"message":"hello"}', '[]', 'null', '"text"', '']
   const { client } = await serve(t, (_, response) => response.end(responses.shift()))
   const patterns = [/"<html><body>Please log in/, /hello/, /"\[\]"/, /"null"/, /text/, /it returned nothing$/]
-  for (const message of patterns)
-    await assert.rejects(client.list(resources.nodes), { name: 'ForeignAnswer', message })
+  for (const message of patterns) await assert.rejects(client.list(resources.nodes), { name: 'ForeignAnswer', message })
 })
 
 test('HttpsClient retries after Retry-After, up to a limit', async (t) => {

@@ -2,7 +2,16 @@
  * The client that the library hands to tests. It adds what programs expect of a test cluster: a
  * default namespace, a default field manager, and informers that show the client's own writes.
  */
-import type { Client, DeleteQuery, Informer, InformerOptions, Patch, Resource, Where, WriteQuery } from '../client/contract.ts'
+import type {
+  Client,
+  DeleteQuery,
+  Informer,
+  InformerOptions,
+  Patch,
+  Resource,
+  Where,
+  WriteQuery,
+} from '../client/contract.ts'
 import { isUnavailable } from '../client/errors.ts'
 import type { ReflectorOptions } from '../client/informer/reflector.ts'
 import { ClientMiddleware } from '../client/middleware/base.ts'

@@ -66,7 +66,8 @@ export class ClustersProcess {
         guard?.()
         return this.#logged(server, call, this.request({ do: 'call', cluster, call: preferJson(call) }, signal))
       },
-      open: ({ signal, ...call }) => this.#logged(server, call, this.stream({ do: 'open', cluster, call: preferJson(call) }, signal)),
+      open: ({ signal, ...call }) =>
+        this.#logged(server, call, this.stream({ do: 'open', cluster, call: preferJson(call) }, signal)),
       close: () => Promise.resolve(),
     }
   }

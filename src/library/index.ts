@@ -62,7 +62,8 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
     let manager: Promise<Manager> | undefined
     const host: HostCluster = new HostCluster({
       ...createHandle(running, started, () => running.stop()),
-      manager: () => (manager ??= connectManager(running, { kubeconfig: started.kubeconfig, rules: options.rules, log })),
+      manager: () =>
+        (manager ??= connectManager(running, { kubeconfig: started.kubeconfig, rules: options.rules, log })),
       [virtual]: async ({ host: _, ...wanted }) => {
         const created = await running.request<Started>({ do: 'virtual', options: resolveCrdPaths(wanted) })
         // Closing the host closes its virtual clusters, so there is nothing left to fail.

@@ -42,7 +42,11 @@ export async function startLocalSyncer({ kubeconfig, rules = {}, log }: LocalSyn
   await syncer.start()
   return {
     add: (tenant) =>
-      syncer.add({ ...tenant, client: new ForeignClient(tenant.client as Client), placement: completePlacement(tenant) }),
+      syncer.add({
+        ...tenant,
+        client: new ForeignClient(tenant.client as Client),
+        placement: completePlacement(tenant),
+      }),
     remove: syncer.remove.bind(syncer),
     setWeight: syncer.setWeight.bind(syncer),
     scan: syncer.scan.bind(syncer),

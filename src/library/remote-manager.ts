@@ -81,6 +81,8 @@ async function loadLocalSyncer(options: LocalSyncerOptions): Promise<LocalSyncer
     throw new Error(
       `syncer.add runs a syncer in this process and needs Node 26, but this is Node ${process.versions.node}; upgrade Node, or use createVirtualCluster`,
     )
-  const module = (await import(ownFile(import.meta.url, 'library/local-syncer').href)) as typeof import('./local-syncer.ts')
+  const module = (await import(
+    ownFile(import.meta.url, 'library/local-syncer').href
+  )) as typeof import('./local-syncer.ts')
   return module.startLocalSyncer(options)
 }

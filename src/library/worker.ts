@@ -38,18 +38,15 @@ let last = 0
 let host: HostCluster | undefined
 
 /** The test's process may disconnect while a message is being written; without a callback, that error is fatal. */
-const sendMessage = (message: WorkerMessage): void => void (process.connected && process.send!(message, () => undefined))
+const sendMessage = (message: WorkerMessage): void =>
+  void (process.connected && process.send!(message, () => undefined))
 
 const forward = (level: keyof Log) => (msg: string, fields?: Record<string, unknown>) =>
   sendMessage({ log: level, msg, ...(fields !== undefined && { fields }) })
 const log: Log = { debug: forward('debug'), info: forward('info'), warn: forward('warn'), error: forward('error') }
 const warn = (warning: string): void => sendMessage({ warning })
 
-function serve(
-  connection: Connection,
-  kubeconfig: string,
-  close = (): Promise<void> => Promise.resolve(),
-): Started {
+function serve(connection: Connection, kubeconfig: string, close = (): Promise<void> => Promise.resolve()): Started {
   const cluster = ++last
   const { server: url, namespace } = connection
   served.set(cluster, { connection, transport: new Transport(connection), close })

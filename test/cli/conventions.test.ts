@@ -149,7 +149,10 @@ suite('on an embedded host', () => {
       assert.match(stderr, /It exists in namespace "dev"\. Select it with -n dev\./)
     }
     assert.ok(await exists('dev', 'mine'))
-    assert.match((await cli.run(`explain pod/a --cluster mine ${asAdmin}`)).stderr, /Select it with --cluster dev\/mine\./)
+    assert.match(
+      (await cli.run(`explain pod/a --cluster mine ${asAdmin}`)).stderr,
+      /Select it with --cluster dev\/mine\./,
+    )
     const { stderr } = await succeed(`create trial --dry-run=server ${asAdmin}`)
     assert.match(stderr, /using namespace "tenantry"; to use the namespace of the context, add -n dev/)
   })
@@ -256,7 +259,10 @@ suite('on an embedded host', () => {
     assert.ok(lstatSync(`${file}.link`).isSymbolicLink())
     assert.notEqual(readFileSync(file, 'utf8'), 'notes')
     assert.equal(readFileSync(`${file}.part`, 'utf8'), 'other notes')
-    assert.deepEqual(readdirSync(cli.home).filter((name) => name.endsWith('.part')), ['existing.part'])
+    assert.deepEqual(
+      readdirSync(cli.home).filter((name) => name.endsWith('.part')),
+      ['existing.part'],
+    )
   })
 
   test('backup of several megabytes and of many clusters leaks no listeners', async () => {

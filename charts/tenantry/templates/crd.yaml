@@ -178,7 +178,7 @@ spec:
                           pattern: ^[-._a-zA-Z0-9]+$
                 isolation:
                   type: object
-                  description: How the virtual cluster's pods are isolated on the host. A tenant may choose stricter settings for a pod, but never weaker ones.
+                  description: How the virtual cluster's pods are isolated on the host. A tenant may choose stricter settings for a pod, but never weaker ones. Cannot be set if nodes is own.
                   properties:
                     profile:
                       type: string
@@ -187,36 +187,36 @@ spec:
                         - sandboxed
                         - dedicated
                         - trusted
-                      description: 'The isolation profile. shared: pods share nodes with other tenants. sandboxed: pods use a RuntimeClass with its own kernel. dedicated: pods run on nodes reserved for this virtual cluster. trusted: pods may be privileged. The other fields override parts of the profile.'
+                      description: 'The isolation profile. shared: pods share nodes with other tenants. sandboxed: pods use a RuntimeClass with its own kernel. dedicated: pods run on nodes reserved for this virtual cluster. trusted: pods may be privileged. The other fields override parts of the profile. Defaults to the profile of the manager''s --isolation, shared unless set.'
                     podSecurity:
                       type: string
                       enum:
                         - privileged
                         - baseline
                         - restricted
-                      description: The Pod Security Standard that every pod must meet.
+                      description: The Pod Security Standard that every pod must meet. Defaults to baseline, or privileged for the profile trusted. podSecurity of the manager's --isolation changes this default.
                     runtimeClass:
                       type: string
-                      description: The RuntimeClass of pods that do not specify one.
+                      description: The RuntimeClass of pods that do not specify one. For the profile sandboxed, defaults to the manager's --sandbox-class.
                     runtimeClasses:
                       type: array
                       items:
                         type: string
-                      description: The RuntimeClasses that pods may specify.
+                      description: The RuntimeClasses that pods may specify in addition to runtimeClass. Defaults to the host rule runtimeClasses, or to none for the profile sandboxed.
                     nodeSelector:
                       type: object
                       additionalProperties:
                         type: string
-                      description: Labels of the host nodes that pods must run on.
+                      description: Labels of the host nodes that pods must run on. For the profile dedicated, defaults to tenantry.dev/virtual-cluster=NAMESPACE.NAME.
                     tolerations:
                       type: array
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                      description: Tolerations that are added to every pod.
+                      description: Tolerations that are added to every pod. For the profile dedicated, defaults to a toleration of the taint tenantry.dev/virtual-cluster=NAMESPACE.NAME.
                     networkPolicy:
                       type: object
-                      description: 'Network isolation with a NetworkPolicy on the host: the virtual cluster''s pods cannot reach other pods of the host cluster, and other tenants'' pods cannot reach them. Enabled by default for the profiles sandboxed and dedicated.'
+                      description: 'Network isolation with a NetworkPolicy on the host: the virtual cluster''s pods cannot reach other pods of the host cluster, and other tenants'' pods cannot reach them. Defaults to networkPolicy of the manager''s --isolation; without that, it is enabled for the profiles sandboxed and dedicated only.'
                       properties:
                         enabled:
                           type: boolean
@@ -235,7 +235,7 @@ spec:
                               type: array
                               items:
                                 type: string
-                              description: CIDRs within cidr that pods may not connect to. Defaults to private and link-local addresses.
+                              description: CIDRs within cidr that pods may not connect to. A list replaces the default, which is the private, shared (100.64.0.0/10), loopback and link-local ranges.
                         ingress:
                           type: array
                           maxItems: 100
@@ -266,11 +266,11 @@ spec:
                           enum:
                             - true
                             - false
-                      description: The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu.
+                      description: The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu. Replaces the whole quota of the manager's --isolation.
                     limits:
                       type: array
                       maxItems: 16
-                      description: Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange.
+                      description: Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange. Replaces the limits of the manager's --isolation.
                       items:
                         type: object
                         required:
@@ -336,7 +336,7 @@ spec:
                             description: The maximum ratio of limit to request for each resource.
                 expose:
                   type: object
-                  description: How the API server is exposed outside the host cluster. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
+                  description: How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
                   properties:
                     loadBalancer:
                       type: object
@@ -365,7 +365,7 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 65535
-                          description: The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.
+                          description: The port of the load balancer. Defaults to 443. Another port uses a second Service, NAME-lb.
                     nodePort:
                       type: object
                       description: Exposes the API server with a Service of type NodePort.

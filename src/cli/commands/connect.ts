@@ -164,7 +164,9 @@ async function overrideServer(own: Connection, server: string): Promise<Connecti
   // If an IP address does not respond yet, assume that the certificate does not cover it, unless it is 127.0.0.1.
   const host = hostOf(new URL(server))
   const unnamed = found === 'no' && isIP(host) !== 0 && host !== '127.0.0.1'
-  return found === 'other name' || unnamed ? { ...overridden, tlsServerName: own.tlsServerName ?? 'kubernetes' } : overridden
+  return found === 'other name' || unnamed
+    ? { ...overridden, tlsServerName: own.tlsServerName ?? 'kubernetes' }
+    : overridden
 }
 
 interface Forwarding extends ClusterAccess {

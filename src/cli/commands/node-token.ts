@@ -102,7 +102,11 @@ export const command: Command = {
         ? { services: await readServiceCidrs(tenant), dns: undefined }
         : { services: DEFAULT_SERVICE_CIDR, dns: DEFAULT_SERVICE_CIDR.replace(/\d+\/\d+$/, '10') }
       const facts = { name, server, ca: ca!, version: cluster.status!.version!, pods, mixed, ...network }
-      await installAddOns(tenant, facts, { ...(requested && { requested }), isNew: known === undefined, report: printMessage })
+      await installAddOns(tenant, facts, {
+        ...(requested && { requested }),
+        isNew: known === undefined,
+        report: printMessage,
+      })
       await ensureJoinObjects(tenant, { ...facts, dns: facts.dns ?? (await readDnsClusterIp(tenant)) })
       const image = readString(input, 'tunnel')
       if (image !== undefined) await addTunnel(tenant, image, facts)

@@ -20,7 +20,8 @@ export const egressOptions: Command['options'] = {
   'local-calls': {
     type: 'boolean',
     aliases: ['egress-local-only'],
-    description: "deny tenants' API servers all addresses outside this machine, except those of --allow-calls; always on for an embedded host",
+    description:
+      "deny tenants' API servers all addresses outside this machine, except those of --allow-calls; always on for an embedded host",
   },
 }
 

@@ -99,7 +99,8 @@ const networkPolicy = {
         except: {
           type: 'array',
           items: { type: 'string' },
-          description: 'CIDRs within cidr that pods may not connect to. A list replaces the default, which is the private, shared (100.64.0.0/10), loopback and link-local ranges.',
+          description:
+            'CIDRs within cidr that pods may not connect to. A list replaces the default, which is the private, shared (100.64.0.0/10), loopback and link-local ranges.',
         },
       },
     },
@@ -122,23 +123,31 @@ const isolation = {
     podSecurity: {
       type: 'string',
       enum: ['privileged', 'baseline', 'restricted'],
-      description: "The Pod Security Standard that every pod must meet. Defaults to baseline, or privileged for the profile trusted. podSecurity of the manager's --isolation changes this default.",
+      description:
+        "The Pod Security Standard that every pod must meet. Defaults to baseline, or privileged for the profile trusted. podSecurity of the manager's --isolation changes this default.",
     },
-    runtimeClass: { type: 'string', description: "The RuntimeClass of pods that do not specify one. For the profile sandboxed, defaults to the manager's --sandbox-class." },
+    runtimeClass: {
+      type: 'string',
+      description:
+        "The RuntimeClass of pods that do not specify one. For the profile sandboxed, defaults to the manager's --sandbox-class.",
+    },
     runtimeClasses: {
       type: 'array',
       items: { type: 'string' },
-      description: 'The RuntimeClasses that pods may specify in addition to runtimeClass. Defaults to the host rule runtimeClasses, or to none for the profile sandboxed.',
+      description:
+        'The RuntimeClasses that pods may specify in addition to runtimeClass. Defaults to the host rule runtimeClasses, or to none for the profile sandboxed.',
     },
     nodeSelector: {
       type: 'object',
       additionalProperties: { type: 'string' },
-      description: 'Labels of the host nodes that pods must run on. For the profile dedicated, defaults to tenantry.dev/virtual-cluster=NAMESPACE.NAME.',
+      description:
+        'Labels of the host nodes that pods must run on. For the profile dedicated, defaults to tenantry.dev/virtual-cluster=NAMESPACE.NAME.',
     },
     tolerations: {
       type: 'array',
       items: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
-      description: 'Tolerations that are added to every pod. For the profile dedicated, defaults to a toleration of the taint tenantry.dev/virtual-cluster=NAMESPACE.NAME.',
+      description:
+        'Tolerations that are added to every pod. For the profile dedicated, defaults to a toleration of the taint tenantry.dev/virtual-cluster=NAMESPACE.NAME.',
     },
     networkPolicy,
     services: {
@@ -153,7 +162,8 @@ const isolation = {
     limits: {
       type: 'array',
       maxItems: 16,
-      description: "Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange. Replaces the limits of the manager's --isolation.",
+      description:
+        "Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange. Replaces the limits of the manager's --isolation.",
       items: {
         type: 'object',
         required: ['type'],
@@ -304,8 +314,7 @@ export const virtualClusterCrd: KubeObject = {
                     type: 'string',
                     maxLength: 24,
                     pattern: BYTES_PATTERN,
-                    description:
-                      `How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, ${DEFAULT_STORE_LIMIT} unless set.`,
+                    description: `How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, ${DEFAULT_STORE_LIMIT} unless set.`,
                   },
                   paused: {
                     type: 'boolean',
