@@ -32,7 +32,7 @@ import {
   type ClaimOrSnapshot,
   type VolumeOrContent,
 } from '../../resources/storage/objects.ts'
-import { moveVolume } from './move.ts'
+import { moveVolume } from './move-volume.ts'
 import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
 import { deleteVolume, getVolumeResource, recordBinding, setPhase } from './volumes.ts'
 import { isMirrored } from '../../resources/classes.ts'
