@@ -266,6 +266,13 @@ export const MANAGER_PERMISSIONS: readonly Permission[] = [
   },
   {
     group: SNAPSHOTS,
+    resources: ['volumesnapshotcontents'],
+    verbs: ['get', 'create', 'patch', 'delete'],
+    purpose: 'binds a retained snapshot again when its tenant uses it in another namespace',
+    clusterWide: true,
+  },
+  {
+    group: SNAPSHOTS,
     resources: ['volumesnapshotclasses'],
     verbs: ['list', 'watch'],
     purpose: 'mirrors the allowed classes into virtual clusters',

@@ -35,7 +35,7 @@ import {
   otherControlPlanes,
   skipWithout,
 } from '../support/kubernetes.ts'
-import { installSnapshots } from '../support/snapshots.ts'
+import { installSnapshots, moveRetainedSnapshot } from '../support/snapshots.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 import { moveRetainedVolume } from '../support/volumes.ts'
 
@@ -132,6 +132,10 @@ function rights(programs: string | undefined, current: boolean): void {
     await t.test('grants between namespaces', () => grants(host, tenants.red))
     await t.test('a conflicting foreign namespace', () => namespaceInTheWay(host, tenants.red))
     await t.test('a retained volume in another namespace', () => moveRetainedVolume(host, tenants.red))
+    await t.test('a retained snapshot in another namespace', async () => {
+      const red = new HttpsClient(parseKubeconfig(tenants.red))
+      await moveRetainedSnapshot(red, host, 'public').finally(() => red.close())
+    })
     await t.test('connections into pods', () => connections(host, tenants.red, resizes))
     await t.test('a virtual cluster that fails again and again', () => failing(host))
     await t.test('a virtual cluster behind a gateway', () => behindGateway(host))

@@ -153,7 +153,7 @@ test('a CSI driver of the host serves tenants with all it can', { skip }, async 
     assert.match(await tenant.run('exec writer -- df -k /data'), /\b16384\b/)
     await told('huge', 'there is no room for 2147483648 bytes')
 
-    // Retained data outlives its claim and snapshot. The volume is claimed again in another namespace.
+    // Retained data outlives its claim and snapshot. Both are used again in another namespace.
     const volume = await tenant.run('get pvc data -o jsonpath={.spec.volumeName}')
     const change = (what: string, spec: object) =>
       tenant.run(['patch', what, '--type=merge', '-p', JSON.stringify({ spec })])
@@ -162,22 +162,23 @@ test('a CSI driver of the host serves tenants with all it can', { skip }, async 
     await tenant.run('delete pod/writer pvc/data volumesnapshot/monday')
     await wait(`pv/${volume}`, 'jsonpath={.status.phase}=Released')
     await change(`pv/${volume}`, { claimRef: null })
-    await change(`volumesnapshotcontent/${content}`, { volumeSnapshotRef: { name: 'again', uid: null } })
+    await change(`volumesnapshotcontent/${content}`, { volumeSnapshotRef: { namespace: 'other', name: 'again', uid: null } })
     await tenant.run('create namespace other')
     await eventually('its service account', () => tenant.run('get serviceaccount default -n other'))
-    const moved = [claim('moved', { volumeName: volume }), pod('heir', 'cat /data/file', { data: of('moved') })]
-    await tenant.run('create -n other -f -', {
-      stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: moved }),
-    })
-    await create(
+    const moved = [
+      claim('moved', { volumeName: volume }),
+      pod('heir', 'cat /data/file', { data: of('moved') }),
       { ...snapshot, metadata: { name: 'again' }, spec: { source: { volumeSnapshotContentName: content } } },
       claim('data', { dataSource: { ...reference, name: 'again' } }),
       pod('historian', 'cat /data/file', { data: of('data') }),
-    )
+    ]
+    await tenant.run('create -n other -f -', {
+      stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: moved }),
+    })
     await wait('pod/heir -n other', 'condition=Ready')
-    await wait('pod/historian', 'condition=Ready')
+    await wait('pod/historian -n other', 'condition=Ready')
     await eventually('the volume has its data', async () => (await tenant.run('logs heir -n other')) === 'new\n')
-    await eventually('the snapshot has its data', async () => (await tenant.run('logs historian')) === 'old\n')
+    await eventually('the snapshot has its data', async () => (await tenant.run('logs historian -n other')) === 'old\n')
 
     await tenant.run('delete pod,pvc,volumesnapshot --all --all-namespaces')
     await tenant.run(`delete pv/${volume} volumesnapshotcontent/${content}`)

@@ -4,10 +4,10 @@ import { after, before, suite, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
-import type { HostCluster, KubeObject, Resource, TestVirtualCluster } from '../../src/index.ts'
+import type { HostCluster, Resource, TestVirtualCluster } from '../../src/index.ts'
 import { SNAPSHOT_API_GROUP, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
 import { eventually } from '../support/eventually.ts'
-import { installSnapshots } from '../support/snapshots.ts'
+import { bindHostSnapshot, installSnapshots, moveRetainedSnapshot, snapshotOf } from '../support/snapshots.ts'
 import { claimOf, podWithClaim, storageClassOf, VolumeUser } from '../support/volumes.ts'
 
 const at = { namespace: 'default' }
@@ -194,12 +194,6 @@ for (const placement of ['namespaces', 'single'] as const) {
       await createAnother()
     })
 
-    const snapshotOf = (name: string, source: object): KubeObject => ({
-      apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
-      kind: 'VolumeSnapshot',
-      metadata: { name },
-      spec: { source, volumeSnapshotClassName: 'daily' },
-    })
     const findHostSnapshot = async (name: string) =>
       (await host.client.list(volumeSnapshots)).items.find(
         ({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name,
@@ -209,27 +203,27 @@ for (const placement of ['namespaces', 'single'] as const) {
         const { status } = await client.get(volumeSnapshots, name, at)
         return status?.readyToUse === true && (status.boundVolumeSnapshotContentName as string)
       })
-    /** Takes a snapshot, acting as the host's snapshot controller, and deletes it with `Retain` on its content. */
-    async function retainSnapshot(name: string) {
+    /** Takes a snapshot, acting as the host's snapshot controller. */
+    async function takeSnapshot(name: string) {
       await user.bind(claimOf(name))
       await client.create(volumeSnapshots, snapshotOf(name, { persistentVolumeClaimName: name }), at)
       const { metadata } = await eventually('the host snapshot', () => findHostSnapshot(name))
       const where = { namespace: metadata.namespace! }
-      const status = { readyToUse: true, restoreSize: '1Gi', boundVolumeSnapshotContentName: 'of-the-host' }
-      await host.client.patch(
-        volumeSnapshots,
-        metadata.name!,
-        { type: 'merge', body: { status } },
-        { ...where, subresource: 'status' },
-      )
+      await bindHostSnapshot(host.client, metadata)
       const content = await ready(name)
+      const getHostSnapshot = () => host.client.get(volumeSnapshots, metadata.name!, where)
+      return { content, hostName: metadata.name!, uid: metadata.uid, getHostSnapshot }
+    }
+    /** Takes a snapshot and deletes it with `Retain` on its content. */
+    async function retainSnapshot(name: string) {
+      const taken = await takeSnapshot(name)
+      const { content } = taken
       await assert.rejects(client.delete(volumeSnapshotContents, content), /is bound to VolumeSnapshot default\//)
       await patch(volumeSnapshotContents, content, { spec: { deletionPolicy: 'Retain' } })
       await client.delete(volumeSnapshots, name, at)
       await eventually('the host snapshot is released', async () => (await findHostSnapshot(name)) === undefined)
-      const getHostSnapshot = () => host.client.get(volumeSnapshots, metadata.name!, where)
-      assert.equal((await getHostSnapshot()).metadata.uid, metadata.uid)
-      return { content, hostName: metadata.name!, getHostSnapshot }
+      assert.equal((await taken.getHostSnapshot()).metadata.uid, taken.uid)
+      return taken
     }
 
     test('a retained content keeps its snapshot, binds again, and is a data source', async () => {
@@ -261,31 +255,75 @@ for (const placement of ['namespaces', 'single'] as const) {
       await isGone('the host snapshot', getHostSnapshot)
     })
 
-    test('the content of a Velero backup cannot be deleted with Retain, and is imported by its handle', async () => {
-      const { content, hostName, getHostSnapshot } = await retainSnapshot('backup')
-      const { spec, status } = await patch(volumeSnapshotContents, content, {
-        metadata: { labels: { 'velero.io/backup-name': 'b' } },
-      })
-      await assert.rejects(client.delete(volumeSnapshotContents, content), /would delete the snapshot on the host/)
-      await client.create(volumeSnapshotContents, {
-        apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
-        kind: 'VolumeSnapshotContent',
-        metadata: { name: 'imported' },
-        spec: {
-          ...spec,
-          source: { snapshotHandle: status.snapshotHandle },
-          volumeSnapshotRef: { namespace: 'default', name: 'import' },
-        },
-      })
-      await client.create(volumeSnapshots, snapshotOf('import', { volumeSnapshotContentName: 'imported' }), at)
-      assert.equal(await ready('import'), 'imported')
+    if (placement === 'namespaces')
+      test('a retained content binds in another namespace, and the host keeps the handle and policy', () =>
+        moveRetainedSnapshot(client, host.client, 'daily'))
+
+    /** Makes the requests with which Velero ends a backup: it deletes the content first, while that is still bound. */
+    async function backUp(name: string) {
+      const taken = await takeSnapshot(name)
+      await patch(volumeSnapshotContents, taken.content, { metadata: { labels: { 'velero.io/backup-name': name } } })
+      const saved = await patch(volumeSnapshotContents, taken.content, { spec: { deletionPolicy: 'Retain' } })
+      await client.delete(volumeSnapshotContents, taken.content)
+      await client.delete(volumeSnapshots, name, at)
+      await eventually('the host snapshot is released', async () => (await findHostSnapshot(name)) === undefined)
+      await taken.getHostSnapshot()
+      const importAs = (contentName: string, deletionPolicy: string) =>
+        client.create(volumeSnapshotContents, {
+          apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
+          kind: 'VolumeSnapshotContent',
+          metadata: { name: contentName },
+          spec: {
+            ...saved['spec'],
+            deletionPolicy,
+            source: { snapshotHandle: saved['status'].snapshotHandle },
+            volumeSnapshotRef: { namespace: 'default', name: contentName },
+          },
+        })
+      return { ...taken, importAs }
+    }
+
+    test('a content that Velero deletes keeps its snapshot for restores, until its policy is Delete', async () => {
+      const { content, hostName, getHostSnapshot, importAs } = await backUp('backup')
+      await importAs('import', 'Retain')
+      await client.create(volumeSnapshots, snapshotOf('import', { volumeSnapshotContentName: 'import' }), at)
+      assert.equal(await ready('import'), 'import')
       assert.equal((await findHostSnapshot('import'))!.metadata.name, hostName)
       await client.delete(volumeSnapshots, 'import', at)
-      await client.delete(volumeSnapshotContents, 'imported')
+      await client.delete(volumeSnapshotContents, 'import')
       await eventually('it is released', async () => (await findHostSnapshot('import')) === undefined)
       await getHostSnapshot()
       await patch(volumeSnapshotContents, content, { spec: { deletionPolicy: 'Delete' } })
       await isGone('the host snapshot', getHostSnapshot)
+      await isGone('the content', () => client.get(volumeSnapshotContents, content))
+    })
+
+    test('deleting an imported content with Delete removes the stored snapshot, as when a backup expires', async () => {
+      const { content, getHostSnapshot, importAs } = await backUp('expired')
+      await importAs('temporary', 'Delete')
+      await eventually('it is ready', async () => (await client.get(volumeSnapshotContents, 'temporary'))['status']?.readyToUse)
+      await getHostSnapshot()
+      await client.delete(volumeSnapshotContents, 'temporary')
+      await isGone('the host snapshot', getHostSnapshot)
+      for (const name of [content, 'temporary']) await isGone(name, () => client.get(volumeSnapshotContents, name))
+    })
+
+    test('a content that Velero has deleted still counts in the quota', async () => {
+      const isolation = { quota: { [`count/volumesnapshots.${SNAPSHOT_API_GROUP}`]: '1' } }
+      await using limited = await createVirtualCluster({ host, name: 'backups', placement, isolation })
+      const own = new HttpsClient(parseKubeconfig(limited.kubeconfig))
+      await using _ = { [Symbol.asyncDispose]: () => own.close() }
+      await eventually('the classes are mirrored', () => own.get(volumeSnapshotClasses, 'daily'))
+      await new VolumeUser(own, host.client).bind(claimOf('saved'))
+      const take = (name: string) => own.create(volumeSnapshots, snapshotOf(name, { persistentVolumeClaimName: 'saved' }), at)
+      await eventually('snapshots are served', () => take('nightly'))
+      await bindHostSnapshot(host.client, (await eventually('the host snapshot', () => findHostSnapshot('nightly'))).metadata)
+      const { name } = (await eventually('its content', async () => (await own.list(volumeSnapshotContents)).items[0])).metadata
+      const body = { metadata: { labels: { 'velero.io/backup-name': 'b' } }, spec: { deletionPolicy: 'Retain' } }
+      await own.patch(volumeSnapshotContents, name!, { type: 'merge', body })
+      await own.delete(volumeSnapshotContents, name!)
+      await own.delete(volumeSnapshots, 'nightly', at)
+      await assert.rejects(take('another'), /exceeded quota/)
     })
   })
 }

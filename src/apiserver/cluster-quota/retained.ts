@@ -43,6 +43,13 @@ export const RETAINABLE = [
 
 export type Retainable = (typeof RETAINABLE)[number]
 
+/** Keeps a deleted VolumeSnapshotContent until the syncer has applied its deletion policy. */
+export const SNAPSHOT_DATA_FINALIZER = 'tenantry.dev/snapshot-data'
+
+/** Whether a mirrored content keeps its snapshot, and its share of the quota, even after it is deleted. */
+export const isHeldForBackup = ({ metadata, spec }: KubeObject): boolean =>
+  spec?.deletionPolicy === 'Retain' && metadata.finalizers?.includes(SNAPSHOT_DATA_FINALIZER) === true
+
 /** @param prefix of the keys of a resource */
 export const findRetainable = (prefix: string): Retainable | undefined =>
   RETAINABLE.find(({ group, owners }) => prefixOf(group, owners) === prefix)
@@ -93,10 +100,11 @@ function listRetained(range: Range, kind: Retainable): KubeObject[] {
     .filter((volume) => {
       if (!isMirroredFromHost(volume)) return false
       const { namespace, name, uid } = volume['spec']?.[kind.referenceField] ?? {}
-      if (!uid) return volume.metadata.deletionTimestamp === undefined
+      const keepsData = volume.metadata.deletionTimestamp === undefined || isHeldForBackup(volume)
+      if (!uid) return keepsData
       const owner = range.latest(`${ownerPrefix}${namespace}/${name}`)
       if (owner !== undefined && objectOf(owner).metadata.uid === uid)
         return volume.metadata.name !== `${kind.namePrefix}${uid}`
-      return volume['spec'][kind.policyField] === 'Retain' && volume.metadata.deletionTimestamp === undefined
+      return volume['spec'][kind.policyField] === 'Retain' && keepsData
     })
 }

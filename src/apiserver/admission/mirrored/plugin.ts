@@ -11,7 +11,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import { admissionDenied } from '../errors.ts'
 import { findChangedField } from './fields.ts'
 import { checkNodeUpdate } from './nodes.ts'
-import { checkClaimUpdate, checkVolumeDeletion, checkVolumeUpdate, isVolumeResource } from './volumes.ts'
+import { checkClaimUpdate, checkVolumeDeletion, checkVolumeUpdate, isVolumeResource, setDataFinalizer } from './volumes.ts'
 
 /** The annotations by which a class is the default. The host decides them. */
 const DEFAULT_CLASS_ANNOTATION = /\.kubernetes\.io\/is-default-class$/
@@ -31,9 +31,10 @@ export const mirroredObjects: AdmissionPlugin = {
     return subresource === '' || subresource === 'status'
   },
   mutate(request) {
+    if (isInternal(request) || request.operation === 'DELETE') return
     // A manifest that was exported from a mirrored volume describes a volume of the tenant's own.
-    if (request.operation === 'CREATE' && !isInternal(request))
-      delete request.object.metadata.annotations?.[VIEW_ANNOTATION]
+    if (request.operation === 'CREATE') delete request.object.metadata.annotations?.[VIEW_ANNOTATION]
+    setDataFinalizer(request)
   },
   validate(request) {
     const { old, operation, resource } = request

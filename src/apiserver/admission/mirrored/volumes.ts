@@ -6,7 +6,7 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { ResourceInfo } from '../../../machinery/types/table.ts'
 import { isMirroredFromHost, VIEW_ANNOTATION } from '../../cluster-quota/contract.ts'
-import { RETAINABLE, type Retainable } from '../../cluster-quota/retained.ts'
+import { isHeldForBackup, RETAINABLE, SNAPSHOT_DATA_FINALIZER, type Retainable } from '../../cluster-quota/retained.ts'
 import { warn } from '../../registry/core.ts'
 import type { AdmissionRequest } from '../contract.ts'
 import { findChangedField } from './fields.ts'
@@ -55,10 +55,36 @@ export function checkVolumeUpdate(request: AdmissionRequest, old: KubeObject): s
   return undefined
 }
 
+/**
+ * Gives the finalizer to the contents whose deletion the syncer must see: a retained content of a Velero backup, whose snapshot
+ * has to stay, and a content that imports a stored snapshot with `Delete`, whose snapshot has to go.
+ */
+export function setDataFinalizer({ object, resource, state }: AdmissionRequest): void {
+  const kind = findKind(resource.info)
+  const { metadata, spec } = object
+  if (kind?.referenceField !== 'volumeSnapshotRef' || metadata.deletionTimestamp !== undefined) return
+  const handle: unknown = spec?.source?.snapshotHandle
+  const stored = typeof handle === 'string' ? state.find(kind.group, kind.volumes, '', handle) : undefined
+  const isNeeded = isMirroredFromHost(object)
+    ? spec?.deletionPolicy === 'Retain' && metadata.labels?.[VELERO_BACKUP_LABEL] !== undefined
+    : spec?.deletionPolicy === 'Delete' && stored !== undefined && isMirroredFromHost(stored)
+  const finalizers = metadata.finalizers ?? []
+  if (isNeeded === finalizers.includes(SNAPSHOT_DATA_FINALIZER)) return
+  metadata.finalizers = isNeeded
+    ? [...finalizers, SNAPSHOT_DATA_FINALIZER]
+    : finalizers.filter((one) => one !== SNAPSHOT_DATA_FINALIZER)
+}
+
 /** Returns why the deletion of a mirrored volume or content is rejected. */
 export function checkVolumeDeletion(request: AdmissionRequest, old: KubeObject): string | undefined {
   const kind = findKind(request.resource.info)!
+  if (isHeldForBackup(old)) {
+    warn(request.call, `${old.kind} ${old.metadata.name} belongs to a Velero backup, so it stays Terminating and keeps its snapshot until spec.deletionPolicy is Delete`) // prettier-ignore
+    return undefined
+  }
   const owner = findOwner(request, kind, old)
+  // A repeated deletion changes nothing.
+  if (old.metadata.deletionTimestamp !== undefined) return undefined
   // A bound volume has a protection finalizer. A content has none, and would be created again without its policy.
   if (
     kind.referenceField === 'volumeSnapshotRef' &&
@@ -67,6 +93,7 @@ export function checkVolumeDeletion(request: AdmissionRequest, old: KubeObject):
   )
     return `it is bound to ${describe(owner)}: delete that object first`
   if (old['spec']?.[kind.policyField] !== 'Retain') return undefined
+  // A content that an earlier release stored gets the finalizer only with its next update.
   if (kind.referenceField === 'volumeSnapshotRef' && old.metadata.labels?.[VELERO_BACKUP_LABEL] !== undefined)
     return `it belongs to a Velero backup, and deleting it would delete the snapshot on the host despite Retain: keep it, or set spec.deletionPolicy to Delete`
   warn(request.call, `${old.kind} ${old.metadata.name} was retained: deleting it gives up its data on the host cluster`)

@@ -7,6 +7,7 @@
  *
  * Invariant: a host object is deleted only after the tenant's API server, not a cache, has confirmed that nothing retains it.
  */
+import { isHeldForBackup } from '../../../apiserver/cluster-quota/retained.ts'
 import type { InformerEvent } from '../../../client/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -32,9 +33,10 @@ import {
   type ClaimOrSnapshot,
   type VolumeOrContent,
 } from '../../resources/storage/objects.ts'
+import { moveSnapshot } from './move-snapshot.ts'
 import { moveVolume } from './move-volume.ts'
 import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
-import { deleteVolume, getVolumeResource, recordBinding, setPhase } from './volumes.ts'
+import { deleteVolume, getVolumeResource, recordBinding, setPhase, syncImportedContent } from './volumes.ts'
 import { isMirrored } from '../../resources/classes.ts'
 import type { StorageKind } from '../../types.ts'
 
@@ -109,9 +111,10 @@ export class Retention {
     if (bound || volume === undefined) return
     const { kind, uid } = ownerOf(volume)
     this.#enqueueUnbound(session, kind)
-    if (!isMirrored(volume) || hasOwner(session, volume)) return
+    if (isMirrored(volume) && hasOwner(session, volume)) return
     try {
-      if (!isKept(session, volume)) await deleteVolume(session, volume)
+      if (!isMirrored(volume)) await syncImportedContent(session, volume)
+      else if (!isKept(session, volume)) await deleteVolume(session, volume)
       else if (host.isCacheAuthoritative(kind) && session.storage.listByVolume(kind, name).length === 0) {
         this.#options.complain(session, volume, 'NotSynced', DATA_LOST)
         await setPhase(session, volume, 'Failed', DATA_LOST)
@@ -159,7 +162,9 @@ export class Retention {
     }
     const hostNamespace = tenant.placement.namespace(owner.metadata.namespace!)
     const inPlace = sources.every(({ metadata }) => metadata.namespace === hostNamespace)
-    const object = inPlace ? sources[0]! : await this.#move(session, owner, sources)
+    const object = inPlace ? sources[0]! : await this.#move(session, kind, owner, sources)
+    // The host's binding is an event on a retained object, which enqueues this object again.
+    if (object === undefined) return delayed('the snapshot waits until the host has bound its data in this namespace')
     const metadata = {
       uid: object.metadata.uid,
       annotations: {
@@ -171,16 +176,22 @@ export class Retention {
     return undefined
   }
 
-  async #move(session: Session, claim: KubeObject, sources: readonly KubeObject[]): Promise<KubeObject> {
+  async #move(
+    session: Session,
+    kind: StorageKind,
+    owner: KubeObject,
+    sources: readonly KubeObject[],
+  ): Promise<KubeObject | undefined> {
     const { host, namespaces } = this.#options
     try {
-      await namespaces.ensure(session, claim.metadata.namespace!)
-      return await moveVolume(host, session.tenant, claim, sources)
+      await namespaces.ensure(session, owner.metadata.namespace!)
+      return await (kind === 'VolumeSnapshot' ? moveSnapshot : moveVolume)(host, session.tenant, owner, sources)
     } catch (error) {
       if (error instanceof StatusError && [400, 403, 422].includes(error.code)) {
-        const volume = `the PersistentVolume ${getVolumeName('PersistentVolumeClaim', sources[0]!)}`
-        const origin = identityOf(sources[0]!)!.namespace
-        const message = `${volume} cannot move from the namespace ${origin}, because the host rejects the move (${error.reason}): claim it in ${origin}, or ask the host administrator to check the manager's log and its permission to get and patch persistentvolumes`
+        const { kind: volumeKind, resource } = getVolumeResource(kind)
+        const source = sources.find((one) => getBoundVolumeName(one) !== undefined) ?? sources[0]!
+        const origin = identityOf(source)!.namespace
+        const message = `the ${volumeKind} ${getVolumeName(kind, source)} cannot move from the namespace ${origin}, because the host rejects the move (${error.reason}): use it in ${origin}, or ask the host administrator to check the manager's log and its permissions for ${resource}`
         throw new BlockedError({ reason: 'SyncError', message }, error)
       }
       throw error
@@ -246,7 +257,7 @@ function hasOwner(session: Session, volume: KubeObject): boolean {
 /** Whether the data of a mirrored volume or content has to stay. As in Kubernetes, `Delete` applies only to a released one. */
 function isKept(session: Session, volume: VolumeOrContent | undefined): boolean {
   if (volume === undefined || !isMirrored(volume)) return false
-  if (hasOwner(session, volume)) return true
+  if (hasOwner(session, volume) || isHeldForBackup(volume)) return true
   const { persistentVolumeReclaimPolicy, deletionPolicy } = volume.spec ?? {}
   const retains = (persistentVolumeReclaimPolicy ?? deletionPolicy) === 'Retain' || !ownerOf(volume).uid
   return retains && volume.metadata.deletionTimestamp === undefined

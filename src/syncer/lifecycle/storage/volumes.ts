@@ -1,13 +1,16 @@
 /** Writes the PersistentVolumes and VolumeSnapshotContents that mirror the storage of the host. */
+import { SNAPSHOT_DATA_FINALIZER } from '../../../apiserver/cluster-quota/retained.ts'
 import type { Resource } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
+import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PersistentVolumeStatus } from '../../../machinery/types/kinds.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Session } from '../../tenant/session.ts'
 import { volumeSnapshotContents } from '../../resources/storage/snapshot-api.ts'
 import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
-import type { VolumeOrContent } from '../../resources/storage/objects.ts'
+import { resolveContent } from '../../resources/storage/matching.ts'
+import type { VolumeOrContent, VolumeSnapshotContent } from '../../resources/storage/objects.ts'
 import type { StorageKind } from '../../types.ts'
 
 export const getVolumeResource = (kind: StorageKind): Resource =>
@@ -64,9 +67,40 @@ export async function setPhase(
 export async function deleteVolume(session: Session, volume: KubeObject): Promise<void> {
   // The protection finalizer holds a volume as long as its phase is Bound.
   const { name, uid, resourceVersion, deletionTimestamp } = (await setPhase(session, volume, 'Released')).metadata
-  if (deletionTimestamp !== undefined) return
+  if (deletionTimestamp !== undefined) return removeDataFinalizer(session, volume)
   const preconditions = { uid: uid!, resourceVersion: resourceVersion! }
   await session.tenant.client.delete(getVolumeResource(ownerOf(volume).kind), name!, { preconditions })
+}
+
+async function removeDataFinalizer({ tenant }: Session, { metadata }: KubeObject): Promise<void> {
+  const { name, resourceVersion, finalizers = [] } = metadata
+  if (!finalizers.includes(SNAPSHOT_DATA_FINALIZER)) return
+  const body = { metadata: { resourceVersion, finalizers: finalizers.filter((one) => one !== SNAPSHOT_DATA_FINALIZER) } }
+  await tenant.client.patch(volumeSnapshotContents, name!, { type: 'merge', body })
+}
+
+/**
+ * Acts as the snapshot driver for a content that the tenant created with the handle of a mirrored one: the content gets the
+ * status of the stored snapshot, and deleting it with `Delete` gives that snapshot up. Other objects are left alone.
+ *
+ * @throws StatusError Conflict or NotFound
+ */
+export async function syncImportedContent(session: Session, imported: VolumeSnapshotContent): Promise<void> {
+  const { client } = session.tenant
+  const stored = resolveContent(imported, session)
+  if (imported.metadata.deletionTimestamp === undefined) {
+    if (stored?.status === undefined || equalJson(stored.status, imported.status)) return
+    const patch = { type: 'merge', body: { status: stored.status } } as const
+    await client.patch(volumeSnapshotContents, imported.metadata.name!, patch, { subresource: 'status' })
+    return
+  }
+  if (stored !== undefined && imported.spec?.deletionPolicy === 'Delete') {
+    const { name } = stored.metadata
+    await client.patch(volumeSnapshotContents, name!, { type: 'merge', body: { spec: { deletionPolicy: 'Delete' } } })
+    // The policy applies only to a released content, which this one is not.
+    if (!ownerOf(stored).uid) await client.delete(volumeSnapshotContents, name!)
+  }
+  await removeDataFinalizer(session, imported)
 }
 
 /**

@@ -109,8 +109,6 @@ function matchContent(snapshot: VolumeSnapshot, view: TenantView): Match {
   const { namespace, name: holder } = identityOf(host)!
   if (!isRetained(host) && ownerOf(target).uid !== snapshot.metadata.uid)
     return block(`is in use by the VolumeSnapshot ${namespace}/${holder}: set its deletionPolicy to Retain and delete that snapshot first`) // prettier-ignore
-  if (host.metadata.namespace !== view.tenant.placement.namespace(snapshot.metadata.namespace!))
-    return block(`was taken in the namespace ${namespace} and cannot move on the host: create the snapshot there`)
   if (!isReservedFor(target, snapshot))
     return block('refers to another snapshot: set its spec.volumeSnapshotRef to the namespace and name of this one, without a uid') // prettier-ignore
   return { volume, target }
