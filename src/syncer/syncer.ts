@@ -206,6 +206,7 @@ export class Syncer {
       hooksOf,
       recordWarning: complain,
       resolveAddresses: ({ tenant }, addresses) => this.#hostContext.resolveAddresses(tenant, addresses),
+      beforeWithdraw: ({ tenant }, object, current) => this.#hostContext.keepHostNames(tenant, object, current),
     })
     this.#toTenant = new ToTenantReconciler(host, hooksOf, complain)
   }

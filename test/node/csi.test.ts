@@ -162,7 +162,9 @@ test('a CSI driver of the host serves tenants with all it can', { skip }, async 
     await tenant.run('delete pod/writer pvc/data volumesnapshot/monday')
     await wait(`pv/${volume}`, 'jsonpath={.status.phase}=Released')
     await change(`pv/${volume}`, { claimRef: null })
-    await change(`volumesnapshotcontent/${content}`, { volumeSnapshotRef: { namespace: 'other', name: 'again', uid: null } })
+    await change(`volumesnapshotcontent/${content}`, {
+      volumeSnapshotRef: { namespace: 'other', name: 'again', uid: null },
+    })
     await tenant.run('create namespace other')
     await eventually('its service account', () => tenant.run('get serviceaccount default -n other'))
     const moved = [

@@ -57,7 +57,9 @@ export async function bindHostSnapshot(host: Client, { namespace, name, uid }: O
     : eventually('the pre-provisioned content', () => host.get(volumeSnapshotContents, named)))
   const setStatus = (status: object) => ({ type: 'merge', body: { status } }) as const
   const snapshotHandle = spec.source.snapshotHandle ?? `handle-${uid!}`
-  const content = await host.patch(volumeSnapshotContents, metadata.name!, setStatus({ snapshotHandle }), { subresource: 'status' })
+  const content = await host.patch(volumeSnapshotContents, metadata.name!, setStatus({ snapshotHandle }), {
+    subresource: 'status',
+  })
   const status = { readyToUse: true, restoreSize: '1Gi', boundVolumeSnapshotContentName: metadata.name }
   await host.patch(volumeSnapshots, name!, setStatus(status), { ...where, subresource: 'status' })
   return content
@@ -69,15 +71,24 @@ export async function moveRetainedSnapshot(tenant: Client, host: Client, classNa
   for (const { namespace } of [from, to])
     await tenant.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
   const findOnHost = async ({ namespace }: typeof from) =>
-    (await host.list(volumeSnapshots)).items.find(({ metadata }) => metadata.annotations?.['tenantry.dev/namespace'] === namespace)
+    (await host.list(volumeSnapshots)).items.find(
+      ({ metadata }) => metadata.annotations?.['tenantry.dev/namespace'] === namespace,
+    )
   const bound = (name: string, where: typeof from): Promise<string> =>
-    eventually(`${name} is bound`, async () => (await tenant.get(volumeSnapshots, name, where))['status']?.boundVolumeSnapshotContentName)
-  const change = (name: string, spec: object) => tenant.patch(volumeSnapshotContents, name, { type: 'merge', body: { spec } })
+    eventually(
+      `${name} is bound`,
+      async () => (await tenant.get(volumeSnapshots, name, where))['status']?.boundVolumeSnapshotContentName,
+    )
+  const change = (name: string, spec: object) =>
+    tenant.patch(volumeSnapshotContents, name, { type: 'merge', body: { spec } })
 
   const { name: storageClassName } = (await tenant.list(resources.storageclasses)).items[0]!.metadata
   await tenant.create(resources.persistentvolumeclaims, claimOf('source', { storageClassName }), from)
   await tenant.create(volumeSnapshots, snapshotOf('first', { persistentVolumeClaimName: 'source' }, className), from)
-  const original = await bindHostSnapshot(host, (await eventually('the host snapshot', () => findOnHost(from))).metadata)
+  const original = await bindHostSnapshot(
+    host,
+    (await eventually('the host snapshot', () => findOnHost(from))).metadata,
+  )
   const content = await bound('first', from)
   await change(content, { deletionPolicy: 'Retain' })
   await tenant.delete(volumeSnapshots, 'first', from)
@@ -92,7 +103,10 @@ export async function moveRetainedSnapshot(tenant: Client, host: Client, classNa
   const moved = await eventually('the host snapshot in the other namespace', () => findOnHost(to))
   assert.ok(await findOnHost(from), 'the original stays until the copy is bound')
   const { spec } = await bindHostSnapshot(host, moved.metadata)
-  assert.deepEqual([spec.source, spec.deletionPolicy], [{ snapshotHandle: original['status'].snapshotHandle }, 'Delete'])
+  assert.deepEqual(
+    [spec.source, spec.deletionPolicy],
+    [{ snapshotHandle: original['status'].snapshotHandle }, 'Delete'],
+  )
   assert.equal(await bound('second', to), content)
   assert.equal(await findOnHost(from), undefined)
   const deleted = await setFinalizers([])

@@ -12,8 +12,9 @@ import { ManagedHost, type RunningManager } from '../support/managers.ts'
 const at = { namespace: 'default' }
 const routes = gatewayResource('HTTPRoute')
 const DENY_LIST = 'haproxy.org/deny-list'
+const VAULT_SECRET = 'vault.hashicorp.com/tls-secret'
 const rules = {
-  annotations: ['*', DENY_LIST],
+  annotations: ['*', DENY_LIST, VAULT_SECRET],
   ingressClasses: ['web'],
   gatewayClasses: ['web'],
   gateways: ['edge/shared'],
@@ -88,6 +89,17 @@ suite('publishing', () => {
     })
     assert.equal(now.metadata.uid, uid)
   }
+  async function isReserved(name: string): Promise<boolean> {
+    const { items } = await host.client.list(resources.configmaps, {
+      labelSelector: 'tenantry.dev/reserves-host-names',
+    })
+    return items.some(({ data }) => data.object.includes(name))
+  }
+  const unreserved = (name: string) =>
+    eventually(`the reservation of ${name} is deleted`, async () => {
+      await running.manager.syncer.scan()
+      return !(await isReserved(name))
+    })
   /** Creation times have a resolution of one second. */
   const nextSecond = ({ metadata }: KubeObject) =>
     eventually('a second has passed', () => Date.now() >= Date.parse(metadata.creationTimestamp!) + 1000)
@@ -171,7 +183,7 @@ suite('publishing', () => {
     for (const name of ['deep', 'wider', 'empty']) assert.equal(await find(routes, name), undefined, name)
   })
 
-  test('an Ingress leaves the host when it gets a restriction that is not allowed, and keeps its name meanwhile', async () => {
+  test('an Ingress leaves the host when it gets a restriction that is not allowed, and keeps its name, also after a restart', async () => {
     await create(first, resources.ingresses, 'admin', ingressSpec('admin.test'))
     await synced(resources.ingresses, 'admin')
     await patch(first, resources.ingresses, 'admin', { metadata: { annotations: { [ALLOW_LIST]: '198.51.100.0/24' } } })
@@ -179,8 +191,56 @@ suite('publishing', () => {
     await eventually('it has left', async () => (await find(resources.ingresses, 'admin')) === undefined)
     await create(second, resources.ingresses, 'taker', ingressSpec('admin.test'))
     await warned(second, 'taker', TAKEN)
+    await running[Symbol.asyncDispose]()
+    await start()
+    await create(second, resources.ingresses, 'later', ingressSpec('admin.test'))
+    await warned(second, 'later', TAKEN)
     await patch(first, resources.ingresses, 'admin', { metadata: { annotations: { [ALLOW_LIST]: null } } })
     await synced(resources.ingresses, 'admin')
+    await unreserved('admin.test')
+    assert.equal(await find(resources.ingresses, 'taker'), undefined)
+  })
+
+  test('a route that is off the host gives up its name when it is deleted', async () => {
+    await create(first, routes, 'gone', routeSpec('gone.test'))
+    await synced(routes, 'gone')
+    await patch(first, routes, 'gone', { metadata: { annotations: { [ALLOW_LIST]: '198.51.100.0/24' } } })
+    await eventually('it has left', async () => (await find(routes, 'gone')) === undefined)
+    assert.ok(await isReserved('gone.test'))
+    await create(second, routes, 'heir', routeSpec('gone.test'))
+    await warned(second, 'heir', TAKEN)
+    await first.delete(routes, 'gone', at)
+    await unreserved('gone.test')
+    await synced(routes, 'heir')
+  })
+
+  test("an Ingress leaves the host when its backend becomes an ExternalName in the host's network", async () => {
+    await create(first, resources.services, 'outside', { type: 'ExternalName', externalName: 'www.example.com' })
+    const [rule] = rulesFor('outside.test')
+    rule!.http.paths[0]!.backend.service.name = 'outside'
+    await create(first, resources.ingresses, 'proxy', { ingressClassName: 'web', rules: [rule] })
+    await synced(resources.ingresses, 'proxy')
+    await patch(first, resources.services, 'outside', { spec: { externalName: 'db.corp.internal' } })
+    await warned(first, 'proxy', 'rule externalNames')
+    await eventually('it has left', async () => (await find(resources.ingresses, 'proxy')) === undefined)
+    await eventually('the host Service resolves to nothing', async () =>
+      (await find(resources.services, 'outside'))!['spec'].externalName.endsWith('.invalid'),
+    )
+  })
+
+  test('the Secret that an allowed annotation of a pod names is on the host under that name', async () => {
+    await second.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'ca' } }, at)
+    await eventually('the pod is accepted', () =>
+      create(
+        second,
+        resources.pods,
+        'agent',
+        { containers: [{ name: 'c', image: 'i' }] },
+        { annotations: { [VAULT_SECRET]: 'ca' } },
+      ),
+    )
+    const { annotations } = (await synced(resources.pods, 'agent')).metadata
+    assert.equal(annotations![VAULT_SECRET], (await synced(resources.secrets, 'ca')).metadata.name)
   })
 
   test('an Ingress leaves the host when the host rejects its new restriction', async () => {

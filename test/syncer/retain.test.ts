@@ -301,7 +301,10 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('deleting an imported content with Delete removes the stored snapshot, as when a backup expires', async () => {
       const { content, getHostSnapshot, importAs } = await backUp('expired')
       await importAs('temporary', 'Delete')
-      await eventually('it is ready', async () => (await client.get(volumeSnapshotContents, 'temporary'))['status']?.readyToUse)
+      await eventually(
+        'it is ready',
+        async () => (await client.get(volumeSnapshotContents, 'temporary'))['status']?.readyToUse,
+      )
       await getHostSnapshot()
       await client.delete(volumeSnapshotContents, 'temporary')
       await isGone('the host snapshot', getHostSnapshot)
@@ -315,10 +318,15 @@ for (const placement of ['namespaces', 'single'] as const) {
       await using _ = { [Symbol.asyncDispose]: () => own.close() }
       await eventually('the classes are mirrored', () => own.get(volumeSnapshotClasses, 'daily'))
       await new VolumeUser(own, host.client).bind(claimOf('saved'))
-      const take = (name: string) => own.create(volumeSnapshots, snapshotOf(name, { persistentVolumeClaimName: 'saved' }), at)
+      const take = (name: string) =>
+        own.create(volumeSnapshots, snapshotOf(name, { persistentVolumeClaimName: 'saved' }), at)
       await eventually('snapshots are served', () => take('nightly'))
-      await bindHostSnapshot(host.client, (await eventually('the host snapshot', () => findHostSnapshot('nightly'))).metadata)
-      const { name } = (await eventually('its content', async () => (await own.list(volumeSnapshotContents)).items[0])).metadata
+      await bindHostSnapshot(
+        host.client,
+        (await eventually('the host snapshot', () => findHostSnapshot('nightly'))).metadata,
+      )
+      const { name } = (await eventually('its content', async () => (await own.list(volumeSnapshotContents)).items[0]))
+        .metadata
       const body = { metadata: { labels: { 'velero.io/backup-name': 'b' } }, spec: { deletionPolicy: 'Retain' } }
       await own.patch(volumeSnapshotContents, name!, { type: 'merge', body })
       await own.delete(volumeSnapshotContents, name!)

@@ -245,6 +245,15 @@ rules:
   - apiGroups:
       - snapshot.storage.k8s.io
     resources:
+      - volumesnapshotcontents
+    verbs:
+      - get
+      - create
+      - patch
+      - delete
+  - apiGroups:
+      - snapshot.storage.k8s.io
+    resources:
       - volumesnapshotclasses
     verbs:
       - list

@@ -6,6 +6,7 @@ import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
+import { EXTERNAL_NAME_ANNOTATION } from '../../syncer/resources/publishing/external-names.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 
 export interface HostServicesOptions {
@@ -40,7 +41,8 @@ export function createServiceResolver(options: HostServicesOptions, stateId: str
       const service = options.syncer().hostService(stateId, namespace, name)
       if (service === undefined) throw errors.notFound({ group: '', resource: 'service' }, name)
       const { type, externalName = '', clusterIP = '', ports = [] } = service['spec'] as Spec
-      if (type === 'ExternalName') return { host: externalName, port }
+      if (type === 'ExternalName')
+        return { host: service.metadata.annotations?.[EXTERNAL_NAME_ANNOTATION] ?? externalName, port }
       const routed = options.by === 'cluster-ip' && !options.syncer().onSimulation
       if (routed && clusterIP !== '' && clusterIP !== 'None') {
         if (ports.some((each) => each.port === port)) return { host: clusterIP, port }

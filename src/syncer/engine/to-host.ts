@@ -28,6 +28,8 @@ export interface ToHostOptions {
   readonly recordWarning: RecordWarning
   /** Resolves who owns the addresses to which an object routes traffic. */
   resolveAddresses(session: Session, addresses: readonly string[]): Promise<void>
+  /** Called before the host object of a tenant object that still exists is removed. */
+  beforeWithdraw(session: Session, object: KubeObject, host: KubeObject): Promise<void>
 }
 
 export class ToHostReconciler {
@@ -69,6 +71,11 @@ export class ToHostReconciler {
 
   async #remove(kind: SyncedKind, host: KubeObject): Promise<void> {
     await this.#host.delete(this.#host.resource(kind), host, this.#options.hooksOf(kind).removeOptions)
+  }
+
+  async #withdraw({ session, kind, object }: SyncTarget, host: KubeObject): Promise<void> {
+    await this.#options.beforeWithdraw(session, object, host)
+    await this.#remove(kind, host)
   }
 
   async #syncTarget(target: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
@@ -159,7 +166,7 @@ export class ToHostReconciler {
     hooks.beforeUpdate?.(session, object, host)
     const translation = this.#translate(target, host)
     const { object: desired } = translation
-    if (translation.absent === true) await this.#remove(kind, host)
+    if (translation.absent === true) await this.#withdraw(target, host)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const descriptor = session.kinds.of(kind)
     if (descriptor.needsRecreate?.(desired, host, touchedSince(desired, host)) === true) {
@@ -172,7 +179,7 @@ export class ToHostReconciler {
     } catch (error) {
       // The host rejects the new access control, so the open version of the route must not stay published.
       const isRejected = error instanceof StatusError && [400, 403, 422].includes(error.code)
-      if (isRejected && lacksRestriction(desired, host)) await this.#remove(kind, host)
+      if (isRejected && lacksRestriction(desired, host)) await this.#withdraw(target, host)
       throw error
     } finally {
       // The status is written even if the spec was rejected.

@@ -3,10 +3,15 @@
  *
  * A tenant gets a name only while no other holder has one that overlaps. The host object records that in the same write as
  * the name, so ownership survives a restart and does not depend on the age of objects. A reservation in memory covers the
- * time until that write is in the cache, and the time in which the object is off the host for another reason.
+ * time until that write is in the cache. Before the syncer removes a holder that the tenant still has, it stores the reservation
+ * on the host (ingress-hosts-record.ts).
  */
-import type { Client } from '../../client/contract.ts'
+import type { InformerEvent } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import type { Host } from './host.ts'
+import { CLASS_ANNOTATION, decodeRecord, encodeRecord, reduceToNames } from './ingress-hosts-record.ts'
 import { OptionalInformer } from './optional-informer.ts'
 import { identityOf } from '../identity.ts'
 import { grpcRoutes, httpRoutes, tlsRoutes } from '../resources/gateway/routes.ts'
@@ -54,7 +59,7 @@ const isHolder = (host: KubeObject): boolean =>
 
 /** The class or Gateways at which an object is published. */
 const attachmentOf = ({ metadata, spec }: Published): string =>
-  JSON.stringify([spec?.ingressClassName, metadata.annotations?.['kubernetes.io/ingress.class'], spec?.parentRefs])
+  JSON.stringify([spec?.ingressClassName, metadata.annotations?.[CLASS_ANNOTATION], spec?.parentRefs])
 
 /** The names that a tenant's object was last granted. */
 interface Reservation {
@@ -63,16 +68,25 @@ interface Reservation {
   readonly object: KubeObject
   /** Names that the tenant has given up since. Another tenant may have them by now, so they do not come back. */
   readonly lapsed: Set<string>
+  /** Set if the reservation is stored on the host. */
+  readonly stored?: { readonly configMap: KubeObject; readonly hostUid: string }
 }
 
+const getReservationId = (tenant: string, { kind, metadata }: KubeObject): string =>
+  `${tenant}/${kind!}/${metadata.namespace!}/${metadata.name!}`
+
 export interface IngressHostOwnershipOptions {
-  readonly host: Client
+  readonly host: Host
   /** Whether Gateway API routes are checked as well as Ingresses. */
   readonly routes: boolean
   /** Whether a host object is an Ingress, or a route attached to one of the host's shared Gateways. */
   isShared(host: KubeObject): boolean
   /** The current version of a tenant's object, if the tenant still has one of that kind and name. */
   current(tenant: string, object: KubeObject): KubeObject | undefined
+  /** Whether `current` knows the objects of a tenant. A paused tenant, or one of another manager, keeps its stored names. */
+  isKnown(tenant: string): boolean
+  /** Logs a warning for the host administrator. */
+  warn(message: string): void
 }
 
 export class IngressHostOwnership {
@@ -85,8 +99,9 @@ export class IngressHostOwnership {
   constructor(options: IngressHostOwnershipOptions) {
     this.#options = options
     const kinds = [ingresses, ...(options.routes ? [httpRoutes, grpcRoutes, tlsRoutes] : [])]
-    this.#all = kinds.map(({ resource, versions }) => new OptionalInformer(options.host, resource, '', versions))
+    this.#all = kinds.map(({ resource, versions }) => new OptionalInformer(options.host.client, resource, '', versions))
     for (const informer of this.#all) informer.addIndex(BY_NAME, getHostNameKeys)
+    options.host.informers.ConfigMap.onEvent((event) => this.#onConfigMap(event))
   }
 
   async ready(): Promise<void> {
@@ -99,9 +114,66 @@ export class IngressHostOwnership {
     for (const reservation of this.#reservations.values()) {
       const names = hostsOf(reservation.object)
       const lapsed = names.filter((name) => !this.#isReserved(reservation, name))
-      if (lapsed.length === names.length) this.#release(reservation)
       if (lapsed.length > 0) this.#notify(lapsed)
+      const { stored } = reservation
+      if (stored === undefined) {
+        if (lapsed.length === names.length) this.#release(reservation)
+      } else if (lapsed.length === names.length || this.#isBackOnHost(reservation))
+        await this.#options.host
+          .delete(resources.configmaps, stored.configMap, { unchanged: true })
+          .catch((error: unknown) => this.#options.warn(`cannot delete a reservation of host names: ${String(error)}`))
     }
+  }
+
+  /**
+   * Reserves the names of a host object that is about to be removed, as far as the tenant's object still asks for them. A
+   * failure is only logged, because the object may have to leave the host for lack of its access control.
+   */
+  async keepNames(tenant: string, object: KubeObject, hostObject: KubeObject): Promise<void> {
+    const { host, isShared, warn } = this.#options
+    if (!isHolder(hostObject) || !isShared(hostObject)) return
+    const before = this.#reservations.get(getReservationId(tenant, object))
+    const names = hostsOf(hostObject).filter((name) =>
+      before === undefined ? hasName(object, name) : this.#isReserved(before, name),
+    )
+    if (names.length === 0) return
+    const reduced = reduceToNames(object, names)
+    this.#reserve({ id: getReservationId(tenant, object), tenant, object: reduced, lapsed: new Set() })
+    const { uid, namespace } = hostObject.metadata
+    const record = encodeRecord({ tenant, object: reduced, hostUid: uid! }, namespace!)
+    try {
+      await host.create(resources.configmaps, record).catch((error: unknown) => {
+        if (!isReason(error, 'AlreadyExists')) throw error
+        return host.patch(resources.configmaps, record, 'merge', { data: record.data })
+      })
+    } catch (error) {
+      warn(
+        `the host name ${names[0]!} is reserved only until the manager restarts, because its ConfigMap in ${namespace!} was not written: ${String(error)}`,
+      )
+    }
+  }
+
+  #onConfigMap({ type, object: configMap }: InformerEvent): void {
+    const id = configMap.metadata.uid!
+    const record = type === 'delete' ? undefined : decodeRecord(configMap)
+    const before = this.#reservations.get(id)
+    if (record !== undefined) {
+      const { tenant, object, hostUid } = record
+      this.#reserve({ id, tenant, object, lapsed: new Set(), stored: { configMap, hostUid } })
+    } else if (before !== undefined) this.#release(before)
+    if (before !== undefined) this.#notify(hostsOf(before.object))
+  }
+
+  /** Whether the object of a stored reservation has a new host object, which holds the names itself. */
+  #isBackOnHost({ tenant, object, stored }: Reservation): boolean {
+    return getHostNameKeys(object).some((key) =>
+      this.#hostObjectsAt(key).some((one) => {
+        const identity = identityOf(one)
+        return (
+          identity?.tenant === tenant && identity.uid === object.metadata.uid && one.metadata.uid !== stored?.hostUid
+        )
+      }),
+    )
   }
 
   /**
@@ -115,7 +187,7 @@ export class IngressHostOwnership {
       if (!this.#isAvailable(tenant, patternOf(object, name), hostObject))
         return `the host name ${name} is already in use on the host cluster: choose another name, or wait until its holder releases it`
     }
-    this.#reserve(tenant, object)
+    this.#reserve({ id: getReservationId(tenant, object), tenant, object, lapsed: new Set() })
     return undefined
   }
 
@@ -157,18 +229,18 @@ export class IngressHostOwnership {
   }
 
   /** A reservation lasts while the tenant's object asks for the name at the same class or Gateways. */
-  #isReserved({ tenant, object, lapsed }: Reservation, name: string): boolean {
+  #isReserved({ tenant, object, lapsed, stored }: Reservation, name: string): boolean {
+    if (stored !== undefined && !this.#options.isKnown(tenant)) return !lapsed.has(name)
     const now = this.#options.current(tenant, object)
     const isSame = now !== undefined && now.metadata.uid === object.metadata.uid
     if (!isSame || !hasName(now, name) || attachmentOf(now) !== attachmentOf(object)) lapsed.add(name)
     return !lapsed.has(name)
   }
 
-  #reserve(tenant: string, object: KubeObject): void {
-    const id = `${tenant}/${object.kind!}/${object.metadata.namespace!}/${object.metadata.name!}`
+  #reserve(reservation: Reservation): void {
+    const { id, object } = reservation
     const before = this.#reservations.get(id)
     if (before !== undefined) this.#release(before)
-    const reservation = { id, tenant, object, lapsed: new Set<string>() }
     this.#reservations.set(id, reservation)
     for (const key of getHostNameKeys(object))
       this.#reservationsByKey.set(key, (this.#reservationsByKey.get(key) ?? new Set<Reservation>()).add(reservation))

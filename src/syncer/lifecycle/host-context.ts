@@ -3,7 +3,7 @@
  * objects when it changes.
  */
 import type { Client } from '../../client/contract.ts'
-import type { StringMap } from '../../machinery/object.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { ClassSyncer } from '../from-host/classes.ts'
 import type { Tenant } from '../types.ts'
 import type { Host } from '../host/host.ts'
@@ -95,7 +95,9 @@ export class HostContext {
     this.#fromHost = rules.fromHost.length > 0 ? new FromHostSyncer(client, rules.fromHost) : undefined
     this.#hostnames = rules.exclusiveHosts
       ? new IngressHostOwnership({
-          host: client,
+          host,
+          isKnown: (tenant) => options.sessions.get(tenant)?.isInitialSyncDone === true,
+          warn: (message) => options.warn?.(message),
           routes: allowsGateways(rules),
           isShared: (object) => object.kind === 'Ingress' || hasSharedParent(object, rules),
           current: (tenant, { kind, metadata }) =>
@@ -193,6 +195,11 @@ export class HostContext {
   /** Resolves who owns the addresses to which a tenant object routes traffic. */
   resolveAddresses({ uid }: Tenant, addresses: readonly string[]): Promise<void> {
     return this.#addresses.lookUp(uid, addresses)
+  }
+
+  /** Keeps the host names of an Ingress or route for its tenant while the object is off the host. */
+  async keepHostNames({ uid }: Tenant, object: KubeObject, hostObject: KubeObject): Promise<void> {
+    await this.#hostnames?.keepNames(uid, object, hostObject)
   }
 
   /** Mirrors the host's CRDs, offered classes and `fromHost` objects into a virtual cluster. */

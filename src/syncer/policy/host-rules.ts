@@ -43,6 +43,11 @@ export interface HostRules {
   readonly endpoints: readonly string[]
   /** Ranges from which tenants may request fixed addresses, in `spec.addresses` of a Gateway or `spec.loadBalancerIP`. */
   readonly addresses: readonly string[]
+  /**
+   * Names and addresses outside the cluster that the host's ingress controllers may connect to for a tenant. `*` alone
+   * matches neither private addresses nor the names of private networks.
+   */
+  readonly externalNames: readonly string[]
   /** DNS domain of the host's Services. A manager that runs in a pod detects it. */
   readonly clusterDomain: string
   /**
@@ -71,7 +76,7 @@ export interface HostRules {
   readonly priorityClasses: readonly string[]
   /** Whether preempting priority classes are allowed. Their pods can preempt pods of other tenants and of the host. */
   readonly preemption: boolean
-  /** Whether pods of DaemonSets run on the host. Each keeps Karpenter from consolidating its node. */
+  /** Whether pods of DaemonSets run on the host. */
   readonly daemonSets: boolean
   /** Custom resources that tenants may use. They are synced to the host, whose controllers reconcile them. */
   readonly customResources: CustomRules
@@ -130,6 +135,7 @@ export const defaultRules: HostRules = {
   volumes: [],
   endpoints: ['0.0.0.0/0', '::/0'],
   addresses: [],
+  externalNames: ['*'],
   clusterDomain: 'cluster.local',
   ingressClasses: [],
   storageClasses: ['*'],
@@ -161,33 +167,40 @@ export const copiesCrds = (rules: HostRules): boolean =>
 export const allowsGateways = ({ gatewayClasses, gateways }: HostRules): boolean =>
   gatewayClasses.length + gateways.length > 0
 
+/** Whether controllers of the host may route requests to tenants' Services. */
+export const routesForTenants = (rules: HostRules): boolean =>
+  allowsGateways(rules) || rules.ingressClasses.length + Object.keys(rules.customResources).length > 0
+
 /** The value type of each rule. */
-const RULE_TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 'text' | 'custom' | 'shown'>> = {
-  annotations: 'texts',
-  reservedLabels: 'texts',
-  reservedTaints: 'texts',
-  runtimeClasses: 'texts',
-  nodeLabels: 'texts',
-  schedulers: 'texts',
-  csiDrivers: 'texts',
-  volumes: 'texts',
+const RULE_TYPES: Readonly<
+  Record<keyof HostRules, 'strings' | 'ranges' | 'boolean' | 'string' | 'custom' | 'fromHost'>
+> = {
+  annotations: 'strings',
+  reservedLabels: 'strings',
+  reservedTaints: 'strings',
+  runtimeClasses: 'strings',
+  nodeLabels: 'strings',
+  schedulers: 'strings',
+  csiDrivers: 'strings',
+  volumes: 'strings',
   endpoints: 'ranges',
   addresses: 'ranges',
-  clusterDomain: 'text',
-  ingressClasses: 'texts',
-  storageClasses: 'texts',
-  volumeAttributesClasses: 'texts',
-  volumeSnapshotClasses: 'texts',
-  deviceClasses: 'texts',
-  gatewayClasses: 'texts',
-  gateways: 'texts',
-  priorityClasses: 'texts',
-  preemption: 'switch',
-  daemonSets: 'switch',
+  externalNames: 'strings',
+  clusterDomain: 'string',
+  ingressClasses: 'strings',
+  storageClasses: 'strings',
+  volumeAttributesClasses: 'strings',
+  volumeSnapshotClasses: 'strings',
+  deviceClasses: 'strings',
+  gatewayClasses: 'strings',
+  gateways: 'strings',
+  priorityClasses: 'strings',
+  preemption: 'boolean',
+  daemonSets: 'boolean',
   customResources: 'custom',
-  fromHost: 'shown',
-  exclusiveHosts: 'switch',
-  serviceAccount: 'text',
+  fromHost: 'fromHost',
+  exclusiveHosts: 'boolean',
+  serviceAccount: 'string',
 }
 
 /** Validates user-supplied rules. @throws TypeError that names the invalid rule and the expected value */
@@ -198,11 +211,11 @@ export function checkRules(value: unknown): Partial<HostRules> {
     const type = Object.hasOwn(RULE_TYPES, key) ? RULE_TYPES[key as keyof HostRules] : undefined
     if (type === undefined)
       throw new TypeError(`unknown rule ${key}; the rules are ${Object.keys(RULE_TYPES).join(', ')}`)
-    if (type === 'switch' && typeof rule !== 'boolean') throw new TypeError(`${key} must be true or false`)
-    if (type === 'text' && typeof rule !== 'string') throw new TypeError(`${key} must be a string`)
+    if (type === 'boolean' && typeof rule !== 'boolean') throw new TypeError(`${key} must be true or false`)
+    if (type === 'string' && typeof rule !== 'string') throw new TypeError(`${key} must be a string`)
     if (type === 'custom') checkCustomRules(rule)
-    if (type === 'shown') checkFromHostRules(rule)
-    if (type !== 'texts' && type !== 'ranges') continue
+    if (type === 'fromHost') checkFromHostRules(rule)
+    if (type !== 'strings' && type !== 'ranges') continue
     if (rule === null)
       throw new TypeError(`${key} is empty; it must be a list of strings: write [] for none, or remove the key`)
     if (!Array.isArray(rule) || rule.some((one) => typeof one !== 'string'))

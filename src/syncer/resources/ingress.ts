@@ -10,11 +10,8 @@ import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Ingress, IngressBackend, IngressSpec } from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
-import {
-  ACTIONS_PREFIX,
-  listAnnotatedServices,
-  translateAnnotationReferences,
-} from './publishing/annotation-references.ts'
+import { ACTIONS_PREFIX } from './publishing/annotation-rewrites.ts'
+import { listAnnotatedServices, translateAnnotationReferences } from './publishing/annotation-references.ts'
 import { publishAnnotations } from './publishing/annotations.ts'
 import { claimHosts } from './publishing/host-names.ts'
 import { compileFieldCheck, type Fields } from '../policy/fields.ts'

@@ -13,6 +13,7 @@ import { isBoundByTenant, wasOnHost } from '../resources/pod/binding.ts'
 import { validateNewPod } from '../resources/pod/validation.ts'
 import { NODE_RETENTION_MS } from '../from-host/nodes/tenant-nodes.ts'
 import { getReferences } from '../resources/pod/references.ts'
+import { listAnnotatedData } from '../resources/publishing/pod-annotations.ts'
 import { copiesCrds } from '../policy/host-rules.ts'
 import { CertificateRequests } from '../resources/projected/certificate-requests.ts'
 import {
@@ -231,6 +232,7 @@ export class Session extends CachedTenantView {
       const references = getReferences(pod)
       for (const name of references.configMaps) keys.add(`ConfigMap/${namespace}/${name}`)
       for (const name of references.secrets) keys.add(`Secret/${namespace}/${name}`)
+      for (const key of listAnnotatedData(this, pod)) keys.add(key)
       for (const use of trustUses(pod)) keys.add(`Trust/${namespace}/${trustKey(use)}`)
       for (const use of tokenUses(pod)) keys.add(`Token/${namespace}/${tokenKey(use)}`)
       for (const use of certificateUses(pod)) keys.add(`Certificate/${namespace}/${certificateKey(use)}`)

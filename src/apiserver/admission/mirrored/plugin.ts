@@ -11,7 +11,13 @@ import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import { admissionDenied } from '../errors.ts'
 import { findChangedField } from './fields.ts'
 import { checkNodeUpdate } from './nodes.ts'
-import { checkClaimUpdate, checkVolumeDeletion, checkVolumeUpdate, isVolumeResource, setDataFinalizer } from './volumes.ts'
+import {
+  checkClaimUpdate,
+  checkVolumeDeletion,
+  checkVolumeUpdate,
+  isVolumeResource,
+  setDataFinalizer,
+} from './volumes.ts'
 
 /** The annotations by which a class is the default. The host decides them. */
 const DEFAULT_CLASS_ANNOTATION = /\.kubernetes\.io\/is-default-class$/

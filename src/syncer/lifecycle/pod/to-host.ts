@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { BlockedError, delayed, THROTTLED, waitsFor, type Blocker } from '../../work/blocker.ts'
 import type { Outcome } from '../../work/tracker.ts'
 import { ISOLATION_POLICIES } from '../../resources/network-policy.ts'
+import { getDaemonOwners } from '../../resources/pod/autoscaling.ts'
 import { wasOnHost } from '../../resources/pod/binding.ts'
 import type { PodDepartures } from './departure.ts'
 import { findStaleAddress } from '../../resources/pod/stale-addresses.ts'
@@ -72,7 +73,10 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
     },
 
     async prepareCreate(session, namespace, desired) {
-      desired.metadata.ownerReferences = [await namespaces.ensureForPod(session, namespace)]
+      desired.metadata.ownerReferences = [
+        await namespaces.ensureForPod(session, namespace),
+        ...getDaemonOwners(desired, session),
+      ]
       if (session.isolation.networkPolicy !== undefined) await ensureIsolationPolicies(context, session, namespace)
     },
 

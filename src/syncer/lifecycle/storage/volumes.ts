@@ -75,7 +75,9 @@ export async function deleteVolume(session: Session, volume: KubeObject): Promis
 async function removeDataFinalizer({ tenant }: Session, { metadata }: KubeObject): Promise<void> {
   const { name, resourceVersion, finalizers = [] } = metadata
   if (!finalizers.includes(SNAPSHOT_DATA_FINALIZER)) return
-  const body = { metadata: { resourceVersion, finalizers: finalizers.filter((one) => one !== SNAPSHOT_DATA_FINALIZER) } }
+  const body = {
+    metadata: { resourceVersion, finalizers: finalizers.filter((one) => one !== SNAPSHOT_DATA_FINALIZER) },
+  }
   await tenant.client.patch(volumeSnapshotContents, name!, { type: 'merge', body })
 }
 

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView } from '../../types.ts'
 import { translateToHost } from '../translation.ts'
+import { getDaemonOwners } from './autoscaling.ts'
 import { tenantView } from '../../fixture.ts'
 
 const PREFIX = 'cluster-autoscaler.kubernetes.io/'
@@ -53,13 +54,22 @@ test('the rule daemonSets keeps pods of DaemonSets off the host', () => {
   assert.notEqual(translateToHost(view, 'Pod', buildPod('ReplicaSet')).object, undefined)
 })
 
-test('a pod of a DaemonSet gets a warning on a node of Karpenter only', () => {
+test('a pod of a DaemonSet is owned by its node if Karpenter manages that, and an older host pod gets a warning', () => {
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n1'] }] }]
   const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
-  const getWarnings = (labels: Record<string, string>) => {
-    const view: TenantView = { ...tenantView(), hostNode: (name) => ({ metadata: { name, labels } }) }
-    return translateToHost(view, 'Pod', buildPod('DaemonSet', {}, { affinity })).warnings
+  const karpenter = { 'karpenter.sh/nodepool': 'default' }
+  const translate = (owner: string, labels: Record<string, string>, host?: KubeObject) => {
+    const view: TenantView = { ...tenantView(), hostNode: (name) => ({ metadata: { name, uid: 'n', labels } }) }
+    const { object, warnings } = translateToHost(view, 'Pod', buildPod(owner, {}, { affinity }), host)
+    object!.metadata.ownerReferences = getDaemonOwners(object!, view)
+    return { object, warnings }
   }
-  assert.deepEqual(getWarnings({}), [])
-  assert.match(getWarnings({ 'karpenter.sh/nodepool': 'default' }).join(), /keeps node n1 from being consolidated/)
+  const owned = translate('DaemonSet', karpenter).object!
+  assert.deepEqual(owned.metadata.ownerReferences, [{ apiVersion: 'v1', kind: 'Node', name: 'n1', uid: 'n' }])
+  assert.equal(translate('ReplicaSet', karpenter).object!.metadata.ownerReferences?.length, 0)
+  const plain = translate('DaemonSet', {}).object!
+  assert.equal(plain.metadata.ownerReferences?.length, 0)
+  assert.deepEqual(translate('DaemonSet', karpenter, owned).warnings, [])
+  assert.deepEqual(translate('DaemonSet', {}, plain).warnings, [])
+  assert.match(translate('DaemonSet', karpenter, plain).warnings.join(), /from consolidating node n1/)
 })

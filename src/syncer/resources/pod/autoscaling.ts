@@ -3,10 +3,10 @@
  *
  * A host pod is owned by its namespace, so cluster-autoscaler takes it for a pod that nothing would recreate, and never removes
  * its node. The annotations here give it the verdict that it would reach for the tenant's pod. Karpenter recognises daemon pods
- * by their owner alone, which no annotation can replace.
+ * by their owners alone: a DaemonSet, which the host does not have, or a Node.
  */
-import type { Pod } from '../../../controllers/objects.ts'
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { KubeObject, ObjectMeta, OwnerReference, StringMap } from '../../../machinery/object.ts'
+import type { Pod } from '../../../machinery/types/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import type { HostRules } from '../../policy/host-rules.ts'
 
@@ -29,8 +29,7 @@ export function getAutoscalerAnnotations(pod: KubeObject): StringMap | undefined
 /** Whether an eviction would lose data on the node's disk that the pod has not declared disposable. */
 function hasLocalData({ metadata, spec }: Pod): boolean {
   const disposable = metadata.annotations?.[LOCAL_VOLUMES_ANNOTATION]?.split(',') ?? []
-  const volumes = (spec.volumes ?? []) as readonly { name: string; hostPath?: object; emptyDir?: { medium?: string } }[]
-  return volumes.some(
+  return (spec.volumes ?? []).some(
     ({ name, hostPath, emptyDir }) =>
       (hostPath !== undefined || (emptyDir !== undefined && emptyDir.medium !== 'Memory')) &&
       !disposable.includes(name),
@@ -44,14 +43,32 @@ export function checkDaemonPod(pod: KubeObject, { daemonSets }: HostRules): stri
     : 'the host administrator does not allow pods of DaemonSets (rule daemonSets); use a Deployment'
 }
 
-/** Warns when a DaemonSet's pod keeps Karpenter from removing its node. */
-export function getKarpenterWarnings(pod: KubeObject, view: Pick<TenantView, 'hostNode'>): string[] {
-  if (!isDaemonPod(pod)) return []
+/** Returns the host node of a DaemonSet's pod, if Karpenter manages that node. */
+function findKarpenterNode(pod: KubeObject, view: Pick<TenantView, 'hostNode'>): ObjectMeta | undefined {
   const [term] =
     (pod as Pod).spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
-  const name = term?.matchFields?.[0]?.values?.[0]
-  if (name === undefined || view.hostNode(name)?.metadata.labels?.[KARPENTER_NODE_LABEL] === undefined) return []
-  return [
-    `Karpenter does not recognise pods of a virtual cluster's DaemonSets, so this pod keeps node ${name} from being consolidated; restrict the DaemonSet to nodes without the label ${KARPENTER_NODE_LABEL}, or use a Deployment`,
-  ]
+  const node = view.hostNode(term?.matchFields?.[0]?.values?.[0] ?? '')?.metadata
+  return node?.labels?.[KARPENTER_NODE_LABEL] === undefined ? undefined : node
+}
+
+/**
+ * Returns the node as a further owner of a DaemonSet's pod, so that Karpenter consolidates the node without rescheduling the pod.
+ *
+ * @param desired the translated pod
+ */
+export function getDaemonOwners(desired: KubeObject, view: Pick<TenantView, 'hostNode'>): OwnerReference[] {
+  const node =
+    desired.metadata.annotations?.[DAEMON_ANNOTATION] === 'true' ? findKarpenterNode(desired, view) : undefined
+  return node === undefined ? [] : [{ apiVersion: 'v1', kind: 'Node', name: node.name!, uid: node.uid! }]
+}
+
+/** Warns when a host pod was created without that owner, by an earlier release or before Karpenter managed the node. */
+export function getKarpenterWarnings(
+  pod: KubeObject,
+  view: Pick<TenantView, 'hostNode'>,
+  host: KubeObject | undefined,
+): string[] {
+  const node = host !== undefined && isDaemonPod(pod) ? findKarpenterNode(pod, view) : undefined
+  if (node === undefined || host!.metadata.ownerReferences?.some(({ kind }) => kind === 'Node')) return []
+  return [`this pod keeps Karpenter from consolidating node ${node.name!}: delete it, and its replacement will not`]
 }

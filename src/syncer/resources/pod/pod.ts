@@ -39,6 +39,7 @@ import { translateTenantNodeLabels } from './node-choice.ts'
 import { renameReferences } from './references.ts'
 import { getReservedTaints } from '../../policy/host-rules.ts'
 import { findSelectorConflict, applyIsolation } from '../../policy/isolation.ts'
+import { translatePodAnnotations } from '../publishing/pod-annotations.ts'
 import { inlineTenantVolumes } from '../storage/tenant-volumes.ts'
 import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
 
@@ -64,6 +65,8 @@ export const pods: Descriptor = {
       return {
         refused: `spec.nodeName is ${chosen}, which is not a node of the host cluster: remove the field, or name a host node`,
       }
+    const named = translatePodAnnotations(view, pod, host)
+    if (named?.refused !== undefined) return { refused: named.refused }
     const spec = copyJson(tenantSpec)
     // Ephemeral containers can only be added to an existing pod.
     const debugWarnings = host === undefined ? [] : dropRejectedEphemeralContainers(spec, view.isolation.podSecurity)
@@ -133,7 +136,7 @@ export const pods: Descriptor = {
         },
         spec,
       },
-      annotations: { ...annotations, ...getAutoscalerAnnotations(pod) },
+      annotations: { ...named?.annotations, ...annotations, ...getAutoscalerAnnotations(pod) },
       warnings: [
         ...priorityWarnings,
         ...hostnameWarnings,
@@ -142,7 +145,7 @@ export const pods: Descriptor = {
         ...tolerationWarnings,
         ...topologyWarnings,
         ...debugWarnings,
-        ...getKarpenterWarnings(pod, view),
+        ...getKarpenterWarnings(pod, view, host),
       ],
     }
   },

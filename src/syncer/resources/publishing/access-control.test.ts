@@ -218,6 +218,7 @@ test("a load balancer gets neither an address of the host's own nor one outside 
       ),
     )
   assert.match(request('10.96.0.1'), /^spec\.loadBalancerIP .*belongs to the host cluster/)
+  assert.match(request('169.254.20.10'), /belongs to the host cluster/)
   assert.equal(request('192.0.2.7'), 'synced')
   assert.match(request('192.0.2.7', ['203.0.113.0/24']), /offered: 203\.0\.113\.0\/24/)
 })

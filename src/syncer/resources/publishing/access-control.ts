@@ -92,6 +92,11 @@ function narrowsCors(key: string, annotations: StringMap, isSynced: (key: string
   return [`${domain}/enable-cors`, `${domain}/cors-enable`].some((on) => annotations[on] === 'true' && isSynced(on))
 }
 
+const BACKEND_KEY = /ingress|nginx|haproxy|traefik|konghq|apisix|contour|ambassador|pomerium|citrix|backend-config/
+
+/** Whether an annotation of a Service is read by ingress controllers that route to it, and not by its own load balancer. */
+export const isBackendKey = (key: string): boolean => BACKEND_KEY.test(key) && !/load-?balancer/.test(key)
+
 /** Keys that the manager lists in one message. */
 const MAX_LISTED_KEYS = 10
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tenantView } from '../../fixture.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { tenantPod, tenantView } from '../../fixture.ts'
+import { translateToHost } from '../translation.ts'
 import { ingresses } from '../ingress.ts'
 import { translateAnnotationReferences } from './annotation-references.ts'
 import { translateDnsName } from './dns-names.ts'
@@ -81,6 +83,86 @@ for (const mode of ['namespaces', 'single'] as const) {
       /kongplugins\.configuration\.konghq\.com, which is not synced/,
     )
     assert.match(translate('projectcontour.io/tls-cert-namespace', 'default'), /names a namespace of the host/)
+  })
+
+  test(`a snippet's targets are rewritten, and any other name of a Service in it is a problem (${mode})`, () => {
+    const snippet = (value: string) => translate(`${NGINX}/server-snippet`, value)
+    assert.equal(
+      snippet('location /a { proxy_pass http://web.shop.svc:80/; } location /b { grpc_pass "web:9000"; }'),
+      `location /a { proxy_pass http://${webName}:80/; } location /b { grpc_pass "${webName}:9000"; }`,
+    )
+    for (const same of [
+      'proxy_set_header Host web.shop.svc;',
+      'proxy_pass http://upstream_balancer;',
+      'return 301 https://$server_name ;',
+    ])
+      assert.equal(snippet(same), same)
+    assert.match(snippet('set $to vault.security.svc;'), /names a Service where the name cannot be rewritten/)
+    assert.match(snippet('proxy_pass http://$to;'), /has no fixed host name/)
+    assert.match(snippet('proxy_pass http://10.0.0.1;'), /rule externalNames/)
+    assert.match(snippet('server_name other.example.com;'), /sets server_name/)
+    assert.match(translate('haproxy.org/backend-config-snippet', 'server a db.other.svc:80'), /names a Service/)
+  })
+
+  test(`a URL names the host's network only if the rule externalNames has a pattern for it (${mode})`, () => {
+    const internal = [
+      '10.1.2.3', '169.254.169.254', '[::1]', '[::ffff:10.1.2.3]', '0x7f.1', '2130706433', 'LOCALHOST.',
+      'metadata.google.internal', 'a.b.cluster.local', 'app.10-1-2-3.wildcard.example.com', '1.10.1.2.3.example.com',
+    ] // prettier-ignore
+    for (const name of internal)
+      assert.match(translate(`${NGINX}/auth-url`, `http://${name}/`), /rule externalNames/, name)
+    assert.match(translate(`${NGINX}/auth-url`, 'http://[fe80::1%25eth0]/'), /no fixed host name/)
+    const isKept = (name: string, externalNames: string[]) =>
+      translate(`${NGINX}/auth-url`, `http://${name}/`, viewWith({ externalNames })) === `http://${name}/`
+    for (const name of ['login.example.com', '198.51.100.7', '[2001:db8::1]']) assert.ok(isKept(name, ['*']), name)
+    assert.ok(isKept('10.1.2.3', ['10.1.2.3']) && isKept('a.sso.corp.internal', ['*.corp.internal']))
+    assert.ok(!isKept('login.example.com', ['*.example.org']))
+    assert.ok(translate(`${NGINX}/auth-url`, 'http://web/', viewWith({ externalNames: [] })).includes(webName))
+  })
+
+  test(`the rule addresses bounds the addresses in annotations of load balancers (${mode})`, () => {
+    const bounded = viewWith({ addresses: ['203.0.113.0/24'] })
+    assert.equal(
+      translate('metallb.io/loadBalancerIPs', '203.0.113.1, 203.0.113.2', bounded),
+      '203.0.113.1, 203.0.113.2',
+    )
+    assert.match(
+      translate('projectcalico.org/loadBalancerIPs', '["203.0.113.1","192.0.2.1"]', bounded),
+      /requests the address 192/,
+    )
+  })
+
+  test(`a pod's annotations name the tenant's networks and Secrets, or keep the pod off the host (${mode})`, () => {
+    const NETWORKS = 'k8s.v1.cni.cncf.io/networks'
+    const VAULT = 'vault.hashicorp.com/tls-secret'
+    const rule = { kind: 'NetworkAttachmentDefinition', version: 'v1', shared: ['infra/*'] }
+    const offered = viewWith({ customResources: { 'network-attachment-definitions.k8s.cni.cncf.io': rule } })
+    const podWith = (annotations: Record<string, string>) =>
+      tenantPod({}, { metadata: { ...tenantPod().metadata, annotations } })
+    const onHost = (key: string, value: string, within = offered, host?: KubeObject) => {
+      const { object, warnings } = translateToHost(within, 'Pod', podWith({ [key]: value }), host)
+      return object?.metadata.annotations![key] ?? warnings.join()
+    }
+    const own = (namespace: string) => ({
+      name: placement.name(namespace, 'net'),
+      namespace: placement.namespace(namespace),
+    })
+    const joined = (namespace: string) => `${own(namespace).namespace}/${own(namespace).name}`
+    assert.equal(
+      onHost(NETWORKS, 'net@eth1, other/net,infra/vlan'),
+      `${joined('shop')}@eth1,${joined('other')},infra/vlan`,
+    )
+    assert.deepEqual(
+      JSON.parse(onHost(NETWORKS, '[{"name":"net","namespace":"infra","NameSpace":"other","mac":"m"}]')),
+      [{ mac: 'm', ...own('other') }],
+    )
+    assert.equal(onHost(NETWORKS, 'infra/vlan', view), 'infra/vlan')
+    assert.equal(onHost(VAULT, 'ca'), placement.sealedName('shop', 'ca'))
+    assert.equal(onHost(VAULT, 'ca', offered, podWith({ [VAULT]: 'ca' })), 'ca')
+    assert.match(onHost(VAULT, 'other/ca'), /only name objects in its own namespace/)
+    assert.match(onHost('sidecar.istio.io/userVolume', '{}'), /would mount objects of the host/)
+    for (const key of [NETWORKS, VAULT, `${NGINX}/server-snippet`])
+      assert.match(onHost(key, 'a', tenantView({ mode })), /hidden from host controllers/)
   })
 
   test(`a Traefik middleware is the tenant's or the host administrator's, never another tenant's (${mode})`, () => {

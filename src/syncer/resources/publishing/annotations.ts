@@ -1,13 +1,15 @@
 /** Decides whether the annotations of an object that publishes something, and of its backends, mean the same on the host. */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { Service } from '../../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView } from '../../types.ts'
-import { describeDroppedRestrictions, findDroppedRestrictions, restrictsAccess } from './access-control.ts'
+import {
+  describeDroppedRestrictions,
+  findDroppedRestrictions,
+  isBackendKey,
+  restrictsAccess,
+} from './access-control.ts'
 import { translateAnnotationReferences } from './annotation-references.ts'
-
-const BACKEND_KEY = /ingress|nginx|haproxy|traefik|konghq|apisix|contour|ambassador|pomerium|citrix|backend-config/
-
-/** Whether an annotation of a Service is read by ingress controllers that route to it, and not by its own load balancer. */
-export const isBackendKey = (key: string): boolean => BACKEND_KEY.test(key) && !/load-?balancer/.test(key)
+import { checkExternalName } from './external-names.ts'
 
 interface BackendVerdict {
   readonly rules: TenantView['rules']
@@ -38,6 +40,10 @@ function checkBackends(view: TenantView, kind: string, backends: readonly string
     const backend = `its backend, Service ${namespace}/${name}`
     if (known.dropped.length > 0) return describeDroppedRestrictions(known.dropped, kind, backend)
     if (known.problem !== undefined) return `the ${kind} is not published because of ${backend}: ${known.problem}`
+    const { type, externalName = '' } = (service as Service).spec
+    const external = type === 'ExternalName' ? checkExternalName(view, externalName, namespace) : undefined
+    if (external !== undefined)
+      return `the ${kind} is not published because of ${backend}: spec.externalName ${external}`
   }
   return undefined
 }

@@ -5,14 +5,15 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { Service, ServicePort, ServiceSpec } from '../../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { labels } from '../../identity.ts'
+import { routesForTenants } from '../../policy/host-rules.ts'
 import { compileFieldCheck, type Fields } from '../../policy/fields.ts'
 import { translateLabels, SOURCE_RANGES_ANNOTATION } from '../../translate/metadata.ts'
 import { getServiceRoutingLabel } from '../pod/node-agent.ts'
-import { describeDroppedRestrictions, findDroppedRestrictions } from '../publishing/access-control.ts'
+import { describeDroppedRestrictions, findDroppedRestrictions, isBackendKey } from '../publishing/access-control.ts'
 import { checkLoadBalancerIp } from '../publishing/addresses.ts'
 import { translateAnnotationReferences } from '../publishing/annotation-references.ts'
-import { isBackendKey } from '../publishing/annotations.ts'
 import { parseServiceName, translateDnsName } from '../publishing/dns-names.ts'
+import { checkExternalName, EXTERNAL_NAME_ANNOTATION, WITHHELD_NAME } from '../publishing/external-names.ts'
 
 export const SERVICE_FIELDS = {
   ServiceSpec: {
@@ -104,6 +105,15 @@ export const services: Descriptor = {
     const annotations: StringMap = { ...references.annotations }
     // The Service keeps its cluster IP. The name is blanked, and Ingresses and routes to the Service stay off the host.
     for (const key of references.problems.keys()) annotations[key] = ''
+    // Routes to the Service leave the host too, but later than this change arrives there.
+    if (
+      from.type === 'ExternalName' &&
+      routesForTenants(view.rules) &&
+      checkExternalName(view, from.externalName!, namespace) !== undefined
+    ) {
+      annotations[EXTERNAL_NAME_ANNOTATION] = spec.externalName as string
+      spec.externalName = WITHHELD_NAME
+    }
     const ranges = service.metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim() ?? ''
     if (from.type === 'LoadBalancer' && ranges !== '' && (from.loadBalancerSourceRanges ?? []).length === 0)
       spec.loadBalancerSourceRanges = ranges.split(',').map((range) => range.trim())
