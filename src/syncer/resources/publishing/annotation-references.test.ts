@@ -23,7 +23,16 @@ for (const mode of ['namespaces', 'single'] as const) {
       mode,
       classes: { public: 'host' },
       namespaces: { shop: {}, default: {} },
-      missing: ['security/vault', 'default/kubernetes', 'shop/vault', 'corp/login', '1/0x7f', 'shop/2130706433'],
+      missing: [
+        'security/vault',
+        'default/kubernetes',
+        'shop/vault',
+        'corp/login',
+        '1/0x7f',
+        'internal/google',
+        'internal/corp',
+        'shop/2130706433',
+      ],
       rules: { annotations: ['*/*'], ...rules },
     })
   const view = viewWith()
