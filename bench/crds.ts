@@ -22,7 +22,7 @@ const PARALLEL = 16
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const flags = values.prof === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${values.prof}`]
 
-/** About 20 KB, as operators have them: nested, described, with lists and a few checks. */
+/** A CRD of about 20 KB, typical of operators: nested, with descriptions, lists and a few validations. */
 function schema(seed: number): object {
   const leaf = (i: number): object => ({
     type: i % 3 === 0 ? 'integer' : 'string',
@@ -87,16 +87,16 @@ function definition(i: number): { name: string; group: string; body: string } {
 }
 
 interface Figures {
-  /** Seconds until all were established. */
+  /** Seconds until all CRDs were established. */
   readonly established: number
   /** Milliseconds after adding one more CRD. */
   readonly discovery: number
   readonly index: number
   readonly group: number
   readonly v2: number
-  /** Milliseconds from the create of one more until its resource is served. */
+  /** Milliseconds from creating one more CRD until its resource is served. */
   readonly served: number
-  /** KiB of memory for each. */
+  /** KiB of memory per CRD. */
   readonly memory: number
   /** Another client's GET latency during the run, in milliseconds. */
   readonly p99: number
@@ -109,7 +109,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - started
 }
 
-/** Another user: reads one namespace all the time. */
+/** A second client continuously reads one namespace. */
 async function neighbour(kubeconfig: string, signal: AbortSignal): Promise<number[]> {
   const session = new Session(kubeconfig)
   const times: number[] = []

@@ -38,7 +38,7 @@ interface Load {
 /** Returns a process's CPU time in milliseconds. */
 function cpuOf(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /s, '').split(' ')
-  // Clock ticks, of which there are a hundred in a second.
+  // Clock ticks, at 100 per second.
   return 10 * (Number(fields[11]) + Number(fields[12]))
 }
 
@@ -57,7 +57,7 @@ async function load(port: number, pid: number): Promise<Load> {
       heard = performance.now()
       if (!isOver) sendQuery()
     })
-    // It listens a moment later.
+    // The server starts listening a moment later.
     socket.on('error', () => undefined)
     const timer = setInterval(() => {
       if (performance.now() - heard > LOST) sendAll()

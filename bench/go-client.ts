@@ -21,7 +21,7 @@ const NAMESPACES = ['one', 'two', 'three', 'four', 'five']
 interface Figures {
   readonly creates: number
   readonly patches: number
-  /** Milliseconds of a list, and those until the client has its bytes: only these are the server's to decide. */
+  /** Milliseconds for a list, and until the client has received its bytes. Only the latter depends on the server. */
   readonly list: number
   readonly fetch: number
 }

@@ -23,7 +23,7 @@ import { cpuSince, pause, percentile, report } from './report.ts'
 /** The number of rounds per profile. The first rounds are warm-up and are not counted. */
 const ROUNDS = 8
 const WARM = 2
-/** Pods of each place whose memory is measured. */
+/** The number of pods per target whose memory is measured. */
 const KEPT = 3
 /** The kubelet samples memory at least this many milliseconds apart. */
 const SETTLED = 30_000
@@ -32,7 +32,7 @@ const BATCH = 100
 const BATCHES = 12
 const at = { namespace: 'default' }
 
-/** By profile. `dd` makes two system calls for each of `bytes`, which are as many as take about a second. */
+/** By profile. `dd` makes two system calls per byte, and `bytes` is chosen so that a run takes about a second. */
 const PROFILES = {
   trusted: { runtime: 'runc, no isolation', bytes: 500_000 },
   shared: { runtime: 'runc', bytes: 500_000 },
@@ -50,7 +50,7 @@ class Tenant implements Disposable {
     this.#kubectl = new Kubectl(`${kubernetesDir()}/kubectl`, kubeconfig)
   }
 
-  /** Milliseconds from its creation until its tenant sees it ready. */
+  /** Milliseconds from a pod's creation until its tenant sees it ready. */
   async start(name: string): Promise<number> {
     const container = { name: 'c', image: images.shell, command: ['sleep', 'infinity'] }
     const spec = { terminationGracePeriodSeconds: 0, containers: [container] }
@@ -143,7 +143,7 @@ report({
 await using node = await startNode()
 const gvisor = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'gvisor' }, handler: 'runsc' }
 await node.run('kubectl', ['create', '-f', '-'], { input: JSON.stringify(gvisor) })
-// Without the taint that goes with it: there is one node for all.
+// Omit the accompanying taint, because all profiles share one node.
 await node.run('kubectl', ['label', 'node', node.name, 'tenantry.dev/virtual-cluster=tenantry.dedicated'])
 await startManager(node, ['--sandbox-class', 'gvisor'])
 

@@ -17,7 +17,7 @@ import { pause, report, readRss } from './report.ts'
 const COUNT = Number(process.argv[2] ?? 100)
 const PODS = Number(process.argv[3] ?? 10)
 const NODES = Number(process.argv[4] ?? 200)
-/** Milliseconds after which what is done once is done. */
+/** Milliseconds after which one-time startup work has finished. */
 const REST = 15_000
 const MINUTE = 60_000
 const at = { namespace: 'tenantry' }
@@ -26,11 +26,11 @@ const HOME = { namespace: 'default' }
 
 /** The manager's cumulative resource usage at a point in time. */
 interface Taken {
-  /** Milliseconds of all threads. */
+  /** CPU milliseconds of all threads. */
   readonly cpu: number
   /** Resident MiB. */
   readonly memory: number
-  /** KiB that it has read, from the host most of all. */
+  /** KiB that the manager has read, mostly from the host. */
   readonly read: number
   /** Requests that the host has served, excluding watches. */
   readonly requests: number
@@ -56,7 +56,7 @@ try {
   await until(() => clusters.list().filter(({ status }) => status?.phase === 'Running').length === COUNT)
   await pause(REST)
   const idle = await taken()
-  // One of them is this program's own.
+  // One of these requests is this benchmark's own.
   each('idle virtual cluster', COUNT, alone, idle, COUNT)
   await pause(MINUTE)
   const rested = await taken()
@@ -114,7 +114,7 @@ try {
   await end(server, 'SIGTERM')
 }
 
-/** @param own requests of this program in between */
+/** @param own the number of this benchmark's own requests in between */
 function each(what: string, count: number, before: Taken, after: Taken, own: number): void {
   const name = `for each ${what}, ${count} of them`
   const most = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024

@@ -17,7 +17,7 @@ import { pause, percentile, report } from './report.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 5)
 const SECONDS = Number(process.argv[3] ?? 5)
-/** As with the other numbers of a server: 16 requests at a time on one connection. */
+/** 16 concurrent requests on one connection, as in the other server benchmarks. */
 const AT_ONCE = [16, 1] as const
 const PATH = '/api/v1/namespaces/default/configmaps/small'
 
@@ -68,7 +68,7 @@ try {
     loadNote = ', chrt failed: the load generator competes with the server for CPU'
   apart.close()
   for (const atOnce of AT_ONCE) {
-    // A server ends a connection that has been idle for as long as one of these may take.
+    // A server closes a connection that has been idle for as long as one of these rounds may take.
     const newConnection = open(others.apart, 'h2')
     await measure(connection, atOnce, newConnection)
     newConnection.close()
@@ -112,7 +112,7 @@ async function measure(connection: Connection, atOnce: number, apart: Connection
     return report({ name, value: ratio, unit: 'ratio', goal: { sign: '<=', value: 3 }, comparison: all })
   // The baseline: the same comparison when only the machine is shared.
   const [a, b] = [trips.alone, trips.underLoad].map((times) => percentile(times, 0.99))
-  // That it is less is chance: a load makes no machine faster.
+  // A ratio below 1 is noise, because load cannot make a machine faster.
   const shared = Math.max(1, b! / a!)
   report({
     name: `${name}, above what the machine does to a process`,

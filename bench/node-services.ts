@@ -32,7 +32,7 @@ const run = (program: string, args: readonly string[]) => {
   started.push(() => child.kill('SIGKILL'))
   return child
 }
-/** The process of a network of its own. */
+/** Starts a process in its own network namespace. */
 async function sandbox(): Promise<number> {
   const child = run('unshare', ['--net', 'sh', '-c', 'echo; exec sleep infinity'])
   await once(child.stdout, 'data')

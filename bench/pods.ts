@@ -27,7 +27,7 @@ async function dispose(list: readonly TestVirtualCluster[]): Promise<void> {
   await Promise.all(list.map((t) => t[Symbol.asyncDispose]()))
 }
 
-/** `rate` pods a second, spread evenly over the places. */
+/** Creates `rate` pods per second, spread evenly over the targets. */
 async function atRate(places: readonly PodTarget[], count: number, rate: number): Promise<number[]> {
   const started = performance.now()
   const creations: Promise<void>[] = []
@@ -166,7 +166,7 @@ async function greedy(does: string, create: (tenant: TestVirtualCluster) => Prom
   await created
   while (running() < 2000) await pause(50)
   const seconds = (performance.now() - started) / 1000
-  // A young process gets faster from one round to the next.
+  // A new process gets faster with each round as it warms up.
   await pause(2000)
   const alone = [...before, ...(await measure('after'))]
   report({

@@ -36,7 +36,9 @@ const given = process.argv.slice(2)
 const bursts = (given.length > 0 ? given : ['500/1', '2000/1', '10000/100']).map((text) => text.split('/').map(Number))
 
 using cli = new Tenantry()
-/** By default a scheduler binds 50 pods a second, after the first 100: then that is all that a burst would measure. */
+/**
+ * By default, the scheduler binds 50 pods per second after the first 100, and a burst would measure only that limit.
+ */
 const UNLIMITED = ['--kube-api-qps=10000', '--kube-api-burst=10000']
 await using plane = await startControlPlane({ programs: kubernetesDir(), scheduler: UNLIMITED })
 const file = join(cli.home, 'host')
@@ -108,7 +110,7 @@ async function tenant(name: string): Promise<Client> {
   return client
 }
 
-/** Pods as the host gets them, with a label by which the manager does not know them. The one that they are like stays. */
+/** Pods as the syncer would create them, with a label that hides them from the manager. The original pod stays. */
 async function syncedTarget(): Promise<PodTargetOptions> {
   const client = await tenant('model')
   const place = new PodTarget(client)
@@ -122,7 +124,7 @@ async function syncedTarget(): Promise<PodTargetOptions> {
   return { like, labelSelector: `${labels.managedBy}=nobody`, unmanaged: true }
 }
 
-/** One after the other, while nothing else happens. */
+/** Sequentially, on an otherwise idle cluster. */
 async function one(through: Client, name: string): Promise<void> {
   const times = async (client: Client): Promise<readonly number[]> => {
     await settled()
@@ -213,7 +215,7 @@ function planeTime(): number {
   return Object.values(plane.pids).reduce((sum, pid) => sum + cpuTime(pid), 0)
 }
 
-/** Milliseconds of all threads. */
+/** CPU milliseconds of all threads. */
 function cpuTime(of: number): number {
   const [, rest = ''] = readFileSync(`/proc/${of}/stat`, 'utf8').split(') ')
   const fields = rest.split(' ')

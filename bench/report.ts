@@ -50,7 +50,7 @@ export const pause = (milliseconds: number): Promise<void> =>
  */
 export async function settledRss(): Promise<number> {
   for (let i = 0; i < 4; i++) {
-    // Others leave pages with V8, which gives them back after some seconds.
+    // Other collections leave pages with V8, which returns them only after some seconds.
     ;(globalThis as { gc?: (how: object) => void }).gc?.({ type: 'major', flavor: 'last-resort' })
     await pause(150)
   }

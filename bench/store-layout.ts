@@ -16,7 +16,9 @@ import { readRows, rowSize, writeRow } from '../src/store/sqlite/frame.ts'
 const directory = mkdtempSync(join(process.argv[2] ?? tmpdir(), 'tenantry-bench-'))
 const TENANTS = 100
 
-/** Values that differ: SQLite leaves pages alone whose content stays, and clones one shared buffer once. */
+/**
+ * Values must differ, because SQLite skips pages whose content is unchanged, and a shared buffer is cloned only once.
+ */
 const SIZE = 1500
 const noise = randomBytes(1 << 20)
 function value(n: number): Buffer {

@@ -15,7 +15,7 @@ import { cpuSince, pause, percentile, report, settledRss } from './report.ts'
 
 const COUNT = Number(process.argv[2] ?? 1000)
 
-/** Ranges of the host and its manager, by id. */
+/** The keyspaces of the host and its manager, by ID. */
 const lasting = new Map<string, StoredRange>()
 const { committed } = StoredRange.prototype
 StoredRange.prototype.committed = function (transaction) {
@@ -121,8 +121,8 @@ async function many(before: number): Promise<void> {
 }
 
 /**
- * MiB that JavaScript and its buffers hold after a full collection, without history, which is forgotten after five minutes, and
- * decoded forms of what is stored. Resident memory has pages besides that the allocator keeps for the next time.
+ * MiB of JavaScript heap and buffers after a full collection, excluding history, which is compacted after five minutes,
+ * and decoded forms of stored objects. Resident memory also includes pages that the allocator retains for reuse.
  */
 async function inUse(): Promise<number> {
   // Events are written shortly after the change that they report.

@@ -25,7 +25,7 @@ try {
     if (line.startsWith('@ ')) on = line.slice(2)
     else cases.push({ on, text: line.startsWith('json:') ? (JSON.parse(line.slice(5)) as string) : line })
   }
-  // As text: JavaScript would not keep its large integers.
+  // Kept as a string, because JavaScript would round its large integers.
   const fixtures = readFileSync(join(data, 'fixtures.json'), 'utf8')
   const input = `{"fixtures":${fixtures},"cases":${JSON.stringify(cases)}}`
   const run = spawnSync(binary, { input, encoding: 'utf8', maxBuffer: 1 << 28 })

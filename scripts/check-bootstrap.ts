@@ -47,7 +47,10 @@ function report(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
-/** Without what differs by server and time. Aggregated rules are a controller's work, which a bare server lacks. */
+/**
+ * Removes the fields that differ by server and time. Aggregated rules come from a controller, which a bare server
+ * lacks.
+ */
 function comparable(object: KubeObject): string {
   const { kind: _kind, apiVersion: _version, metadata, ...rest } = object
   const { uid: _uid, resourceVersion: _revision, creationTimestamp: _time, managedFields: _fields, ...meta } = metadata

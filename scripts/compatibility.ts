@@ -80,7 +80,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
     const then: Recording = { picture, kubeconfigs, tokens }
     writeFileSync(join(data, 'then.json'), JSON.stringify(then))
     const tar = execFileSync('tar', ['-C', data, '--exclude=compile-cache', '-c', '.'], { maxBuffer: 64 << 20 })
-    // Pages of a database repeat far apart.
+    // Identical database pages can be far apart.
     const params = { [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS }
     writeFileSync(join(out, `${name}.tar.br`), brotliCompressSync(tar, { params }))
   } finally {

@@ -56,7 +56,7 @@ const HEADING = 'tests that pass and must not stop to.'
 const print = (text: string) => process.stdout.write(`${text}\n`)
 const startTrusted: Start = (dir) => startVirtual(dir, ['--set', 'isolation.profile=trusted'])
 const nodes = Number(values.webhooks ? '2' : values.nodes)
-/** Where the tests run, the lists of all and of those that are known to pass, and how the server starts. */
+/** The test target, its lists of all and of known-passing tests, and how its server starts. */
 const place = ((): { all: readonly string[]; green: string; start: Start } => {
   const { classA, classB, classC } = lists
   const all = [classA, classB, classC]

@@ -50,7 +50,7 @@ async function send(
   return promise
 }
 
-/** Informers of the server hear of a change soon. */
+/** The server's informers observe a change shortly afterwards. */
 async function settled(definition: string, path: string): Promise<void> {
   const established = async (): Promise<boolean> => {
     const { answer: response } = (await send('GET', definition)) as {

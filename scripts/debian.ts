@@ -7,7 +7,7 @@
 import { writeFileSync } from 'node:fs'
 import { ARCHITECTURES, download, MIRROR, PINS, pins, unxz, type PinnedFile, type Pins } from './image/debian.ts'
 
-/** By name, with version; a package that both archives have is in the one with the newer version. */
+/** Packages by name. For a package in both archives, the newer version wins. */
 type Index = Map<string, PinnedFile & { readonly version: string }>
 
 const wanted = Object.keys(pins.packages)

@@ -16,7 +16,7 @@ interface Mode {
   /** The major version. */
   readonly node: number
   readonly manager: 'npm' | 'yarn' | 'pnpm'
-  /** npm clones, builds and packs it then. @default the packed file */
+  /** Makes npm clone, build and pack the repository. @default the packed file */
   readonly from?: string
 }
 

@@ -46,7 +46,7 @@ async function main(): Promise<void> {
     config: {
       User: `${USER}:${USER}`,
       Env: ['PATH=/usr/bin:/usr/sbin', `HOME=${DATA}`, `XDG_DATA_HOME=${DATA}`, 'XDG_CACHE_HOME=/tmp'],
-      // The init gives signals a process that gets them from its first moment on, and reaps what others leave behind.
+      // The init process handles signals from the start and reaps orphaned processes.
       Entrypoint: ['/usr/bin/tini', '-s', '--', '/usr/bin/tenantry'],
       Cmd: ['manager'],
       Volumes: { [DATA]: {}, '/tmp': {} },
@@ -66,7 +66,7 @@ async function main(): Promise<void> {
   process.stdout.write(`${shortName} ${values.platform}\n${image.digest}\n${mib(image.file.length)}: ${parts}\n`)
 }
 
-/** When and from what it is built: of the commit, so that the same one gives the same image at any time. */
+/** The build time and revision come from the commit, so that a commit always yields the same image. */
 function commit(): { readonly created: number; readonly revision?: string } {
   if (!existsSync(join(root, '.git'))) return { created: Number(process.env['SOURCE_DATE_EPOCH'] ?? 0) }
   const git = (...words: string[]): string => execFileSync('git', words, { cwd: root, encoding: 'utf8' }).trim()

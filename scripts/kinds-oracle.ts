@@ -58,7 +58,7 @@ function merge(target: unknown, patch: unknown): unknown {
   return out
 }
 
-/** Leaves out what differs from run to run. */
+/** Omits the fields that differ between runs. */
 function stable(response: Value): Value {
   const metadata = response['metadata']
   if (!isValue(metadata)) return response

@@ -22,7 +22,7 @@ interface State {
   readonly pid: number
   readonly words: readonly string[]
   readonly env: NodeJS.ProcessEnv
-  /** The command that takes images there, without the archive's name. */
+  /** The command that imports images into the node, without the archive's name. */
   readonly load: readonly string[]
   readonly logs: string
 }
@@ -47,7 +47,7 @@ function current(): State | undefined {
   const file = join(dir, 'state.json')
   if (!existsSync(file)) return undefined
   const state = JSON.parse(readFileSync(file, 'utf8')) as State
-  // A process of that number may be another one by now.
+  // The PID may have been reused by another process.
   const command = `/proc/${state.pid}/cmdline`
   return existsSync(command) && readFileSync(command, 'utf8').includes('scripts/node.ts') ? state : undefined
 }
@@ -113,13 +113,13 @@ function run(args: string[]): number {
   return ran.status ?? 1
 }
 
-/** Images are on the node at once; pods take them unless their pull policy is Always. */
+/** Images are imported immediately, and pods use them unless their pull policy is Always. */
 function load(files: string[]): number {
   const state = current()
   if (state === undefined) return status()
   const [enter, ...rest] = state.words
   for (const file of files) {
-    // Not every directory is the same there.
+    // Some directories differ inside the node's mount namespace.
     const archive = openSync(file, 'r')
     const ran = spawnSync(enter!, [...rest, ...state.load, '-'], { stdio: [archive, 'inherit', 'inherit'] })
     closeSync(archive)

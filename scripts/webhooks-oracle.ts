@@ -8,6 +8,6 @@ import { answersFile, runStory } from '../test/server/webhooks/story.ts'
 await using plane = await startControlPlane({ programs: kubernetesDir(), controllers: false })
 await using hooks = await startWebhooks()
 const results = await runStory({ kubeconfig: plane.kubeconfig, hooks, settle: 400 })
-// One a line, for diffs that can be read.
+// One result per line, for readable diffs.
 writeFileSync(answersFile, `[\n${results.map((response) => JSON.stringify(response)).join(',\n')}\n]\n`)
 console.log(`${results.length} answers`)

@@ -6,7 +6,10 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 
 export interface Baseline {
-  /** Milliseconds of each round trip for so many seconds, one at a time, of which the other side is busy for `busy`. */
+  /**
+   * Measures sequential round trips for the given number of seconds, in milliseconds. The peer spins for `busy` in
+   * each.
+   */
   trips(seconds: number, busy: number): Promise<number[]>
   close(): void
 }

@@ -12,7 +12,7 @@ export interface BenchRequest {
 
 export interface BenchResponse {
   readonly status: number
-  /** Bytes of the body as they came. */
+  /** The size of the received body in bytes. */
   readonly bytes: number
 }
 

@@ -11,7 +11,7 @@ import { open, type BenchRequest } from './connection.ts'
 const CONNECTIONS = 64
 /** 2,500 × 4 KiB: a list of 10 MB. */
 const OBJECTS = 2500
-/** One kind of request only, to see what it costs by itself. */
+/** Sends only one kind of request, to measure its cost in isolation. */
 const ONLY = process.env['ONLY']
 const BASE = '/api/v1/namespaces/default/configmaps'
 const JSON_BODY = { 'content-type': 'application/json' }
@@ -74,7 +74,7 @@ function configMap(name: string, text: string): string {
 }
 
 async function work(i: number): Promise<void> {
-  // The same requests in each run, others on each connection.
+  // The request sequence is the same in each run and differs per connection.
   let state = i * 7919 + 1
   const random = (below: number): number => {
     state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0

@@ -26,7 +26,7 @@ const READ = 64 << 20
 
 interface Stream {
   status: number
-  /** A piece of the body has come. */
+  /** Called for each chunk of the body. */
   data(piece: Buffer): void
   end(error?: Error): void
 }
@@ -81,7 +81,7 @@ export class Client {
     })
   }
 
-  /** Calls `data` with all that comes. */
+  /** Calls `data` with each received chunk. */
   watch(path: string, data: (piece: Buffer) => void): void {
     this.#request('GET', path, { status: 0, data, end: () => undefined })
   }

@@ -19,7 +19,7 @@ export interface Server extends AsyncDisposable {
   readonly pids: readonly number[]
 }
 
-/** Builds what the embedded server is started from: the published program, as the command line starts it. */
+/** Builds the published program, from which the embedded server is started. */
 export function build(): void {
   const [run, script] = ['bin/run.js', 'scripts/build.ts'].map((file) => join(root, file))
   const built = spawnSync(process.execPath, [run!, script!], { stdio: 'inherit' })

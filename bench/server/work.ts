@@ -6,7 +6,7 @@ import { Client } from './client.ts'
 /** Concurrent requests. */
 const CONCURRENCY = 16
 const WATCHERS = 50
-/** Writes each second while watchers listen. */
+/** Writes per second during the watch measurement. */
 const RATE = 100
 
 const podsOf = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`
@@ -101,7 +101,7 @@ export async function prepare(session: Pick<Client, 'must'>, namespaces: readonl
 }
 
 export interface Figures {
-  /** Requests each second. */
+  /** Requests per second. */
   readonly creates: number
   readonly gets: number
   readonly patches: number
@@ -134,7 +134,7 @@ async function list(
   return { ms: percentile(times, 0.5), bytes }
 }
 
-/** 50 watchers of one namespace while 100 writes come each second. */
+/** Measures 50 watchers of one namespace at 100 writes per second. */
 async function watch(
   kubeconfig: string,
   session: Pick<Client, 'must'>,
@@ -147,7 +147,7 @@ async function watch(
   const latencies: number[] = []
   for (let i = 0; i < WATCHERS; i++) {
     let rest: Buffer = NOTHING
-    // Bytes, not texts: collections of the client's own garbage would be most of what the slowest events take.
+    // Use bytes instead of strings, or the client's own garbage collection would dominate the slowest events.
     listener.watch(`${podsOf(namespace)}?watch=1&resourceVersion=${from}&timeoutSeconds=600`, (piece) => {
       const now = performance.now()
       const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
@@ -198,7 +198,7 @@ export async function measure(kubeconfig: string, scale: number, cpu: () => numb
   const many = Math.round(10_000 * scale)
   await prepare(session, ['warm', 'some', 'many'])
   const json = (method: string, body: string): Send => ({ method, body })
-  // A client and a server that have just started are not what is measured.
+  // Warm up the client and the server first.
   await rate(Math.min(500, some), (i) => [podsOf('warm'), json('POST', pod(i))])
   await rate(500, (i) => [podOf('warm', i % Math.min(500, some)), {}])
   const patch = (i: number): Send => ({ method: 'PATCH', body: status(i % some, i), type: STRATEGIC })

@@ -17,8 +17,8 @@ export type StatusError = library.StatusError
 `
 
 /**
- * Stand-ins for what Node 20 lacks, local to the bundle so that the test's globals stay untouched. Raw JSON holds
- * integers beyond 2^53, which must survive a read followed by an update.
+ * Polyfills for features that Node 20 lacks, local to the bundle so that the test's globals stay untouched. Raw JSON
+ * holds integers beyond 2^53, which must survive a read followed by an update.
  */
 const POLYFILLS = `const withResolvers = () => {
   const made = {}

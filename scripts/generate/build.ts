@@ -10,7 +10,7 @@ import type { Modules } from './modules.ts'
 
 const META = 'k8s.io/apimachinery/pkg/apis/meta/v1'
 
-/** Packages that no resource points at, but whose kinds travel all the same. */
+/** Packages that no resource refers to, but whose kinds are still sent over the wire. */
 const OTHERS = ['admission/v1', 'apidiscovery/v2']
 
 /** File name, relative to src/machinery/types/generated, to its text. */
@@ -72,7 +72,7 @@ function packagesOf(modules: Modules, served: ReadonlySet<string>): Map<string, 
   return new Map([...found].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** k8s.io/api names its folders after the first part of the group, with three exceptions by history. */
+/** k8s.io/api names its folders after the first part of the group, with three historical exceptions. */
 function folderOf(group: string): string {
   if (group === '') return 'core'
   if (group === 'internal.apiserver.k8s.io') return 'apiserverinternal'

@@ -118,7 +118,7 @@ function property(
   const list = field.wrapped || field.container === 'list'
   const element = list && single.includes('|') ? `(${single})[]` : list ? `${single}[]` : single
   const value = field.container === 'map' ? `{ [key: string]: ${element} }` : element
-  // Go writes null for what is absent and must not be left out: nil lists and pointers, and times that are zero.
+  // Go writes null for absent values without omitempty: nil lists and pointers, and zero times.
   const scalar = field.kind !== 'object' && field.kind !== 'bytes' && field.container === 'none' && !field.pointer
   const structure = field.kind === 'object' && field.container === 'none' && !field.pointer
   const time = structure && special !== undefined && ['Time', 'MicroTime', 'RawExtension', 'JSON'].includes(special)

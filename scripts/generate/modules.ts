@@ -27,8 +27,8 @@ function go(...args: string[]): string {
 }
 
 /**
- * The modules' folders, downloading what is missing.
- * @throws Error when Go is not installed or a module cannot be had.
+ * Returns the modules' folders, downloading missing ones.
+ * @throws Error when Go is not installed or a download fails
  */
 export function findModules(): Modules {
   const known = folders()

@@ -12,9 +12,9 @@ const root = join(import.meta.dirname, '../..')
 
 /** The id of the default user. Any other user also works. */
 export const USER = 65_532
-/** Where volumes are expected, and all that a user without a home writes. */
+/** The volume mount points, and the directories that a user without a home writes to. */
 export const DATA = '/data'
-/** Where the program is. */
+/** The directory of the program. */
 const HOME = 'usr/lib/tenantry'
 
 export interface Layer {
@@ -64,17 +64,17 @@ function contentOf(entries: readonly Entry[], path: string): Uint8Array {
 
 const file = (path: string, text: string, mode = 0o644): Entry => ({ path, mode, content: Buffer.from(text) })
 
-/** An init that passes signals on and reaps, and what `tenantry node` writes rules with. */
+/** An init process that forwards signals and reaps orphans, and the tools with which the node agent writes rules. */
 const PROGRAMS = ['usr/bin/tini', 'usr/bin/nsenter', 'usr/bin/xargs', 'usr/sbin/nft']
 
-/** Programs, their libraries, and the few files that these look for. */
+/** Programs, their libraries, and the few files that they need. */
 function system(packages: readonly DebianPackage[], node: Uint8Array): Entry[] {
   const files = packages.flatMap(({ entries }) => entries)
   const programs = PROGRAMS.map((program) => files.find(({ path }) => path === program)!)
   return [
     ...programs,
     ...resolveLibraries([node, ...programs.map(({ content }) => content!)], files),
-    // Licences, and what scanners read to know which packages the files are of.
+    // Licences, and the package metadata that scanners read.
     ...files.filter(
       ({ path, content, target }) =>
         /^usr\/share\/doc\/[^/]+(\/copyright)?$/.test(path) && (content ?? target) !== undefined,
@@ -94,7 +94,7 @@ function system(packages: readonly DebianPackage[], node: Uint8Array): Entry[] {
   ]
 }
 
-/** Mozilla's list of authorities as Node has it built in: as new as Node itself. */
+/** Mozilla's CA list as built into Node, so it is as recent as Node itself. */
 export function certificatesIn(node: Uint8Array): string[] {
   const [begin, end] = ['-----BEGIN CERTIFICATE-----\n', '\n-----END CERTIFICATE-----']
   const bytes = Buffer.from(node.buffer, node.byteOffset, node.byteLength)

@@ -25,7 +25,7 @@ export interface Image {
   readonly sizes: ReadonlyMap<string, number>
 }
 
-/** Layers from this size on are compressed once. Bytes. */
+/** The size in bytes from which a compressed layer is cached. */
 const LARGE = 32 << 20
 
 export function layout(layers: readonly Layer[], options: ImageOptions): Image {

@@ -1,9 +1,9 @@
 /** Expands image names as Docker does. */
 
 export interface Name {
-  /** With registry and tag: by which containerd knows it. */
+  /** The full name with registry and tag, as containerd knows it. */
   readonly name: string
-  /** As people write it. */
+  /** The short name, as users write it. */
   readonly shortName: string
 }
 

@@ -24,20 +24,23 @@ const locked = (
   }
 ).packages
 
-/** Paths such as `node_modules/undici` of what the program needs at run time. */
+/** The paths of the program's runtime dependencies, such as `node_modules/undici`. */
 export const production = (): string[] =>
   Object.keys(locked).filter(
     (path) => path !== '' && !locked[path]!.dev && !locked[path]!.optional && !locked[path]!.link,
   )
 
-/** The files of packages, by their paths in the lockfile. @throws Error for what cannot be fetched, or is another file */
+/**
+ * The files of packages, by their paths in the lockfile.
+ * @throws Error if a package cannot be fetched or has the wrong hash
+ */
 export function npmPackages(paths: readonly string[]): Map<string, Entry[]> {
   const missing = paths.filter((path) => readCached(nameOf(path)) === undefined)
   if (missing.length > 0) fetchAll(missing)
   return new Map(
     paths.map((path) => {
       const entries = readTar(gunzipSync(readCached(nameOf(path))!))
-      // All is in one folder, mostly called `package`.
+      // All files are in one folder, usually called `package`.
       return [path, entries.map((entry) => ({ ...entry, path: entry.path.slice(entry.path.indexOf('/') + 1) }))]
     }),
   )

@@ -22,7 +22,7 @@ export function writeTar(entries: readonly Entry[]): Buffer {
   return Buffer.concat([...tarPieces(entries)])
 }
 
-/** The same piece by piece, for archives that are large. */
+/** Yields the archive in chunks, for large archives. */
 export function* tarPieces(entries: readonly Entry[]): Generator<Uint8Array> {
   const all = new Map<string, Entry>()
   for (const entry of entries) {

@@ -11,7 +11,7 @@ export function buildPause(module: string, out: string): boolean {
   return run('cc', ['-Os', '-static', '-o', out, join(stdout.trim(), 'build/pause/linux/pause.c')])
 }
 
-/** Where Debian has its sources. */
+/** The URL of the sources in Debian's archive. */
 const SOURCES = `Types: deb-src
 URIs: http://deb.debian.org/debian
 Suites: bookworm
@@ -30,8 +30,8 @@ const SHELL = [
 ].join('\n')
 
 /**
- * The shell that containers usually have, as its authors wrote it. Debian's drops variables of the environment whose names are no
- * identifiers, as keys of ConfigMaps often are.
+ * Builds the unpatched upstream shell that containers usually have. Debian's drops environment variables whose names
+ * are not identifiers, which is common for ConfigMap keys.
  */
 export function buildShell(out: string): boolean {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-shell-'))

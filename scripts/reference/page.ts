@@ -210,7 +210,7 @@ function options(all: Readonly<Record<string, Option>>): string[][] {
   )
 }
 
-/** A row for each field that has no fields of its own, or says something of itself. */
+/** One row for each leaf field, and for each field with its own description. */
 function fields(path: string, schema: Schema): string[][] {
   return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const at = `${path}.${name}`

@@ -108,7 +108,7 @@ export interface Call {
   large?: boolean
   /** Whether the object has so many members that per-member work runs on the worker thread. @default false */
   readonly many?: boolean
-  /** Lists and maps that were empty in the object of a create or update, and are null in what was decoded. */
+  /** Lists and maps that were empty in the body of a create or update, and are null in the decoded object. */
   readonly emptied?: readonly Emptied[]
 }
 
@@ -174,7 +174,7 @@ export interface CustomResource {
   readonly served: readonly string[]
   /** All versions of the CRD by name, including those that are not served. */
   readonly family: ReadonlyMap<string, CustomResource>
-  /** Absent: versions differ in nothing but their apiVersion. */
+  /** Absent if the versions differ only in their apiVersion. */
   readonly conversion?: Conversion
   /** Whether two versions have the same schema text. */
   sameSchema(other: CustomResource): boolean
@@ -203,7 +203,7 @@ export interface CustomResource {
   readonly edition: string
   /** Changes whenever the published description of the version changes. */
   readonly fingerprint: string
-  /** OpenAPI v3 schema of the version as the CRD has it. */
+  /** The version's OpenAPI v3 schema, as specified in the CRD. */
   readonly schema?: object
   readonly deprecationWarning?: string
 }
@@ -236,7 +236,7 @@ export interface WatchCall extends ListCall {
   readonly timeoutSeconds?: number
 }
 
-/** What a watcher gets. `entry` is shared with all watchers: encode once per entry, not per watcher. */
+/** A watch event. `entry` is shared by all watchers, so encode it once per entry, not per watcher. */
 export type ApiWatchEvent =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly entry: Entry }
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly initialEventsEnd: boolean }
@@ -302,7 +302,7 @@ export interface Catalog {
   /** In discovery order. */
   all(): readonly ServedResource[]
   hasGroupVersion(group: string, version: string): boolean
-  /** Grows with every change. */
+  /** Increases with every change. */
   readonly generation: number
 }
 
@@ -315,7 +315,7 @@ export function objectOf(entry: Entry): KubeObject {
   return entry.object as KubeObject
 }
 
-/** metadata of an entry. */
+/** Returns the metadata of an entry. */
 export function metaOf(entry: Entry): ObjectMeta {
   return objectOf(entry).metadata
 }

@@ -9,19 +9,19 @@ export interface Exchange {
   readonly method: string
   /** Path as sent, without the query, not decoded. */
   readonly path: string
-  /** Text behind `?`, '' if none. */
+  /** The query string after `?`, or '' if there is none. */
   readonly query: string
   /** Lower-case names; repeated headers joined with `, `; `host` also where HTTP has another name for it. */
   readonly headers: Readonly<Record<string, string>>
-  /** DER of the verified client certificate, if one was shown and the cluster's CA signed it. */
+  /** DER of the client certificate, if one was presented and the cluster's CA signed it. */
   readonly clientCertificate: Buffer | undefined
   /** DER of the verified certificate of a front proxy, whose headers identify the caller. */
   readonly proxyCertificate?: Buffer
-  /** Why a client certificate that was shown does not count (OpenSSL's code); absent if it counts or none was shown. */
+  /** Why a presented client certificate is invalid (OpenSSL's code). Absent if it is valid or none was presented. */
   readonly certificateError?: string
   /** `127.0.0.1` */
   readonly remoteAddress: string
-  /** Fires when the client goes away or the server closes. */
+  /** Fires when the client disconnects or the server closes. */
   readonly signal: AbortSignal
   /** The whole body. @throws StatusError 413 above `limit` bytes */
   body(limit: number): Promise<Buffer>
@@ -37,17 +37,16 @@ export interface Exchange {
 
 export interface ResponseStream {
   /**
-   * Queues a piece.
-   *
-   * @param done called when the piece's memory may be used for something else; never, where that is not known
+   * Queues a chunk.
+   * @param done called when the chunk's memory may be reused; never called if that cannot be determined
    */
   write(piece: Buffer | string, done?: () => void): void
-  /** Bytes queued here and not yet taken by the kernel: what a slow reader costs. */
+  /** Bytes that are queued and not yet accepted by the kernel: the memory that a slow reader holds. */
   readonly buffered: number
   /** Resolves when the queue has drained, at once if it is short. */
   drained(): Promise<void>
   end(): void
-  /** Ends without finishing: the client sees an error. */
+  /** Aborts the response, so that the client sees an error. */
   abort(): void
 }
 

@@ -10,13 +10,13 @@ import { VIEW_ANNOTATION } from './cluster-quota/contract.ts'
 export const NODES_LABEL = 'tenantry.dev/nodes'
 export const OWN_NODES = 'own'
 
-/** Whether a Node shows one of the host. */
+/** Whether a Node is mirrored from the host. */
 export const isMirroredNode = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[VIEW_ANNOTATION] !== undefined
 
 export const runsOnOwnNodes = (pod: KubeObject): boolean => pod['spec']?.nodeSelector?.[NODES_LABEL] === OWN_NODES
 
-/** @param nodeOf the cluster's Node of a name */
+/** @param nodeOf looks up the cluster's Node by name */
 export function isBoundToOwnNodes(pod: KubeObject, nodeOf: (name: string) => KubeObject | undefined): boolean {
   if (runsOnOwnNodes(pod)) return true
   const { nodeName = '' } = (pod['spec'] ?? {}) as { nodeName?: string }

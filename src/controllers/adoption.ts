@@ -7,7 +7,7 @@ import { controllerOf } from './meta.ts'
 
 export interface Claimant {
   readonly client: Client
-  /** The owner as the cache has it, and its resource, for the live check before an adoption. */
+  /** The cached owner and its resource, for the live check before an adoption. */
   readonly owner: KubeObject
   readonly ownerResource: Resource
   readonly selector: LabelSelector
@@ -20,8 +20,8 @@ export interface Claimant {
 }
 
 /**
- * The objects that belong to the owner, of `candidates` (its own and orphans of its namespace).
- * @throws StatusError when an adoption or a release fails for another reason than that the object has gone
+ * Returns the `candidates` (the owner's objects and the orphans of its namespace) that belong to the owner.
+ * @throws StatusError when an adoption or a release fails, unless the object no longer exists
  */
 export async function claimObjects<T extends KubeObject>(claimant: Claimant, candidates: readonly T[]): Promise<T[]> {
   const { owner, selector } = claimant
@@ -45,7 +45,7 @@ export async function claimObjects<T extends KubeObject>(claimant: Claimant, can
   return claimed
 }
 
-/** The cache may lag: an owner that is being deleted, or another one of the same name, adopts nothing. */
+/** The cache may lag, so check that the owner is not being deleted and has not been replaced. */
 async function stillThere({ client, owner, ownerResource }: Claimant): Promise<boolean> {
   const fresh = await client.get(ownerResource, owner.metadata.name!, { namespace: owner.metadata.namespace! })
   return fresh.metadata.uid === owner.metadata.uid && fresh.metadata.deletionTimestamp === undefined
@@ -64,7 +64,7 @@ async function release({ client, resource, owner, finalizers }: Claimant, object
   await patched(client, resource, object, { metadata: { uid: object.metadata.uid, ownerReferences, ...removed } })
 }
 
-/** Whether it went through; `false` when the object is gone or has been replaced (its uid cannot be patched). */
+/** Returns whether the patch succeeded: `false` if the object was deleted or replaced (a uid cannot be patched). */
 async function patched(client: Client, resource: Resource, object: KubeObject, body: object): Promise<boolean> {
   try {
     const { name, namespace } = object.metadata

@@ -3,7 +3,7 @@
 export interface BatchResult {
   readonly done: number
   readonly failed: number
-  /** The first failure, which ended it. */
+  /** The first failure, which stopped the run. */
   readonly error?: unknown
 }
 

@@ -1,6 +1,6 @@
-/** The cluster's certificate authority. Its certificate is renewed while controllers run; its key stays. */
+/** The cluster's CA. Its certificate is renewed while controllers run, but its key never changes. */
 export interface CertificateAuthority {
-  /** PEM, as it is at the moment. */
+  /** The current certificate in PEM. */
   readonly certificate: string
   /** PEM. */
   readonly key: string

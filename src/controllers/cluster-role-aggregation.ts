@@ -15,12 +15,12 @@ interface ClusterRole extends KubeObject {
 const MANAGER = 'clusterrole-aggregation-controller'
 const WATCH = 'watch'
 const AGGREGATE = 'aggregate'
-/** A cluster that has seen fewer writes is as it was born, with its roles aggregated. */
+/** A cluster with fewer writes still has its bootstrap roles, which are already aggregated. */
 const YOUNG = 20
 
 /**
- * Keys: `watch` and `aggregate`. Roles are many from a cluster's birth and change hardly ever: they are read when one
- * changes, and not held.
+ * Keys: `watch` and `aggregate`. A cluster has many roles from its creation and they rarely change, so they are read on
+ * each change instead of being cached.
  */
 export function clusterRoleAggregationController(context: ControllerContext): Controller {
   const { client, signal } = context
@@ -74,7 +74,7 @@ export function lateClusterRoleAggregation(context: ControllerContext): Controll
   }
 }
 
-/** The rules of all selected roles but the role itself, by name, each once. */
+/** The deduplicated rules of all selected roles except the role itself, ordered by role name. */
 export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): object[] {
   const sorted = all.toSorted((a, b) => (a.metadata.name! < b.metadata.name! ? -1 : 1))
   const rules: object[] = []

@@ -6,7 +6,7 @@ export function findCondition(conditions: readonly Condition[] | undefined, type
   return conditions?.find((condition) => condition.type === type)
 }
 
-/** The list without a type. The same list when it has none. */
+/** Removes the condition of a type. Returns the same list if there is none. */
 export function withoutCondition(conditions: Condition[], type: string): Condition[] {
   return conditions.some((condition) => condition.type === type)
     ? conditions.filter((condition) => condition.type !== type)
@@ -14,8 +14,8 @@ export function withoutCondition(conditions: Condition[], type: string): Conditi
 }
 
 /**
- * The list with a condition. Status and reason being the same, nothing changes; the transition time moves only with
- * the status.
+ * Sets a condition. Nothing changes if status and reason are the same, and the transition time changes only with the
+ * status.
  */
 export function withCondition(conditions: Condition[], condition: Condition): Condition[] {
   const current = findCondition(conditions, condition.type)

@@ -10,7 +10,7 @@ import type { Client } from '../client/contract.ts'
 /** The dependencies of a controller. The clock, randomness and log are injected. */
 export interface ControllerContext {
   readonly client: Client
-  /** Enqueue a key of this controller, now or after `delay` milliseconds. */
+  /** Enqueues a key of this controller, now or after `delay` milliseconds. */
   enqueue(key: string, delay?: number): void
   /** Milliseconds since the epoch. */
   now(): number
@@ -24,7 +24,7 @@ export interface ControllerContext {
 }
 
 export interface Controller {
-  /** Lower-case, as metrics and logs show it: `replicaset`. */
+  /** The lower-case name in metrics and logs, such as `replicaset`. */
   readonly name: string
   /** Subscribes to informers and enqueues keys. Called once; the subscriptions end when the client closes. */
   start(): void
@@ -45,7 +45,7 @@ export interface ControllerFactory {
 export interface LazyController<Facts> {
   /** Returns undefined if a cluster with these settings does not run the controller. */
   of(facts: Facts): ControllerFactory | undefined
-  /** Prefixes of keys, such as `core/pods/`. Absent: all kinds. */
+  /** Key prefixes, such as `core/pods/`. If absent, every kind starts the controller. */
   readonly kinds?: ReadonlySet<string>
   /** Only objects whose JSON contains one of these strings start the controller. */
   readonly words?: readonly string[]

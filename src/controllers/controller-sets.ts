@@ -110,13 +110,16 @@ export interface ControllerFacts {
   readonly ca: CertificateAuthority
   /** Signs tokens that are stored in Secrets. @default none: such Secrets stay empty */
   accountToken?(account: { namespace: string; name: string; uid: string; secret: string }): string
-  /** Where the API server listens. */
+  /** The address on which the API server listens. */
   readonly endpoint: { readonly host: string; readonly port: number }
   /** The cluster IP of the service `kubernetes`. */
   readonly serviceIp: string
   /** The resources other than custom resources, for the garbage collector. @default read from discovery */
   readonly builtin?: readonly DiscoveredResource[]
-  /** Whether `cluster-info` is signed with bootstrap tokens: off, as kube-controller-manager has it. @default false */
+  /**
+   * Whether `cluster-info` is signed with bootstrap tokens. Off by default, as in kube-controller-manager.
+   * @default false
+   */
   readonly bootstrapSigner?: boolean
   /** Whether the virtual cluster has its own nodes as well as the host's, see apiserver/mixed-nodes.ts. @default false */
   readonly mixed?: boolean

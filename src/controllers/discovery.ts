@@ -29,8 +29,8 @@ interface ApiResourceList {
 }
 
 /**
- * Reads `/api`, `/apis` and the resources of every version.
- * @throws StatusError when the lists of groups cannot be read; single versions that cannot are in `failures`
+ * Reads `/api`, `/apis` and the resources of every version. Versions that cannot be read are listed in `failures`.
+ * @throws StatusError when the group lists cannot be read
  */
 export async function discover(client: Client, signal?: AbortSignal): Promise<Discovered> {
   const [core, groups] = await Promise.all([

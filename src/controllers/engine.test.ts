@@ -49,7 +49,7 @@ test('the engine reconciles keys of all clusters round-robin, one worker per key
   for (const key of ['a', 'b', 'a']) one!.enqueue(key)
   two!.enqueue('a')
   await waitTicks()
-  // The second `a` came while the first was being worked on.
+  // The second `a` was added while the first was being reconciled.
   assert.deepEqual(seen, ['one:a', 'two:a', 'one:b', 'one:a'])
   assert.throws(() => engine.add({ id: 'one', client }, []), /are already running/)
   await engine.close()

@@ -7,7 +7,7 @@ import { TimeBudget } from '../client/time-budget.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory, Log } from './contract.ts'
 
-/** What the engine measures. All calls are cheap and synchronous. */
+/** The engine's metrics. All calls are cheap and synchronous. */
 export interface EngineMetrics {
   /** Records a reconcile: the milliseconds that the key waited in the queue, and that the work took. */
   worked(cluster: string, controller: string, waited: number, took: number, failed: boolean): void
@@ -119,7 +119,7 @@ export class ControllerEngine {
     return this.#queue.settled(id)
   }
 
-  /** Keys waiting, of one cluster or all. */
+  /** The number of queued keys of one cluster, or of all clusters. */
   backlog(id?: string): number {
     return this.#queue.length(id)
   }

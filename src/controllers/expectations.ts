@@ -20,7 +20,7 @@ export class Expectations {
     this.#steady = steady
   }
 
-  /** Before creating: so many additions will be seen. */
+  /** Call before creating objects: expects this many additions. */
   expectCreations(key: string, count: number): void {
     if (count === 0) return
     const awaited = this.#of(key)
@@ -28,7 +28,7 @@ export class Expectations {
     awaited.since = this.#steady()
   }
 
-  /** Before deleting: these objects will be seen as being deleted, or gone. */
+  /** Call before deleting objects: expects to observe them as terminating or deleted. */
   expectDeletions(key: string, uids: readonly string[]): void {
     if (uids.length === 0) return
     const awaited = this.#of(key)
@@ -36,7 +36,7 @@ export class Expectations {
     awaited.since = this.#steady()
   }
 
-  /** An addition was seen, or will never be because the write failed. */
+  /** Records that an addition was observed, or that its write failed. */
   creationObserved(key: string): void {
     const awaited = this.#awaited.get(key)
     if (awaited === undefined) return
@@ -44,7 +44,7 @@ export class Expectations {
     this.#tidy(key, awaited)
   }
 
-  /** A deletion was seen, or will never be. */
+  /** Records that a deletion was observed, or that its write failed. */
   deletionObserved(key: string, uid: string): void {
     const awaited = this.#awaited.get(key)
     if (awaited === undefined) return
@@ -52,12 +52,12 @@ export class Expectations {
     this.#tidy(key, awaited)
   }
 
-  /** Whether the cache shows all that was written. */
+  /** Whether the cache shows all writes. */
   satisfied(key: string): boolean {
     return this.waitsFor(key) === 0
   }
 
-  /** Milliseconds until what is awaited is given up; 0 when nothing is awaited. */
+  /** Milliseconds until the pending expectations expire; 0 if there are none. */
   waitsFor(key: string): number {
     const awaited = this.#awaited.get(key)
     if (awaited === undefined) return 0
@@ -67,7 +67,7 @@ export class Expectations {
     return 0
   }
 
-  /** The owner is gone. */
+  /** Drops the expectations of a deleted owner. */
   forget(key: string): void {
     this.#awaited.delete(key)
   }

@@ -20,9 +20,9 @@ export interface LoopCluster extends AsyncDisposable {
   /** Warnings and errors that controllers logged. */
   readonly loggedErrors: readonly string[]
   create(resource: Resource, object: object, namespace?: string): Promise<KubeObject>
-  /** The object, or nothing when there is none. */
+  /** Returns the object, or undefined if it does not exist. */
   find(resource: Resource, namespace: string, name: string): Promise<KubeObject | undefined>
-  /** Waits until `check` gives something. @throws Error after two minutes */
+  /** Waits until `check` returns a value. @throws Error after two minutes */
   until<T>(what: string, check: () => Promise<T | undefined | false>): Promise<T>
 }
 
@@ -50,7 +50,7 @@ export async function loopCluster(controllers: readonly ControllerFactory[], clo
     authorize: () => ({ allowed: true, reason: '' }),
     rulesFor: () => ({ resourceRules: [], nonResourceRules: [], incomplete: false }),
   }
-  // One clock for all: a pod that is deleted has its time by that of the server.
+  // The server and the controllers share one clock, because the server sets a pod's deletion time.
   const now = (): number => clock?.now() ?? Date.now()
   const api = createApi({ range, authorizer, now })
   const crds = startCustomResources({ range, catalog: api.catalog, api, log, now })

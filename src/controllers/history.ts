@@ -1,4 +1,4 @@
-/** ControllerRevisions: the templates that a set has had, for roll-outs and roll-backs. */
+/** ControllerRevisions: the template history of a StatefulSet or DaemonSet, for rollouts and rollbacks. */
 import type { Client, Informer, Resource } from '../client/contract.ts'
 import { ignoreNotFound } from '../client/errors.ts'
 import type { KubeObject } from '../machinery/object.ts'
@@ -44,7 +44,7 @@ export class RevisionHistory {
     this.#revisions = client.informer<Revision>(workloads.controllerrevisions)
   }
 
-  /** To be called once. `changed` hears the keys of owners whose revisions change. */
+  /** Call once. `changed` receives the keys of owners whose revisions change. */
   start(changed: (key: string) => void): void {
     this.#revisions.addIndex(BY_OWNER, (revision) => {
       const owner = controllerOf(revision)
@@ -59,7 +59,7 @@ export class RevisionHistory {
     })
   }
 
-  /** The set's revisions, oldest first; orphans that fit are adopted. */
+  /** The owner's revisions, oldest first. Matching orphans are adopted. */
   async list(owner: Revisioned): Promise<Revision[]> {
     if (!this.#revisions.synced) await this.#revisions.ready()
     const claimed = await claimObjects(
@@ -80,8 +80,8 @@ export class RevisionHistory {
   }
 
   /**
-   * The revision of the set's template: the one that there is, with the highest number, or a new one. A template that
-   * the set has had before gets its old revision back, which is how a roll-back is known.
+   * Returns the revision of the owner's template: the existing one with the highest number, or a new one. An earlier
+   * template gets its old revision back, which identifies a rollback.
    */
   async ensure(owner: Revisioned, revisions: readonly Revision[], collisionCount: number): Promise<EnsuredRevision> {
     const last = revisions.at(-1)
@@ -139,7 +139,7 @@ export class RevisionHistory {
   }
 }
 
-/** With the keys of all objects in order: clients compare revisions byte by byte with what upstream would write. */
+/** Sort all keys, because clients compare revisions byte by byte with what upstream would write. */
 function sorted<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(sorted) as T

@@ -1,4 +1,4 @@
-/** The service `kubernetes` in namespace `default`: where pods find the API server. */
+/** Maintains the Service `default/kubernetes`, through which pods reach the API server. */
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
@@ -18,7 +18,7 @@ export interface KubernetesServiceOptions {
   readonly port?: number
 }
 
-/** Keeps the service, its Endpoints and its EndpointSlice. There is one key. */
+/** Maintains the Service, its Endpoints and its EndpointSlice. There is one key. */
 export function kubernetesServiceController(options: KubernetesServiceOptions): ControllerFactory {
   const { clusterIP, address, port = 443 } = options
   const family = clusterIP.includes(':') ? 'IPv6' : 'IPv4'
@@ -108,7 +108,7 @@ export function kubernetesServiceController(options: KubernetesServiceOptions): 
   }
 }
 
-/** The namespace may not be there yet: that is an error and comes again. */
+/** The namespace may not exist yet. That fails the reconcile, which is retried. */
 async function create(write: () => Promise<unknown>): Promise<void> {
   try {
     await write()

@@ -30,7 +30,7 @@ async function podsOf(cluster: LoopCluster, app: string): Promise<Pod[]> {
   return items
 }
 
-/** As `kubectl rollout status` sees it. */
+/** Uses the same criteria as `kubectl rollout status`. */
 async function rolledOut(cluster: LoopCluster, name: string): Promise<Deployment | undefined> {
   const object = (await cluster.find(resources.deployments, 'default', name)) as Deployment
   const { status, spec, metadata } = object
@@ -64,7 +64,7 @@ test('a namespace gets its account, its CA and the service kubernetes its endpoi
 
 test('a Deployment runs, updates, rolls back and scales', async () => {
   await using cluster = await host()
-  // Pods that come before the last node are spread over the others.
+  // Pods that are created before the last node is ready are spread over the other nodes.
   await cluster.until('nodes that take pods', async () => {
     const { items } = await cluster.client.list<KubeObject>(resources.nodes)
     return items.length === 3 && items.every(({ spec }) => ((spec as { taints?: unknown[] }).taints ?? []).length === 0)

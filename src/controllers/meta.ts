@@ -17,7 +17,7 @@ export function microTimestamp(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 23)}000Z`
 }
 
-/** Milliseconds since the epoch; 0 for no time or none that can be read. */
+/** Milliseconds since the epoch; 0 for an absent or invalid time. */
 export function parseTime(text: string | null | undefined): number {
   if (text === undefined || text === null) return 0
   const time = Date.parse(text)

@@ -10,7 +10,7 @@ import type { Condition, Node, Taint } from './objects.ts'
 
 const PREFIX = 'node.kubernetes.io/'
 
-/** Taint by condition and the status that calls for it. */
+/** The taint for each condition, and the condition status that triggers it. */
 const BY_CONDITION: readonly [condition: string, status: string, taint: string][] = [
   ['Ready', 'False', 'not-ready'],
   ['Ready', 'Unknown', 'unreachable'],

@@ -49,7 +49,10 @@ export async function createPods(
   return result
 }
 
-/** Deletes pods whose deletion is expected already; those that fail are expected no more. @throws the first failure */
+/**
+ * Deletes pods whose deletion is already expected, and removes the expectation of each failed delete.
+ * @throws the first failure
+ */
 export async function deletePods(
   { client, recorder, expectations, owner, key }: PodOwner,
   pods: readonly Pod[],

@@ -13,15 +13,15 @@ import type { Node, Pod } from './objects.ts'
 import { BY_NODE, indexByNode, isTerminal } from './pods.ts'
 import { timestamp } from '../machinery/codec/times.ts'
 
-/** Milliseconds that a node may be missing before its pods are taken for lost. */
+/** Milliseconds that a node may be missing before its pods count as orphaned. */
 const QUARANTINE = 40_000
 const FINISHED = 'finished'
 const UNSCHEDULED = 'unscheduled'
 
 export interface PodGcOptions {
-  /** Finished pods that may stay; 0: any number. @default 12500 */
+  /** Maximum number of finished pods that are kept; 0 means no limit. @default 12500 */
   readonly terminatedPodThreshold?: number
-  /** Whose pods they are. @default all */
+  /** Selects the pods that this controller may delete. @default all */
   readonly only?: (pod: Pod) => boolean
 }
 

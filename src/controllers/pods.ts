@@ -44,7 +44,7 @@ export function readySince(pod: Pod): number {
   return ready?.status === 'True' ? parseTime(ready.lastTransitionTime) : 0
 }
 
-/** Ready, and for long enough. */
+/** Whether the pod has been ready for at least minReadySeconds. */
 export function isAvailable(pod: Pod, minReadySeconds: number, now: number): boolean {
   if (!isReady(pod)) return false
   return minReadySeconds === 0 || timeUntilAvailable(pod, minReadySeconds, now) <= 0
@@ -55,7 +55,7 @@ export function timeUntilAvailable(pod: Pod, minReadySeconds: number, now: numbe
   return readySince(pod) + minReadySeconds * 1000 - now
 }
 
-/** The most restarts that a container of the pod has had. */
+/** The highest restart count among the pod's containers. */
 export function maxRestarts(pod: Pod): number {
   let most = 0
   for (const status of pod.status?.containerStatuses ?? []) most = Math.max(most, status.restartCount)

@@ -1,4 +1,4 @@
-/** Resources that only controllers talk to by name; the others are in client/resources.ts. */
+/** Resources that only controllers use. The others are in client/resources.ts. */
 import type { Resource } from '../client/contract.ts'
 
 function resource(group: string, version: string, plural: string, kind: string, namespaced = true): Resource {

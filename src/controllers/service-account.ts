@@ -36,7 +36,7 @@ export function isNamespaceTerminating(namespace: Namespace): boolean {
   return namespace.metadata.deletionTimestamp !== undefined || namespace.status?.phase === 'Terminating'
 }
 
-/** Creates; that it is there already, or that its namespace is going, is fine. */
+/** Creates the object, ignoring the errors that it already exists or that its namespace is terminating. */
 export async function createUnlessTerminating(create: () => Promise<unknown>): Promise<void> {
   try {
     await create()

@@ -1,5 +1,5 @@
 /**
- * Runs `runNft` in network namespaces. Spawning blocks this process for a time that grows with its memory, so all requests
+ * Runs `nft` in network namespaces. Spawning blocks this process for a time that grows with its memory, so all requests
  * of one event-loop tick go to a single `xargs` process, which spawns the rest.
  */
 import { spawn, type StdioOptions } from 'node:child_process'
@@ -16,7 +16,7 @@ interface NftRequest {
 const TIMEOUT_MS = 10_000
 /** The longest ruleset that is passed as an argument. Linux limits an argument to 128 KiB. */
 const MAX_ARGUMENT_LENGTH = 32_768
-/** The number of `runNft` processes that `xargs` runs concurrently. */
+/** The number of `nft` processes that `xargs` runs concurrently. */
 const MAX_PROCESSES = 8
 /** Standard input, output and error come before the namespace descriptors. */
 const FIRST_NAMESPACE_FD = 3

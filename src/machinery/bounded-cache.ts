@@ -1,4 +1,6 @@
-/** A cache whose values differ much in size. The oldest values leave when the sum of all weights exceeds the bound. */
+/**
+ * A cache for values of very different sizes. The oldest values are evicted when the total weight exceeds the bound.
+ */
 export class BoundedCache<K, V> {
   readonly #maxWeight: number
   readonly #entries = new Map<K, { readonly value: V; readonly weight: number }>()

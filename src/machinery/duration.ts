@@ -1,4 +1,7 @@
-/** Ages for people, as `apimachinery/pkg/util/duration` and the printers word them, and durations as Go writes them. */
+/**
+ * Human-readable ages as `apimachinery/pkg/util/duration` and the printers format them, and durations as Go writes
+ * them.
+ */
 
 /** The larger unit, and the smaller one when it is not zero. */
 function pair(large: number, unit: string, small: number, smallUnit: string): string {

@@ -53,12 +53,15 @@ export function isDns1123Subdomain(value: string): string[] {
   return subdomainErrors(value, maxCharacters(253))
 }
 
-/** The same in the words of upstream's declarative validation (`k8s-long-name`), which count bytes. */
+/** The same check with the messages of upstream's declarative validation (`k8s-long-name`), which count bytes. */
 export function isLongName(value: string): string[] {
   return subdomainErrors(value, maxBytes(253))
 }
 
-/** As {@link isDns1123Label} in the words of upstream's declarative validation (`k8s-short-name`), which count bytes. */
+/**
+ * Like {@link isDns1123Label}, with the messages of upstream's declarative validation (`k8s-short-name`), which count
+ * bytes.
+ */
 export function isShortName(value: string): string[] {
   return labelErrors(value, maxBytes(63))
 }

@@ -14,7 +14,7 @@ interface Container {
 /** Resources whose pod-level amounts take the place of the sum of the containers. */
 const POD_LEVEL = (name: string): boolean => name === 'cpu' || name === 'memory' || name.startsWith('hugepages-')
 
-/** Parsed amounts; validation has seen to it that they parse. */
+/** Parsed amounts. Validation has already checked that they parse. */
 export function quantities(amounts: Readonly<Record<string, string>> | undefined): Map<string, Quantity> {
   const out = new Map<string, Quantity>()
   for (const [name, text] of Object.entries(amounts ?? {})) {

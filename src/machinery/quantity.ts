@@ -11,7 +11,7 @@ export interface Quantity {
   /** The value times 10^9. */
   readonly nanos: bigint
   readonly format: QuantityFormat
-  /** The text that it was read from, where that counts as canonical. */
+  /** The original string, if it counts as canonical. */
   readonly text?: string
 }
 
@@ -120,7 +120,7 @@ export function formatQuantity({ nanos, format, text }: Quantity): string {
   return `${value}${DECIMAL_SUFFIXES.get(exponent)!}`
 }
 
-/** The canonical form of a text, or `undefined` when it is no quantity. */
+/** The canonical form of a string, or `undefined` if it is not a quantity. */
 export function canonicalQuantity(text: string): string | undefined {
   const quantity = parseQuantity(text)
   return quantity === undefined ? undefined : formatQuantity(quantity)

@@ -23,7 +23,7 @@ test('no more work at once than may, in order, whatever fails', async () => {
     ['fulfilled', 'rejected', 'fulfilled', 'fulfilled', 'fulfilled'],
   )
   assert.deepEqual(started, [0, 1, 2, 3, 4])
-  // All places are free again.
+  // All slots are free again.
   void semaphore.take(async () => void started.push(5))
   void semaphore.take(async () => void started.push(6))
   assert.deepEqual(started.slice(5), [5, 6])

@@ -112,7 +112,7 @@ export const errors = {
   notAcceptable: (supported: readonly string[]) =>
     failure(406, 'NotAcceptable', `only the following media types are accepted: ${supported.join(', ')}`),
 
-  /** What upstream's router rejects before a handler sees it: `415: Unsupported Media Type`. */
+  /** An error of upstream's router, before any handler runs: `415: Unsupported Media Type`. */
   unroutable: (code: 406 | 415, why: string) =>
     failure(code, code === 406 ? 'NotAcceptable' : 'UnsupportedMediaType', `${code}: ${why}`, {}),
 

@@ -18,7 +18,7 @@ import { goProgram } from '../support/programs.ts'
 
 const chart = join(import.meta.dirname, '../../charts/tenantry')
 
-/** Options that are taken: words of --set, and a values file. */
+/** Valid options: --set arguments and a values file. */
 const TAKEN: readonly {
   readonly set?: readonly string[]
   readonly file?: string

@@ -2,7 +2,7 @@
 
 /** Lines that components also log when they run against kube-apiserver. */
 const USUAL: readonly RegExp[] = [
-  // Loops that are ahead of their caches, or behind, meet what others have done meanwhile. They run again.
+  // Controllers with stale caches conflict with concurrent writes, and then retry.
   /is not as new as written version|the object has been modified/,
   /\w \\*"[^" ]+" (?:not found|already exists)/,
   /Precondition failed|in (?:the )?precondition|is gone: got uid|has just been deleted|is being deleted|already assigned to node/,
@@ -10,7 +10,7 @@ const USUAL: readonly RegExp[] = [
   /Error getting updated \w+ from lister/,
   // The pod came before its claim.
   /after running PostFilter plugins for pod".* status="not found"/,
-  // It gave the node a range a moment ago.
+  // The controller has just allocated the node's pod CIDR.
   /range_allocator.*(?:may specify no more than one CIDR for each IP family|already has a CIDR allocated|CIDR assignment for node failed)/,
   /is forbidden: exceeded quota/,
   /The manifest file is empty, ignoring/,

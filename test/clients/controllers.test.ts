@@ -20,7 +20,7 @@ const skip = skipWithout(programs, 'a control plane')
 describe('controllers on the embedded server', { skip }, () =>
   suite(async () => {
     const server = await embeddedServer('--controllers nodes --nodes 3')
-    // It gives nodes their ranges, and ends itself when one has another.
+    // kube-controller-manager allocates pod CIDRs, and exits if a node has one outside its range.
     const ranges = ['--allocate-node-cidrs=true', '--cluster-cidr=10.244.0.0/16']
     return { server, ...startControllers(server, ranges) }
   }),
@@ -156,7 +156,7 @@ function suite(start: () => Promise<Running>): void {
     await kubectl.run('create pdb d -n small --selector=app=d --min-available=2')
     await eventually('budget', async () => (await read('pdb d -n small'))['status'].disruptionsAllowed === 1)
     const node = (await read('pods -n small -l app=d'))['items'][0].spec.nodeName as string
-    // A scheduler that has not heard of it yet may bring one more.
+    // A scheduler that has not observed the change yet may bind one more pod.
     await eventually('the node is drained', async () => {
       await kubectl.run(`drain ${node} --ignore-daemonsets --force --timeout=170s`)
       return (await count(`pods -n small --field-selector spec.nodeName=${node}`)) === 0

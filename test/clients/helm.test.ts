@@ -22,7 +22,7 @@ const JOBS = { group: 'batch', version: 'v1', resource: 'jobs', kind: 'Job', nam
 
 interface Major {
   readonly program: 'helm3' | 'helm4'
-  /** Words of an upgrade that takes a failure back. */
+  /** The flags of an upgrade that rolls back on failure. */
   readonly atomic: string
   readonly waitForAll: string
   /** How helm writes objects. */

@@ -11,7 +11,7 @@ import { bin, end, Tenantry } from '../support/tenantry.ts'
 export interface Server extends AsyncDisposable {
   /** File with the admin's kubeconfig. */
   readonly kubeconfig: string
-  /** A directory for what belongs to the test; removed at the end. */
+  /** A temporary directory for the test's files, removed at the end. */
   readonly dir: string
   /** Whether its pods have logs. */
   readonly hasLogs: boolean
@@ -19,7 +19,7 @@ export interface Server extends AsyncDisposable {
   restart(): Promise<void>
 }
 
-/** `tenantry cluster` with these further words. */
+/** Starts `tenantry cluster` with these additional arguments. */
 export async function embeddedServer(words = ''): Promise<Server> {
   const cli = new Tenantry()
   const kubeconfig = join(cli.home, 'kubeconfig')
@@ -63,7 +63,7 @@ export async function realServer(options: Pick<ControlPlaneOptions, 'apiserver' 
   }
 }
 
-/** The same with simulated nodes, which a process of their own joins to it. */
+/** A real control plane with simulated nodes, which a separate process joins to it. */
 export async function realServerWithNodes(): Promise<Server> {
   const server = await realServer({ frontProxy: true })
   const processes = new Processes()
@@ -85,9 +85,8 @@ export interface Controllers {
 }
 
 /**
- * kube-controller-manager, each of its loops with an identity of its own, and kube-scheduler.
- *
- * @param flags further ones of kube-controller-manager
+ * Starts kube-controller-manager, with a separate identity per controller, and kube-scheduler.
+ * @param flags additional flags of kube-controller-manager
  */
 export function startControllers({ kubeconfig, dir }: Server, flags: readonly string[] = []): Controllers {
   const config = load(readFileSync(kubeconfig, 'utf8')) as { clusters: { cluster: Record<string, string> }[] }

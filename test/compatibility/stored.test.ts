@@ -33,7 +33,7 @@ for (const archive of archives) {
       for (const [name, text] of Object.entries(then.kubeconfigs)) {
         await eventually(`${name} accepts its earlier credentials`, async () => {
           const { status } = await host.get<VirtualCluster>(resources.virtualclusters, name, { namespace: 'tenantry' })
-          // Another program may have the port of then.
+          // Another program may now use the recorded port.
           const config = { ...parseKubeconfig(text), server: status!.endpoint! }
           const robot = new HttpsClient({ server: config.server, ca: config.ca!, token: then.tokens[name]! })
           try {

@@ -11,9 +11,9 @@ import type { Launcher } from '../support/processes.ts'
 import { conformanceImages } from './images.ts'
 
 export interface ServerOfContainers extends AsyncDisposable {
-  /** A file, for programs on the machine. */
+  /** The path of a kubeconfig for programs on the machine. */
   readonly kubeconfig: string
-  /** That of the first node, where tests reach pods. */
+  /** The first node's machine, from which tests reach pods. */
   readonly machine: Launcher
 }
 
@@ -52,8 +52,7 @@ const RESIDENT = {
 
 /**
  * A virtual cluster whose host is a real cluster. Its manager runs on the first node's machine, where pods reach it.
- *
- * @param settings words for `tenantry create`
+ * @param settings arguments for `tenantry create`
  */
 export function startVirtual(dir: string, settings: readonly string[] = []): Promise<ServerOfContainers> {
   return start(dir, { handlers: [HANDLER] }, async (node) => {
@@ -86,10 +85,7 @@ export function startVirtual(dir: string, settings: readonly string[] = []): Pro
   })
 }
 
-/**
- * @param dir where the logs of all programs are afterwards
- * @param serve gives the kubeconfig of what is to be judged
- */
+/** @param dir receives the logs of all programs @param serve returns the kubeconfig of the cluster under test */
 async function start(
   dir: string,
   options: NodeOptions,

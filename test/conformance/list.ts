@@ -12,7 +12,7 @@ export const lists = {
   classB: join(import.meta.dirname, 'class-b.txt'),
   /** Tests that need nodes that run containers. */
   classC: join(import.meta.dirname, 'class-c.txt'),
-  /** Tests that passed and must not stop to. */
+  /** Tests that pass and must keep passing. */
   knownGreen: join(import.meta.dirname, 'known-green.txt'),
   /** The same with simulated nodes. */
   knownGreenNodes: join(import.meta.dirname, 'known-green-nodes.txt'),
@@ -58,7 +58,7 @@ export function formatList(names: Iterable<string>, heading: string): string {
   return `# Kubernetes ${KUBERNETES_VERSION}: ${heading}\n${[...new Set(names)].toSorted().join('\n')}\n`
 }
 
-/** So many names of a list, always the same ones. */
+/** Returns a deterministic sample of a list's names. */
 export function sampleOf(names: readonly string[], count: number): string[] {
   const hash = (name: string) => createHash('sha256').update(name).digest('hex')
   const chosen = new Set(names.toSorted((a, b) => (hash(a) < hash(b) ? -1 : 1)).slice(0, count))

@@ -82,13 +82,13 @@ export interface Judgement {
   readonly broken: readonly Result[]
   /** Requested, but not in the suite. */
   readonly missing: readonly string[]
-  /** Passed and not known to. */
+  /** Tests that passed and are not in the known-green list. */
   readonly newlyGreen: readonly string[]
   /** Failed and not known to pass. */
   readonly red: readonly Result[]
 }
 
-/** Compares what ran with what was requested and what is known to pass. */
+/** Compares the results with the requested tests and the known-green list. */
 export function judge(results: readonly Result[], requested: readonly string[], known: ReadonlySet<string>): Judgement {
   const ran = new Set(results.map(({ name }) => name))
   return {

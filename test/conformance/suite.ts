@@ -86,8 +86,8 @@ export async function runSuite(options: SuiteOptions): Promise<Result[]> {
 }
 
 /**
- * Where the server listens: Endpoints may not hold loopback addresses, so that it must be another one for the service
- * `kubernetes` to have endpoints.
+ * The address on which the server listens. It is not loopback, because the Service `kubernetes` could then have no
+ * endpoints.
  */
 function listenAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((list) => list ?? [])
@@ -117,7 +117,7 @@ export async function startEmbedded(dir: string, nodes: number): Promise<{ kubec
   if (nodes > 0) return { kubeconfig, [Symbol.asyncDispose]: dispose }
   try {
     using kubectl = new Kubectl(join(kubernetesDir(), 'kubectl'), readFileSync(kubeconfig, 'utf8'))
-    // Tests of VolumeAttachments choose a node by chance; it need not be ready.
+    // VolumeAttachment tests pick a random node, which need not be ready.
     await kubectl.run('create -f -', {
       stdin: JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'bare' } }),
     })

@@ -37,7 +37,7 @@ export async function startWithWebhooks(dir: string, nodes: number): Promise<{ k
       return path
     }
     const files = [`--tls-cert-file=${file('tls.crt')}`, `--tls-private-key-file=${file('tls.key')}`]
-    // Another program may be given the free port meanwhile: this one ends then.
+    // Another program may take the free port in the meantime, in which case this process exits.
     for (;;) {
       const port = await freePort()
       const child = spawn(join(kubernetesDir(), 'webhook'), [...files, `--port=${port}`], { stdio: 'ignore' })

@@ -294,7 +294,7 @@ export async function kubectlSuite(t: TestContext, program: string, tenant: stri
     assert.match(await ok('rollout status deployment/web --timeout=300s'), /successfully rolled out/)
     const nodes = (await ok('get pods -l app=web -o jsonpath={.items[*].spec.nodeName}')).split(' ')
     assert.ok(!nodes.includes(node), `no pod of web is on the drained ${node}: ${nodes.join(' ')}`)
-    // The view of a node lingers for a while after its last pod; it can be opened again while it is there.
+    // A mirrored node stays for a while after its last pod, and can be mirrored again during that time.
     const uncordoned = await kubectl.try(`uncordon ${node}`)
     assert.ok(
       uncordoned.stdout === `node/${node} uncordoned\n` || /not found/.test(uncordoned.stderr),

@@ -59,14 +59,14 @@ function mishaps(world: World, mishap: World['gateway']['fault']): () => void {
 
 const resourceOf = (kind: string) => Object.values(resources).find((one) => one.kind === kind)!
 
-/** Does something to host objects of tenants that are busy. */
+/** Tampers with the host objects of busy tenants. */
 async function byHand(world: World, random: Random, act: (object: KubeObject) => Promise<unknown>): Promise<void> {
   // The server itself may be unavailable.
   const synced = await world.listSyncedObjects().catch(() => new Map<string, KubeObject[]>())
   const all = [...synced].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind })))) // prettier-ignore
   const busy = all.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] !== 'tenantry/calm')
   for (const object of random.some(busy, 6)) {
-    // It may be gone by now, or the server is.
+    // The object may have been deleted, or the server may be unavailable.
     await act(object).catch(() => undefined)
     await delay(random.below(100))
   }

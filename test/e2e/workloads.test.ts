@@ -72,7 +72,7 @@ metadata: { name: web }
 spec: { minAvailable: 2, selector: { matchLabels: { app: web } } }
 `
 
-/** Tries until nothing is thrown. */
+/** Retries until the function no longer throws. */
 function holds<T>(check: () => Promise<T>): Promise<T> {
   return eventually('the assertion', async () => ({ value: await check() })).then(({ value }) => value)
 }

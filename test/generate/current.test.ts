@@ -1,4 +1,4 @@
-/** The committed type table is what `npm run generate` makes of the pinned Go modules. */
+/** Checks that the committed type table matches what `npm run generate` produces from the pinned Go modules. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'

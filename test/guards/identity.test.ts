@@ -109,7 +109,7 @@ for (const engine of ['packed', 'dedicated'] as const)
         return world.assertRejected(() => client(there as never).list(resources.pods), /^401 /)
       })
 
-      /** A token with other words, under the signature that it had, or another one. */
+      /** A token with modified claims, under its original signature or another one. */
       const forged: Readonly<Record<string, (head: object, body: KubeObject, rest: string) => string>> = {
         'without a signature': (_, body) => jwt({ alg: 'none' }, body, ''),
         'signed with a well-known secret': (head, body) => {

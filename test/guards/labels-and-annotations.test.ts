@@ -27,7 +27,7 @@ const ANNOTATIONS: Readonly<Record<string, string>> = {
   'tenantry.dev/revision': '999999',
   'tenantry.dev/owner': 'Deployment/other',
 }
-/** Others would act on these. */
+/** Host components would act on these. */
 const HEARD: Readonly<Record<string, string>> = {
   'k8s.v1.cni.cncf.io/networks': 'host-network',
   'cni.projectcalico.org/ipAddrs': '["10.0.0.1"]',

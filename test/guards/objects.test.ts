@@ -38,7 +38,7 @@ suite('objects of tenants', () => {
   after(() => world[Symbol.asyncDispose]())
 
   suite('do not route to addresses inside the host cluster', () => {
-    /** Addresses that no request goes to: they are compared with what the host has. */
+    /** No request is sent to these addresses. They are only compared with the host's objects. */
     const ADDRESSES: Readonly<
       Record<string, readonly [address: (world: World) => string | Promise<string>, says: RegExp]>
     > = {

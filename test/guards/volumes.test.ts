@@ -7,7 +7,7 @@ import { at, pod, World } from './world.ts'
 const OUTSIDE =
   /mounts external storage, which the host administrator does not allow \(rule volumes\): use a PersistentVolumeClaim|not allowed|restricted volume/
 
-/** The source, and why not. */
+/** The volume source and the expected rejection. */
 const REJECTED: Readonly<Record<string, readonly [source: object, says: RegExp]>> = {
   'files of the node': [{ hostPath: { path: '/etc' } }, /hostPath volumes \(volume "v"\)/],
   'the socket of the node’s containers': [{ hostPath: { path: '/run/containerd/containerd.sock', type: 'Socket' } }, /hostPath volumes/], // prettier-ignore

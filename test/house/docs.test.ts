@@ -1,4 +1,4 @@
-/** Links between the pages lead somewhere. */
+/** Checks that links between pages resolve. */
 import assert from 'node:assert/strict'
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -6,7 +6,7 @@ import { test } from 'node:test'
 
 const root = join(import.meta.dirname, '../..')
 
-/** As GitHub makes them of headings. */
+/** The anchors that GitHub generates from headings. */
 const anchors = (page: string): Set<string> =>
   new Set(
     [...readFileSync(page, 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, title]) =>

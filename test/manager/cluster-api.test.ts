@@ -140,7 +140,7 @@ suite('a provider of the Cluster API', () => {
     const here = await management.condition('moved', 'Available', 'True')
     const { uid } = (await virtualCluster('moved')).metadata
 
-    /** As clusterctl does it: no uid and no status goes along. */
+    /** As with clusterctl move, the uid and status are not copied. */
     const move = async ({ metadata, spec }: ControlPlane, from: ManagementCluster, to: ManagementCluster) => {
       await from.change('clusters', 'moved', { spec: { paused: true } })
       const { annotations } = metadata

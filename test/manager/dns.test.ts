@@ -226,13 +226,13 @@ test('responses match those of CoreDNS', { skip }, async (t) => {
   const warnings: string[] = []
   const all = new NameServers({
     resolvers: [{ address: '127.0.0.1', port: others.port }],
-    // Records get no older.
+    // Record TTLs do not decrease.
     clock: () => 0,
     rate: Infinity,
     timeout: () => 600_000,
     log: { warn: (text) => void warnings.push(text) },
   })
-  // Over the network, as for a virtual cluster in a process of its own: the first question waits for the state.
+  // Over the network, as for a dedicated control plane: the first query waits for the state.
   const server = all.add({ id: 'a', open: () => new HttpsClient(parseKubeconfig(cluster.kubeconfig)) })
   t.after(() => server.close())
   const own = await server.listen()

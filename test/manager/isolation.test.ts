@@ -235,7 +235,7 @@ suite('isolation', () => {
     const change = { spec: { isolation: { profile: 'sandboxed', runtimeClass: 'heavy' } } }
     await cluster.client.patch(resources.virtualclusters, 'heavy', { type: 'merge', body: change }, host)
     await settled('heavy', 'Running')
-    // 650m are used: the pod that runs counts as if it were created today.
+    // 650m are used, because the running pod is charged as if it were created now.
     await assert.rejects(
       tenant.client.create(resources.pods, pod('second', { containers }), at),
       /requested: requests.cpu=650m, used: requests.cpu=650m, limited: requests.cpu=1$/,

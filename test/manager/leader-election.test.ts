@@ -107,7 +107,7 @@ test(`leaders are suspended and resumed at random, ${rounds} times: a resumed fo
       const holder = judge.holder!
       const child = children.get(holder)!
       child.kill('SIGSTOP')
-      // Sometimes it is back in time.
+      // Sometimes the manager resumes before its Lease expires.
       const short = round % 3 === 2
       if (short) await delay(Math.random() * seconds * 1000)
       else await eventually('another manager has taken over', () => judge.takeovers > before)
@@ -165,7 +165,7 @@ async function keepBusy(over: () => boolean): Promise<void> {
   }
 }
 
-/** Writes of a holder that prove something. */
+/** The number of writes by a holder that a conclusive round needs. */
 const ENOUGH = 10
 /**
  * Milliseconds that a write may be in flight. This is shorter than the final part of a Lease, in which the leader sends

@@ -45,7 +45,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
     }
 
-    /** Waits until the manager and the syncer have done all that a virtual cluster, and a full resync, give them to do. */
+    /** Waits until the manager and the syncer have finished reconciling a virtual cluster and a full resync. */
     async function settle({ manager }: RunningManager, name: string): Promise<void> {
       await manager.settled(at.namespace, name)
       await manager.syncer.scan()

@@ -28,7 +28,7 @@ test(
     }
     const [a, b, c, d, e, quiet] = await Promise.all([start('a'), start('b'), start('c'), start('d'), start('e'), start('quiet')]) // prettier-ignore
 
-    // The first tenant meets its own limit, the next four share what is left of the budget.
+    // The first tenant reaches its own limit, and the next four share the rest of the budget.
     const first = await fill(a, { bytes: LARGE, most: 205, writers: 16 })
     assert.match(first.message, /exceeded store limit: .* stores 25\d(\.\d)?Mi of its limit of 256Mi/)
     const others = await Promise.all([b, c, d, e].map((one) => fill(one, { bytes: LARGE, most: 100, writers: 4 })))

@@ -17,7 +17,7 @@ const HOME = {
 suite('nodes of the host and others', () => {
   let host: HostCluster
   let tenant: TestVirtualCluster
-  /** The host's node that has pods, and the other one, whose name the machine that joins has, too. */
+  /** The host node that runs pods, and another one whose name the joining machine also has. */
   let [used, taken] = ['node-1', 'node-2']
   const engine = new ControllerEngine({ log: silentLog })
   before(async () => {
@@ -61,7 +61,7 @@ suite('nodes of the host and others', () => {
     for (const name of ['free', 'freer', 'freest', 'last']) await create(podOf(name, { ...HOME, containers }))
     await runs('last')
     assert.deepEqual(await onHost(), ['shared'])
-    // Not even by a binding does it get there.
+    // A binding cannot put the pod there either.
     await create(podOf('sly', { ...HOME, containers, schedulerName: 'mine' }))
     const binding = {
       apiVersion: 'v1',

@@ -22,7 +22,7 @@ import { eventually } from '../support/eventually.ts'
 import { at as installed, ManagedHost } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
-/** As long as names may be. */
+/** Names of the maximum length. */
 const NAMESPACE = `shop-${'n'.repeat(58)}`
 const DEPLOYMENT = `web-${'d'.repeat(42)}`
 const at = { namespace: NAMESPACE }
@@ -34,7 +34,7 @@ const QUOTA = CAPACITY + 2
 
 interface Level {
   readonly object: VirtualCluster
-  /** Its tenant's. */
+  /** The tenant's client. */
   readonly client: Client
   readonly kubeconfig: string
 }
@@ -95,7 +95,7 @@ suite('tenants of tenants', () => {
     const sandboxed = { profile: 'sandboxed', runtimeClass: 'gvisor', quota: { pods: QUOTA } }
     outer = await level(host.client, first.manager, 'outer', sandboxed)
     middle = await level(outer.client, await install(outer), 'middle', {})
-    // Its maker would let it do all, and cannot.
+    // Its creator tries to grant it all permissions, and cannot.
     inner = await level(middle.client, await install(middle), 'inner', { profile: 'trusted' })
     await inner.client.create(resources.namespaces, {
       apiVersion: 'v1',
@@ -106,7 +106,7 @@ suite('tenants of tenants', () => {
   })
   after(() => ends.disposeAsync())
 
-  /** Pods on the host that are of the innermost. */
+  /** The host pods of the innermost cluster. */
   const synced = async (): Promise<readonly KubeObject[]> =>
     (await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })).items.filter(
       ({ spec }) => spec.containers[0].image !== IMAGE,

@@ -46,7 +46,7 @@ suite('pause and resume', () => {
         (await cli.run(`connect ${engine} --kubeconfig ${file}`)).stderr,
         /is Paused, not Running\nResume it with "tenantry resume/,
       )
-      // It stays so when the manager starts again.
+      // The cluster stays paused after a manager restart.
       await manager[Symbol.asyncDispose]()
       manager = await host.manager('state')
       await host.phase(engine, 'Paused')

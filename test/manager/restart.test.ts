@@ -72,7 +72,7 @@ async function syncAll(dataDir: string, kubeconfigs: readonly string[]): Promise
   for (const text of kubeconfigs) await syncPods(connect(text), host)
 }
 
-/** Names, uids, places and phases on both sides; resource versions and times of heartbeats left out. */
+/** Names, uids, nodes and phases on both sides, without resource versions and heartbeat times. */
 async function picture(dataDir: string, kubeconfigs: readonly string[]) {
   const host = new HttpsClient(parseKubeconfig(readFileSync(join(dataDir, 'host.kubeconfig'), 'utf8')))
   const short = (pods: KubeObject[]) =>

@@ -89,7 +89,7 @@ const slice = (name: string, port: number, by = 'hand') => ({
   endpoints: [{ addresses: [outward], conditions: { ready: true } }],
 })
 
-/** The host's object of a tenant's Service, and where it is. */
+/** The host Service of a tenant's Service, and its location. */
 async function hostService(host: Client, uid: string) {
   return eventually('the Service is on the host', async () => {
     const labelSelector = `tenantry.dev/cluster-uid=${uid}`
@@ -126,7 +126,8 @@ suite('webhooks of a virtual cluster', () => {
 
         const where = 'Post "https://hook.system.svc:443/v?timeout=10s"'
         const unreachable = `Internal error occurred: failed calling webhook "hook.example.com": failed to call webhook: ${where}: no endpoints available for service "hook"`
-        // The host has it before the manager hears from a process of its own that it was written.
+        // The host Service exists before the manager learns from a dedicated control plane that the Service was
+        // written.
         await eventually('its Service is known', async () => (await rejectionOf(tenant.client)) === unreachable)
         // The tenant's endpoints are ignored, because they could name any address.
         await tenant.client.create(resources.endpointslices, slice('hook', hook.port), { namespace: 'system' })

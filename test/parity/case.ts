@@ -24,7 +24,7 @@ export interface Step {
 export interface Case {
   /** Unique and stable: `v1/Pod create drop spec.containers[0].image`. */
   readonly id: string
-  /** `apps/v1/Deployment`, or a word for what belongs to no kind. */
+  /** `apps/v1/Deployment`, or a label for cases that belong to no kind. */
   readonly kind: string
   /** Written by hand: never left out of a sample. */
   readonly byHand?: true
@@ -52,7 +52,7 @@ export function hash(text: string): number {
   return createHash('sha1').update(text).digest().readUInt32BE(0)
 }
 
-/** A name of its own for the objects of a case. */
+/** Returns a unique name for the objects of a case. */
 export function ownName(id: string): string {
   return `c${hash(id).toString(16).padStart(8, '0')}`
 }

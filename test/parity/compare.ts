@@ -1,7 +1,7 @@
 /** Finds and classifies the differences between two responses. */
 import type { CaseResponse, Json, JsonObject } from './case.ts'
 
-/** In the order of how much a client minds. */
+/** Ordered by their impact on clients. */
 export const CLASSES = ['code', 'reason', 'field', 'object', 'header', 'message'] as const
 export type Class = (typeof CLASSES)[number]
 
@@ -132,7 +132,7 @@ function isAge(json: Json | undefined): boolean {
   return typeof json === 'string' && /^(<age>|(\d+[smhdy])+)$/.test(json)
 }
 
-/** The allocator of each server chooses for itself, of all ranges that there are. */
+/** Each server's allocator picks its own values from the available ranges. */
 function isAllocated(path: string, a: Json | undefined, b: Json | undefined): boolean {
   if (path.endsWith('authentication.kubernetes.io/credential-id[0]')) return isFingerprint(a) && isFingerprint(b)
   if (/\.cells\[\d+\]$/.test(path) && isAge(a) && isAge(b)) return true

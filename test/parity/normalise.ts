@@ -4,7 +4,7 @@ import type { CaseResponse, Json, JsonObject } from './case.ts'
 
 /** Headers that clients read. */
 const COMPARED = ['content-type', 'warning', 'location', 'retry-after', 'www-authenticate', 'cache-control', 'allow']
-/** Headers of which it only counts that they are there. */
+/** Headers of which only the presence is compared. */
 const PRESENT = ['audit-id']
 
 const TIME = /^20(2[6-9]|[3-9]\d)-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/
@@ -33,7 +33,7 @@ export function normalise(raw: RawCaseResponse, request: string): CaseResponse {
     try {
       body = value(JSON.parse(raw.text) as Json, '', request)
     } catch {
-      // Kept as text: a server that sends no JSON as JSON differs.
+      // Kept as a string, so that a server that sends invalid JSON shows up as a difference.
     }
   } else if ((headers['content-type'] ?? '').includes('yaml')) body = value(load(raw.text) as Json, '', request)
   else body = text(raw.text, request)

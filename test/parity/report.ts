@@ -19,7 +19,7 @@ interface Row {
   readonly classes: Map<Class, number>
 }
 
-/** A line for each kind: cases, equal ones, and how many cases differ worst in which class. */
+/** One line per kind: its cases, the equal ones, and the differing ones by their worst class. */
 export function summary(results: readonly Result[], group: (kind: string) => string = (kind) => kind): string {
   const rows = new Map<string, Row>()
   const total: Row = emptyRow()
@@ -65,7 +65,7 @@ function table(rows: readonly (readonly (string | number)[])[]): string {
     .join('\n')
 }
 
-/** Differences, those with one cause together: one example, how many there are, and in how many kinds. */
+/** Groups differences by cause, with one example, their count, and the number of kinds. */
 export function details(results: readonly Result[], most: number): string {
   const groups = new Map<string, { result: Result; difference: Difference; count: number; kinds: Set<string> }>()
   for (const result of results) {
@@ -92,7 +92,7 @@ export function details(results: readonly Result[], most: number): string {
   return out.join('\n')
 }
 
-/** The same for what is the same but for numbers, names and quoted values. */
+/** A key that is equal for differences that vary only in numbers, names and quoted values. */
 function signature(d: Difference): string {
   const plain = (text: string) =>
     text

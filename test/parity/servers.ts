@@ -15,7 +15,7 @@ import { normalise, type RawCaseResponse } from './normalise.ts'
 export const CONCURRENCY = 16
 const REQUEST_MILLISECONDS = 30_000
 const RETRIES = 3
-/** Looks, a tenth of a second apart. */
+/** The number of polls, a tenth of a second apart. */
 const LEARNING = 20
 
 export interface Server extends AsyncDisposable {
@@ -162,6 +162,6 @@ function remember(text: string, seen: Seen): void {
     if (object.metadata?.resourceVersion !== undefined) seen.version = object.metadata.resourceVersion
     if (object.metadata?.uid !== undefined) seen.uid = object.metadata.uid
   } catch {
-    // No JSON, nothing to remember.
+    // The response is not JSON, so there is nothing to record.
   }
 }

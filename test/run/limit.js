@@ -16,5 +16,5 @@ function report() {
   process.exit(1)
 }
 
-// The runner, which loads this as well, may take its time.
+// The runner also loads this module, and has no time limit.
 if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) setTimeout(report, MINUTES * 60_000).unref()

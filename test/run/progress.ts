@@ -21,9 +21,9 @@ interface File {
   readonly names: Map<number, { name: string; parent: number | undefined }>
   /** The tests already reported. */
   failures: number
-  /** The last of what it wrote, shown when it fails. */
+  /** The tail of the file's output, shown when it fails. */
   output: string
-  /** All of that is here. */
+  /** Whether all of its output has arrived. */
   complete: boolean
 }
 
@@ -52,7 +52,7 @@ export class Progress {
     this.#options = options
   }
 
-  /** @returns what is to be written because of it */
+  /** @returns the output that the event produces */
   event(event: TestEvent): string {
     switch (event.type) {
       case 'test:enqueue':
@@ -81,7 +81,7 @@ export class Progress {
     }
   }
 
-  /** How far it is, for every now and then. */
+  /** The periodic progress line. */
   tick(now: number): string {
     const { columns } = this.#options
     const running = [...this.#running.keys()].join(', ')
@@ -181,14 +181,14 @@ export class Progress {
     return this.#whole(`${text}\n`)
   }
 
-  /** Takes the place of the line that moves. */
+  /** Replaces the status line. */
   #whole(text: string): string {
     if (this.#line === '') return text
     this.#line = ''
     return CLEAR + text
   }
 
-  /** A file of tests is a process of its own, or a suite of one that several share. */
+  /** A test file runs in its own process, or as a suite in a shared process. */
   #isFile({ name, nesting, entryFile }: Data<'test:complete'>): boolean {
     return entryFile === undefined
       ? !GROUP_FILE.test(this.#path(name))
@@ -209,7 +209,7 @@ function named({ name, parentId }: Data<'test:enqueue'>): { name: string; parent
   return { name, parent: parentId }
 }
 
-/** With the tests around it. */
+/** Includes the names of the enclosing tests. */
 function nameOf(file: File | undefined, { name, parentId }: Data<'test:complete'>): string {
   const path = [name]
   for (let at = file?.names.get(parentId ?? 0); at !== undefined; at = file?.names.get(at.parent ?? 0))

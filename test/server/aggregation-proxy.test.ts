@@ -29,7 +29,7 @@ const APISERVICES = {
 }
 const ROOT = '/apis/echo.example.com/v1'
 const MEGABYTES = 32
-/** Version 2 is all that it has. */
+/** This server publishes only OpenAPI v2. */
 const SPEC = {
   etag: '"spec"',
   document: {

@@ -30,7 +30,7 @@ const FLUNDERS = {
   namespaced: true,
 }
 const NAMES = ['v1alpha1.wardle.example.com', 'v1beta1.wardle.example.com']
-/** Milliseconds for loops that come round every minute, or later when they have failed before. */
+/** The timeout in milliseconds for controllers that resync every minute, or later after a failure. */
 const LONG = 400_000
 
 interface Server extends AsyncDisposable {
@@ -229,7 +229,7 @@ function suite(start: () => Promise<Server>): void {
     assert.match(denied.stderr, /flunders\.wardle\.example\.com is forbidden: User "jane" cannot list resource/)
     await kubectl.run('create clusterrole flunders --verb=list --resource=flunders.wardle.example.com')
     await kubectl.run('create clusterrolebinding flunders --clusterrole=flunders --group=team')
-    // A real server's authorizer hears of it in the background.
+    // A real server's authorizer observes the change asynchronously.
     const allowed = async () => (await kubectl.try('get flunders --as=jane --as-group=team')).stdout.includes('one')
     await eventually('the permission takes effect', allowed)
   })

@@ -1,4 +1,4 @@
-/** Server-side apply through kubectl, compared with what a real kube-apiserver answered. */
+/** Compares server-side apply through kubectl with the responses of a real kube-apiserver. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'

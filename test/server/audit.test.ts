@@ -194,7 +194,7 @@ type Event = Record<string, unknown>
 /** Sends the requests one after the other; the events of each. */
 async function sendRequests(kubeconfig: string, log: string): Promise<Event[][]> {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
-  // A connection of HTTP/1.1 has its next request when all is noted of the one before.
+  // An HTTP/1.1 connection serves its next request only after the previous one is fully audited.
   const one = { connections: 1, allowH2: false }
   const admin = new Pool(server, { ...one, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
   const anonymous = new Pool(server, { ...one, connect: { ca: ca! } })
@@ -250,7 +250,7 @@ function normalised(event: Event): Event {
     return value
   })
   const out = JSON.parse(text) as Event
-  // A real server notes what took long.
+  // A real server annotates slow requests with their latency.
   const { annotations } = out as { annotations?: Record<string, string> }
   for (const name of Object.keys(annotations ?? {}))
     if (name.startsWith('apiserver.latency.k8s.io/')) delete annotations![name]

@@ -36,7 +36,7 @@ interface Case {
   readonly version?: string
 }
 
-/** Each by itself in a namespace. */
+/** Each case has its own namespace. */
 const cases: Readonly<Record<string, Case>> = {
   cpu: { metrics: [resource('cpu', percent(50))] },
   steady: { replicas: 2, metrics: [resource('memory', average('100Mi'))] },

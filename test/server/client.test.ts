@@ -49,7 +49,7 @@ describe('embedded cluster', () => {
   informerSuite('in the process', async () => cluster.client)
 })
 
-/** A client whose close leaves the one behind it open. */
+/** A client whose `close` leaves the underlying client open. */
 function unclosed(client: Client): Client {
   return new Proxy(client, {
     get(target, name) {
@@ -208,7 +208,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     })
 
     it('delete returns the object only if it still exists', async () => {
-      // On a node: waits for its kubelet. Without: goes at once.
+      // A pod on a node waits for its kubelet. An unscheduled pod is deleted immediately.
       const waiting = await client.delete(pods, 'sub', { ...where, gracePeriodSeconds: 5 })
       assert.equal(waiting?.metadata.deletionGracePeriodSeconds, 5)
       assert.equal(await client.delete(pods, 'sub', { ...where, gracePeriodSeconds: 0 }), undefined)

@@ -217,7 +217,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
       '--enable-bootstrap-token-auth=true',
     ]
     await using real = await startControlPlane({ programs: programs!, controllers: false, apiserver: args })
-    // It looks for the keys of an endpoint's issuer in the background.
+    // kube-apiserver fetches the keys of an endpoint's issuer in the background.
     const early = distributed('/groups', { jti: 'early' }) as (issuers: readonly [Issuer, Issuer]) => string
     await eventually('the keys are fetched', async () => {
       return (await whoAmI(real.kubeconfig, early([first, second]))).code === 201
@@ -389,7 +389,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       const { data } = await host.client.get(resources.secrets, 'team-kubeconfig', at)
       return { kubeconfig: Buffer.from(data['kubeconfig'] as string, 'base64').toString() }
     })
-    // A process of its own does not call issuers on its machine.
+    // A dedicated control plane does not call issuers on its own machine.
     if (engine === 'packed') {
       const { code, answer: response } = await whoAmI(kubeconfig, token)
       const { status } = response as { status?: { userInfo: { username: string } } }

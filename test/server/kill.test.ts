@@ -95,7 +95,7 @@ function check(
   return step
 }
 
-/** How many of the steps up to this one create. */
+/** The number of creates among the steps up to this one. */
 const creations = (step: number): number =>
   Array.from({ length: step + 1 }, (_, i) => i).filter((i) => actOf(i) === 'create').length
 

@@ -1,4 +1,4 @@
-/** The tunnel of a node whose kubelet the API server cannot reach: its traffic, who may open it, and reconnection. */
+/** The tunnel of a node whose kubelet the API server cannot reach: its traffic, its authorization, and reconnection. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer as createTcp, type AddressInfo, type Socket } from 'node:net'

@@ -86,7 +86,7 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
     const watch = '/api/v1/namespaces/web/configmaps?watch=true'
     const protocol = (token: string) =>
       `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`
-    // A real server's authorizer hears of the binding in the background.
+    // A real server's authorizer observes the binding asynchronously.
     const opened = await eventually('the user may watch', async () => {
       const started = open(watch, [protocol(status.token), 'base64.binary.k8s.io'])
       await started.opened

@@ -97,7 +97,7 @@ async function startReal(): Promise<Server> {
     programs: programs!,
     controllers: false,
     frontProxy: true,
-    // Pages of a list that the cache still knows would come although the history is gone.
+    // The watch cache could still serve pages of a list after compaction.
     apiserver: ['--feature-gates=ListFromCacheSnapshot=false'],
   })
   const sendRaw = createRawSender(plane.kubeconfig)

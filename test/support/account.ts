@@ -3,7 +3,7 @@ import type { Client } from '../../src/client/contract.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 
-/** A kubeconfig of the account, for the cluster that `kubeconfig` is of. */
+/** Returns the account's kubeconfig for the cluster of `kubeconfig`. */
 export async function asAccount(host: Client, kubeconfig: string, namespace: string, name: string): Promise<string> {
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }
   const { status } = await host.create(resources.serviceaccounts, request, { namespace, name, subresource: 'token' })

@@ -27,7 +27,7 @@ export class Balancer {
   }
 
   async start(): Promise<void> {
-    // It may listen there a second time: so none of those that connections are given.
+    // The balancer may listen on this port again, so it must be outside the ephemeral port range.
     if (this.port === 0) this.port = await freePort()
     await once(this.#server.listen(this.port, '127.0.0.1'), 'listening')
   }

@@ -19,7 +19,7 @@ export interface Chain extends AsyncDisposable {
   readonly tenant: TestVirtualCluster
   readonly uid: string
   readonly place: Placement
-  /** Where the host has the objects of the tenant's namespace `default`. */
+  /** The host namespace that holds the objects of the tenant's namespace `default`. */
   readonly hostAt: { readonly namespace: string }
   /** The host object of a tenant's object, once there is one. */
   getHostObject(resource: Resource, name: string): Promise<KubeObject>

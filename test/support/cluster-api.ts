@@ -1,4 +1,4 @@
-/** A management cluster of the Cluster API without its controllers: the test does what they would. */
+/** A Cluster API management cluster without its controllers. The test does their work. */
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
@@ -43,7 +43,9 @@ export class ManagementCluster {
     this.namespace = namespace
   }
 
-  /** A Cluster with its control plane, each the other's as the Cluster API's controllers do it. */
+  /**
+   * Creates a Cluster and its control plane, which reference each other as the Cluster API's controllers would set up.
+   */
   async create(name: string, spec: Partial<ControlPlaneSpec> = {}, metadata: object = {}): Promise<ControlPlane> {
     const at = { namespace: this.namespace }
     const cluster = await this.client.create<Cluster>(
@@ -68,7 +70,7 @@ export class ManagementCluster {
     return this.client.get<ControlPlane>(kinds.controlPlanes, name, { namespace: this.namespace })
   }
 
-  /** The control plane once a condition has this status and a message like this. */
+  /** Waits until a condition of the control plane has this status and a matching message. */
   condition(name: string, type: string, status: string, like = /(?:)/): Promise<ControlPlane> {
     return eventually(`${type} of ${name} is ${status}`, async () => {
       const now = await this.get(name)

@@ -28,7 +28,7 @@ export class Clusterctl implements Disposable {
   readonly dir = mkdtempSync(join(tmpdir(), 'tenantry-clusterctl-'))
   readonly #program: string
 
-  /** @param options of the installation, as words */
+  /** @param options the arguments of the installation */
   constructor(
     { clusterctl, kubectl }: { readonly clusterctl: string; readonly kubectl: string },
     tenantry: Tenantry,

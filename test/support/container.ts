@@ -9,14 +9,14 @@ const main = join(import.meta.dirname, '../../src/cli/main.ts')
 export interface ContainedOptions {
   /** The only place where it can write: a memory file system with `data` and `tmp`. @default everywhere */
   readonly writable?: string
-  /** Without an entry in the list of users. @default this one */
+  /** A user ID without a passwd entry. @default the current user */
   readonly user?: number
-  /** Shell commands before it: of files as containers show them. */
+  /** Shell commands that run first, to set up files as a container would see them. */
   readonly before?: string
   readonly env?: Readonly<Record<string, string>>
   /** Whether to run in an isolated network namespace. @default the machine's network */
   readonly alone?: boolean
-  /** Runs this instead of the tree, as a user whom it does not know, and writes to its volumes only. */
+  /** An unpacked image to run instead of the source tree, as an unknown user that can write only to its volumes. */
   readonly image?: UnpackedImage
 }
 
@@ -85,7 +85,7 @@ export class Contained {
     await Promise.race([printed, end])
   }
 
-  /** Sends a signal to process 1 in there. */
+  /** Sends a signal to PID 1 in the container. */
   signal(signal: NodeJS.Signals): void {
     const first = this.#first()
     if (first === undefined) throw new Error('it does not run')
@@ -98,7 +98,7 @@ export class Contained {
     return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')) || undefined
   }
 
-  /** Ends it however it is. */
+  /** Stops the container, whatever its state. */
   [Symbol.dispose](): void {
     // A process that has changed its user does not exit with its parent.
     const first = this.#first()
@@ -107,7 +107,7 @@ export class Contained {
   }
 }
 
-/** How process 1 is started: by a script that gets the command. */
+/** The script that starts PID 1. It receives the command as its arguments. */
 interface Start {
   readonly script: readonly string[]
   readonly command: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * A real control plane for a test: etcd, kube-apiserver, kube-controller-manager, kube-scheduler, on free ports of this
- * machine, with everything they write in one temporary directory; or beside a real node.
+ * A real control plane for a test: etcd, kube-apiserver, kube-controller-manager and kube-scheduler. They listen on
+ * free local ports and write to one temporary directory, or run on a real node's machine.
  */
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -36,7 +36,7 @@ export interface ControlPlaneOptions {
   readonly apiserver?: readonly string[]
   /** More arguments for kube-scheduler. */
   readonly scheduler?: readonly string[]
-  /** Where nodes are. @default none: it serves this machine only */
+  /** The settings for real nodes. @default none: the control plane serves only this machine */
   readonly site?: Site
 }
 
@@ -44,7 +44,7 @@ export interface ControlPlaneOptions {
 export interface Site {
   /** The machine that it runs on. */
   readonly launcher: Launcher
-  /** A directory there and here, for its own. */
+  /** A directory for the control plane's files, which has the same path on both machines. */
   readonly dir: string
   /** Forwards a port of that machine to the same port on local loopback. */
   readonly open: (port: number) => Promise<unknown>
@@ -52,7 +52,7 @@ export interface Site {
   readonly address: string
   /** Addresses of Services, such as `10.96.0.0/16`, or one range of each family with a comma between them. */
   readonly services: string
-  /** The first of them, which the API server takes for itself. */
+  /** The first Service IP, which the API server takes for itself. */
   readonly service: string
   /** The pod address range, in the same format. */
   readonly pods: string
@@ -201,7 +201,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
 const OWN = [
   ...['kube-system', 'kube-public', 'kube-node-lease', 'default'].map((name) => `/api/v1/namespaces/${name}`),
   '/api/v1/namespaces/default/services/kubernetes',
-  // Without it kube-controller-manager ends.
+  // kube-controller-manager exits without it.
   '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication',
 ]
 

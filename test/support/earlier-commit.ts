@@ -62,7 +62,7 @@ export function buildEarlierCommit(commit: string): EarlierBuild {
     rmSync(tree, { recursive: true })
     execFileSync('tar', ['-xf', image, 'manifest.json', 'blobs'], { cwd: making })
     const [{ Layers }] = JSON.parse(readFileSync(join(making, 'manifest.json'), 'utf8')) as [{ Layers: string[] }]
-    // The last two have the program and its dependencies, those before them the system and Node.
+    // The last two layers hold the program and its dependencies. The earlier ones hold the system and Node.
     for (const layer of Layers.slice(-2)) execFileSync('tar', ['-xzf', layer], { cwd: making })
     rmSync(join(making, 'blobs'), { recursive: true })
     renameSync(making, folder)

@@ -88,7 +88,7 @@ export class Gateway implements AsyncDisposable {
       })
   }
 
-  /** Cuts all watches, now. */
+  /** Closes all open watches. */
   cut(): void {
     for (const watch of this.watches) watch.end()
   }

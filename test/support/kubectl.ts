@@ -63,8 +63,8 @@ export class Kubectl implements Disposable {
   }
 
   /**
-   * Starts a command that does not end by itself. `act` is called once it has written something, `until` sees its output so
-   * far; ends it when that is enough and `act` is done.
+   * Starts a long-running command. `act` is called after its first output, and `until` receives the output so far. The
+   * command is stopped once `until` is satisfied and `act` has finished.
    */
   async watch(
     words: string,
@@ -100,7 +100,7 @@ export class Kubectl implements Disposable {
     }
   }
 
-  /** Writes a file into the working directory and gives its path. */
+  /** Writes a file into the working directory and returns its path. */
   file(name: string, text: string): string {
     const path = join(this.#home, name)
     writeFileSync(path, text)

@@ -8,10 +8,10 @@ export const KUBERNETES_VERSION = 'v1.37.1'
 /** Kubernetes versions for older hosts. scripts/older-kubernetes.ts fetches them. */
 export const OLDER_VERSIONS = ['v1.31.4', 'v1.34.3'] as const
 
-/** True in `npm test`, which uses none of these programs but kubectl: it runs the same wherever it runs. */
+/** True in `npm test`, which uses none of these programs except kubectl, so that it behaves the same everywhere. */
 const quick = process.env['TENANTRY_TESTS'] === 'quick'
 
-/** What it does use, where it is there. */
+/** The programs that `npm test` uses if they are installed. */
 const EVERYWHERE: ReadonlySet<string> = new Set(['kubectl', 'Chromium'])
 
 /** Why a test that needs a program is skipped there. */
@@ -63,9 +63,10 @@ export function otherControlPlanes(): readonly (readonly [version: string, dir: 
 }
 
 /**
- * The `skip` option of a test that needs a program: `false` when it is there, else the reason.
- * @param install what to do about it @default building it
- * @throws Error with CI=true: nothing is skipped silently there
+ * The `skip` option of a test that needs a program: `false` if it is installed, otherwise the reason.
+ * @param install how to get the program
+ * @default building it
+ * @throws Error with CI=true, where nothing is skipped silently
  */
 export function skipWithout(
   found: string | undefined,
@@ -79,7 +80,7 @@ export function skipWithout(
   return reason
 }
 
-/** The `skip` option of a control: a test once more on real Kubernetes, which shows that the test is right. */
+/** The `skip` option of a control test, which repeats a test on real Kubernetes to show that the test is correct. */
 export function skipControl(found: string | undefined, what: string): string | false {
   if (process.env['TENANTRY_CONTROLS'] === 'all') return skipWithout(found, what)
   return LATER ?? 'a control on real Kubernetes: TENANTRY_CONTROLS=all runs it, as .ci/full does'

@@ -41,7 +41,7 @@ export class Management implements AsyncDisposable {
     return this.kubectl.kubeconfig
   }
 
-  /** @param nodes simulated ones, for virtual clusters that are there */
+  /** @param nodes the number of simulated nodes, for virtual clusters on this cluster */
   static async start(programs: ManagementPrograms, clusterctl: Clusterctl, nodes: number): Promise<Management> {
     await using parts = new AsyncDisposableStack()
     const plane = parts.use(await startControlPlane({ programs: programs.kubernetes }))

@@ -67,7 +67,7 @@ export class ManagedHost implements AsyncDisposable {
     return join(this.#dir, name)
   }
 
-  /** Hears of every request that writes. */
+  /** Called for every write request. */
   audit(hear: (event: AuditEvent) => void): void {
     const rules = [{ level: 'None', verbs: ['get', 'list', 'watch'] }, { level: 'RequestResponse' }]
     const policy = checkedAuditPolicy({
@@ -136,7 +136,7 @@ export class ManagedHost implements AsyncDisposable {
     return this.client.get<VirtualCluster>(resources.virtualclusters, name, at)
   }
 
-  /** The virtual cluster once it is in this phase. */
+  /** Waits until the virtual cluster is in this phase. */
   phase(name: string, phase: string): Promise<VirtualCluster> {
     return eventually(`${name} is ${phase}`, async () => {
       const now = await this.get(name)

@@ -1,7 +1,7 @@
 /** Processes as `ps` shows them. */
 import { execFileSync } from 'node:child_process'
 
-/** The pid of the child of this process that has given itself this title; undefined: there is none. */
+/** The PID of this process's child with this title; undefined if there is none. */
 export function findChildByTitle(title: string): number | undefined {
   for (const line of execFileSync('ps', ['-eo', 'pid=,ppid=,args='], { encoding: 'utf8' }).split('\n')) {
     const [pid, parent, ...words] = line.trim().split(/\s+/)

@@ -15,7 +15,7 @@ export async function freePort(): Promise<number> {
     const port = FIRST_PORT + randomInt(PORTS)
     if (given.has(port)) continue
     given.add(port)
-    // The program may need a while until it listens. This name is held as long as this process lives, and is no file.
+    // The program may take a while to listen. This abstract socket reserves the port for as long as this process lives.
     if (process.platform === 'linux' && (await listening(`\0tenantry-test-port-${port}`)) === undefined) continue
     const server = await listening(port)
     if (server === undefined) continue
@@ -49,7 +49,7 @@ function listening(where: number | string): Promise<Server | undefined> {
   })
 }
 
-/** How programs are started and reached by signals: here, or on a machine within this one. */
+/** Starts and signals programs, either locally or on a test machine. */
 export interface Launcher {
   spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess
   signal(child: ChildProcess, signal: NodeJS.Signals): void
@@ -74,7 +74,7 @@ export class Processes implements AsyncDisposable {
     return child
   }
 
-  /** Kills a child at once; it is not missed afterwards. */
+  /** Kills a child immediately. Its exit is not reported as a failure. */
   async kill(child: ChildProcess): Promise<void> {
     this.#children.splice(
       this.#children.findIndex((one) => one.child === child),

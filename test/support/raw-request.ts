@@ -8,7 +8,7 @@ export interface RawRequest {
   readonly body?: string | Buffer
   /** For streams: return what has arrived after this many milliseconds. @default wait for the end */
   readonly cut?: number
-  /** Called with what has come; `true` ends the request: for streams. */
+  /** For streams: called with the data so far, and ends the request by returning `true`. */
   readonly until?: (text: string) => boolean
 }
 

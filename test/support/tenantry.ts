@@ -31,7 +31,7 @@ export class Tenantry implements Disposable {
     return { stdout, stderr, code }
   }
 
-  /** Starts a command that stays; resolves with its first line on standard output. */
+  /** Starts a long-running command, and resolves with its first line on standard output. */
   async start(words: string): Promise<{ child: ChildProcess; line: string; milliseconds: number }> {
     const started = performance.now()
     const child = spawn(process.execPath, [bin, ...words.split(' ')], {

@@ -106,7 +106,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
   validate(request) {
     const spec = request.object['spec'] ?? {}
     if (spec.signerName !== CLIENT_SIGNER) return
-    // Validation has seen to it that it can be read.
+    // Validation has already checked that the request can be parsed.
     const { organizations } = readRequest(Buffer.from(String(spec.request ?? ''), 'base64').toString('latin1'))
     if (organizations.includes('system:masters')) {
       throw admissionDenied(request, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`)
@@ -117,7 +117,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
 const failed = (status: { conditions?: { type?: string }[] }): object[] =>
   (status.conditions ?? []).filter(({ type }) => type === 'Failed')
 
-/** The verb on the signer itself, or on all of its domain. */
+/** Checks the verb on the signer itself, or on the wildcard of its domain. */
 function mayActFor({ call, state }: AdmissionRequest, verb: string, signer: string): boolean {
   const isAllowed = (name: string): boolean =>
     state.authorizer.authorize({ user: call.user, verb, group: GROUP, version: '*', resource: 'signers', name }).allowed

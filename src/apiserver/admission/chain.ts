@@ -13,7 +13,7 @@ interface Step {
   readonly timer: Timer
 }
 
-/** The steps of a pass and its own time. */
+/** The steps of a pass, and the timer of the whole pass. */
 interface Timed {
   readonly steps: readonly Step[]
   readonly timer: Timer
@@ -40,7 +40,7 @@ export function createChain(
   metrics.onRender(() => {
     for (const timer of timers.values()) timer.show()
   })
-  /** One for all resources; without a plug-in's name that of the pass. */
+  /** Timers are shared by all resources. Without a plug-in name, returns the timer of the pass. */
   const timerOf = (operation: Operation, type: Pass, name: string | undefined): Timer => {
     const key = `${operation} ${type} ${name ?? ''}`
     let timer = timers.get(key)

@@ -54,7 +54,7 @@ export const deviceStatus: AdmissionPlugin = {
 
 const statusOf = (object: KubeObject | undefined): Status => object?.['status'] ?? {}
 
-/** Undefined when the user may; else why not. */
+/** Returns the reason for a denial, or undefined if the user is allowed. */
 function denialOf({ call, state, requested }: AdmissionRequest, what: Partial<Attributes>): string | undefined {
   const { version } = requested.info
   const attributes: Attributes = { user: call.user, verb: '', group: GROUP, version, resource: CLAIMS, ...what }
@@ -106,7 +106,7 @@ function changedDrivers(now: Status, old: Status): string[] {
   return [...found].sort()
 }
 
-/** The node that an allocation is for; undefined when it is for others, too. */
+/** The node that an allocation is for; undefined if it is not limited to one node. */
 function nodeOf({ allocation }: Status): string | undefined {
   const terms = allocation?.nodeSelector?.nodeSelectorTerms ?? []
   const [{ matchExpressions = [], matchFields = [] } = {}] = terms

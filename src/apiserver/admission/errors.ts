@@ -18,7 +18,7 @@ function nameFor({ name, object, operation }: AdmissionRequest): string {
   return metadata.generateName !== undefined && metadata.generateName !== '' ? metadata.generateName : 'Unknown'
 }
 
-/** Several reasons as one text: `[a, b]`. */
+/** Joins several reasons as `[a, b]`. */
 export function aggregate(reasons: readonly string[]): string {
   return reasons.length === 1 ? reasons[0]! : `[${reasons.join(', ')}]`
 }

@@ -54,7 +54,7 @@ export const limitRanger = (
 
 const isEnding = ({ old }: AdmissionRequest): boolean => old?.metadata.deletionTimestamp !== undefined
 
-/** The limits of each LimitRange of the namespace, then those that hold everywhere. */
+/** The limits of each LimitRange of the namespace, then the cluster-wide limits. */
 function limitsOf(
   { state, namespace }: AdmissionRequest,
   everywhere: readonly Limit[] | undefined,

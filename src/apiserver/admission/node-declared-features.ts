@@ -20,7 +20,7 @@ interface PodSpec {
   readonly volumes?: readonly Volume[]
 }
 
-/** Whether a change needs a feature, by its name, in the order of names. */
+/** For each feature, in name order, whether a change needs it. */
 const FEATURES: readonly (readonly [string, (old: PodSpec, now: PodSpec) => boolean])[] = [
   ['InPlacePodLevelResourcesVerticalScaling', (old, now) => !equalJson(old.resources ?? {}, now.resources ?? {})],
   [

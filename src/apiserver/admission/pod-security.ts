@@ -11,7 +11,7 @@ import type { PodRequest } from '../metrics/admission.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { aggregate, admissionDenied } from './errors.ts'
 
-/** Where a resource has the template of its pods. */
+/** The path of the pod template in each resource. */
 const TEMPLATES: ReadonlyMap<string, (object: KubeObject) => KubeObject['template']> = new Map([
   ['/podtemplates', (object) => object['template']],
   ['/replicationcontrollers', (object) => object['spec']?.template],

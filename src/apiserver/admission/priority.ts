@@ -6,7 +6,7 @@ import { admissionDenied } from './errors.ts'
 const GROUP = 'scheduling.k8s.io'
 const CLASSES = 'priorityclasses'
 
-/** The classes that every cluster has, also before their objects are written. */
+/** The built-in classes, which apply even before their objects are written. */
 const SYSTEM: ReadonlyMap<string, number> = new Map([
   ['system-cluster-critical', 2_000_000_000],
   ['system-node-critical', 2_000_001_000],

@@ -35,7 +35,7 @@ function mayGrow({ object, state }: AdmissionRequest, old: KubeObject): boolean 
   return state.find('storage.k8s.io', 'storageclasses', '', name)?.['allowVolumeExpansion'] === true
 }
 
-/** The annotation of old is stronger than the field. */
+/** The legacy annotation takes precedence over the field. */
 function classOf({ metadata, spec }: KubeObject): string {
   const { annotations } = metadata
   if (annotations !== undefined && Object.hasOwn(annotations, CLASS_BETA)) return annotations[CLASS_BETA]!

@@ -11,7 +11,9 @@ type Kind = (typeof KINDS)[number]
 
 const kindOf = (resource: string): Kind | undefined => KINDS.find((kind) => kind === resource)
 
-/** Upstream checks this in its registry, behind the mutating and before the validating plug-ins; so does this. */
+/**
+ * Upstream checks this in its registry, after the mutating and before the validating plug-ins. The order here matches.
+ */
 export function rbacEscalation(source: RuleSource): AdmissionPlugin {
   return {
     name: 'RBACEscalation',

@@ -11,7 +11,10 @@ const MIRROR = 'kubernetes.io/config.mirror'
 const ENFORCE = 'kubernetes.io/enforce-mountable-secrets'
 const VOLUME = 'kube-api-access'
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
-/** One hour and a bit: the kubelet's refresh never sees a token that the server extended as expired. */
+/**
+ * Slightly more than one hour, the lifetime for which the server extends tokens, so that the kubelet's refresh never
+ * sees them as expired.
+ */
 const TOKEN_SECONDS = 3607
 
 interface Mount {
@@ -120,15 +123,15 @@ function mountToken(spec: PodSpec, random: () => number): void {
 }
 
 /**
- * Upstream takes a random name. Here all pods of one account get the same one, so that pods of one template have one
- * spec, which is checked and encoded once for all of them.
+ * Upstream uses a random name. Here all pods of one account get the same name, so that the pods of a template share one
+ * spec, which is validated and encoded only once.
  */
 function volumeName(spec: PodSpec, random: () => number): string {
   const name = generateName(`${VOLUME}-`, sequence(spec.serviceAccountName ?? ''))
   return spec.volumes?.some((volume) => volume.name === name) === true ? generateName(`${VOLUME}-`, random) : name
 }
 
-/** Numbers in [0, 1) that a text decides (a linear congruential generator seeded with its FNV hash). */
+/** Returns numbers in [0, 1) from a linear congruential generator that is seeded with the string's FNV hash. */
 function sequence(text: string): () => number {
   let state = 2166136261
   for (let i = 0; i < text.length; i++) state = Math.imul(state ^ text.charCodeAt(i), 16777619)

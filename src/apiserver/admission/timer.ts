@@ -24,14 +24,14 @@ export class Timer {
     else this.#passed.repeat()
   }
 
-  /** The work threw. */
+  /** Records a step that threw. */
   rejected(from: number | undefined): void {
     this.#rejected ??= this.#cell(true)
     if (from === undefined) this.#rejected.repeat()
     else this.#rejected.observe((performance.now() - from) / 1000)
   }
 
-  /** The work waits for something: counts it at its end. */
+  /** Records an asynchronous step when it settles. */
   async waits(waiting: Promise<void>, from = performance.now()): Promise<void> {
     try {
       await waiting
@@ -42,7 +42,7 @@ export class Timer {
     this.passed(from)
   }
 
-  /** Shows what was counted. */
+  /** Publishes the counts to the metrics. */
   show(): void {
     if (this.#early > 0) this.#settled()
   }

@@ -2,10 +2,10 @@
 import { localCondition } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
-/** Where APIServices live in a range. */
+/** The key prefix of APIServices in a keyspace. */
 export const APISERVICE_PREFIX = 'apiregistration.k8s.io/apiservices/'
 
-/** Whose APIService it is: `onstart` for built-in groups, `true` for those of custom resources. */
+/** The label of server-managed APIServices: `onstart` for built-in groups, `true` for custom resources. */
 export const AUTOMANAGED_LABEL = 'kube-aggregator.kubernetes.io/automanaged'
 
 export interface Condition {
@@ -47,7 +47,7 @@ export const conditionsOf = (object: KubeObject): readonly Condition[] => {
   return conditions ?? []
 }
 
-/** Undefined for what this server serves itself. */
+/** Returns undefined for an APIService that this server serves itself. */
 export function remoteServiceOf(object: KubeObject): RemoteService | undefined {
   const spec = (object['spec'] ?? {}) as Spec
   if (spec.service === undefined || spec.service === null) return undefined
@@ -67,12 +67,12 @@ export function remoteServiceOf(object: KubeObject): RemoteService | undefined {
   }
 }
 
-/** One service, whatever it serves: `default/wardle:443`. */
+/** Identifies a Service and port, regardless of the group version: `default/wardle:443`. */
 export function serviceKey({ service }: RemoteService): string {
   return `${service.namespace}/${service.name}:${service.port}`
 }
 
-/** Whether both are reached and trusted in the same way. */
+/** Whether both have the same destination and TLS settings. */
 export function hasSameBackend(a: RemoteService, b: RemoteService): boolean {
   return serviceKey(a) === serviceKey(b) && a.caBundle === b.caBundle && a.insecure === b.insecure
 }

@@ -11,7 +11,7 @@ import type { Api, Call, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { HttpLog } from '../http/contract.ts'
 
-/** Where it is. */
+/** The location of the ConfigMap. */
 export const AUTHENTICATION_CONFIGMAP = {
   name: 'extension-apiserver-authentication',
   namespace: 'kube-system',
@@ -50,7 +50,7 @@ export function buildAuthenticationData({
 const canonical = (header: string): string => header.replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase())
 
 export interface AuthenticationConfigMapSync {
-  /** Resolves when it has been right once, or could not be put right. */
+  /** Resolves after the first attempt to reconcile the ConfigMap, whether or not it succeeded. */
   readonly ready: Promise<void>
   /** Replaces the CAs. */
   change(authorities: Pick<AuthenticationConfigMapOptions, 'clientCa' | 'proxyCa'>): void

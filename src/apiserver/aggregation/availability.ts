@@ -12,7 +12,7 @@ const ATTEMPTS = 5
 /** Maximum bytes read from a response; only its status matters. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 
-/** A condition without its time. */
+/** A condition without its transition time. */
 export type Availability = Pick<Condition, 'status' | 'reason' | 'message'>
 
 interface Port {
@@ -89,7 +89,7 @@ async function others(backends: Backends, remote: RemoteService, path: string): 
   }
 }
 
-/** @throws Error in upstream's words */
+/** @throws Error with upstream's message */
 async function probe(backends: Backends, remote: RemoteService, path: string): Promise<void> {
   const { namespace, name, port } = remote.service
   const url = `https://${name}.${namespace}.svc:${port}${path}`

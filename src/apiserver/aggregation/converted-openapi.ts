@@ -6,7 +6,7 @@ import type { RenderedDocument } from '../openapi/rendered.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 export interface ConvertedSpec extends RenderedDocument {
-  /** Bytes that are kept. */
+  /** The size in bytes of the cached document. */
   readonly size: number
 }
 
@@ -16,13 +16,10 @@ interface Portion {
   readonly text: Buffer
 }
 
-/** Characters of a portion that are enough. */
+/** The number of characters at which a chunk is complete. */
 const PORTION = 64 * 1024
 
-/**
- * @param most bytes of the whole
- * @throws RangeError when it has more
- */
+/** @param most the maximum total size in bytes @throws RangeError when the document is larger */
 export function* convertSpec(document: Readonly<Record<string, unknown>>, most: number): Steps<ConvertedSpec> {
   const head = headV3(document)
   const hash = createHash('sha512').update(JSON.stringify(head))
@@ -70,7 +67,7 @@ function* json(head: object, portions: readonly Portion[]): Generator<Buffer> {
   yield Buffer.from(at === 'paths' ? '},"components":{}}' : '}}}')
 }
 
-/** Messages one behind the other are one. */
+/** Concatenated protobuf messages merge into one. */
 function* protobuf(head: object, portions: readonly Portion[]): Generator<Buffer> {
   yield encodeV3(head)
   for (const { section, text } of portions) {

@@ -39,7 +39,7 @@ const NONE = new Query('')
 const JSON_ONLY = { accept: 'application/json' }
 const AGGREGATED_TYPE = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
-/** Documents of `inner`, as they are while there is nothing remote. */
+/** Wraps the documents of `inner`, which pass through unchanged while there are no remote groups. */
 export function mergedDiscovery(inner: Documents, remotes: RemoteGroups, catalog: Catalog): Documents {
   let cached: { generation: number; own: string; document: ETaggedDocument } | undefined
 
@@ -76,7 +76,7 @@ export function mergedDiscovery(inner: Documents, remotes: RemoteGroups, catalog
   const priorityOf = (group: string, version: string): number =>
     catalog.all().find(({ info }) => info.group === group && info.version === version)?.info.versionPriority ?? 0
 
-  /** Remote groups take the place that their priority gives them; groups of this server keep their order. */
+  /** Remote groups are inserted by priority. This server's groups keep their order. */
   function mergeGroups<T>(
     own: readonly T[],
     nameOf: (group: T) => string,

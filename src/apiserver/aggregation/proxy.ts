@@ -29,7 +29,7 @@ export async function proxyRequest(
   try {
     const path = exchange.query === '' ? exchange.path : `${exchange.path}?${exchange.query}`
     const body = wanted === undefined ? exchange.incoming?.() : undefined
-    // Without either, some methods would send a body that looks like the next request.
+    // Without either header, some methods would send a body that is parsed as the next request.
     if (body !== undefined && headers['content-length'] === undefined) headers['transfer-encoding'] = 'chunked'
     if (body === undefined) delete headers['content-length']
     const request = { method: exchange.method, path, headers, signal: gone.signal, ...(body !== undefined && { body }) }

@@ -6,7 +6,7 @@ import { parseJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 5000
 const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
-/** Services whose documents are kept. */
+/** Maximum number of Services whose documents are cached. */
 const MAX_SERVICES = 16
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
@@ -64,7 +64,7 @@ export class RemoteDiscovery {
     this.#entries.delete(remote.name)
   }
 
-  /** Forgets services that none of these use. */
+  /** Evicts the Services that none of these APIServices use. */
   keep(remotes: Iterable<RemoteService>): void {
     const used = new Set([...remotes].map(serviceKey))
     for (const key of this.#fetched.keys()) if (!used.has(key)) this.#fetched.delete(key)
@@ -138,7 +138,7 @@ function versionsOf(body: Buffer): Map<string, readonly object[]> {
   for (const group of items) {
     for (const { version = '', resources = [] } of group.versions ?? []) {
       for (const resource of resources) {
-        // Old clients fall over what is absent here.
+        // Old clients crash if these fields are absent.
         resource.responseKind ??= EMPTY
         for (const subresource of resource.subresources ?? []) subresource.responseKind ??= EMPTY
       }

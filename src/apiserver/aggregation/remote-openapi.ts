@@ -12,14 +12,14 @@ import { convertSpec, type ConvertedSpec } from './converted-openapi.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 10_000
-/** Bytes of one document. */
+/** Maximum size of one document in bytes. */
 const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
 /** Maximum bytes of a converted v3 document. */
 const MAX_CONVERTED = 4 * MAX_RESPONSE_BYTES
-/** Bytes of documents that one cluster keeps. */
+/** Maximum total bytes of cached documents per cluster. */
 const MAX_KEPT = 16 * 1024 * 1024
 
-/** Version 2 of what remote group versions of one service publish: members as JSON text. */
+/** The v2 document of one Service's remote group versions, with its members as JSON strings. */
 export interface SpecV2 {
   readonly paths: ReadonlyMap<string, string>
   readonly definitions: ReadonlyMap<string, string>
@@ -30,7 +30,7 @@ interface Kept {
   indexTag: string | undefined
   /** Version 3: `apis/G/V` → URL. */
   index: ReadonlyMap<string, string>
-  /** It has no version 3. */
+  /** Whether the server lacks OpenAPI v3. */
   legacy: boolean
   specTag: string | undefined
   spec: SpecV2 | undefined
@@ -66,7 +66,7 @@ export class RemoteOpenApi {
     return [...this.#kept.values()].flatMap(({ spec }) => (spec === undefined ? [] : [spec]))
   }
 
-  /** Forgets services that none of these use. */
+  /** Evicts the Services that none of these APIServices use. */
   keep(remotes: Iterable<RemoteService>): void {
     const used = new Set([...remotes].map(serviceKey))
     for (const key of this.#kept.keys()) if (!used.has(key)) this.#kept.delete(key)
@@ -136,7 +136,7 @@ type DocumentV2 = Readonly<Record<string, unknown>> & {
   readonly definitions?: Record<string, object>
 }
 
-/** Waits for what may fail: then all stays as far as it came. */
+/** Waits for work that may fail. After a failure, the partial results are kept. */
 const settled = (task: Promise<void>): Promise<unknown> => Promise.allSettled([task])
 
 const NONE: ReadonlyMap<string, string> = new Map()
@@ -160,7 +160,7 @@ function indexOf(body: Buffer): Map<string, string> {
   const { paths } = parseJson(body.toString('utf8')) as { paths?: Record<string, { serverRelativeURL?: unknown }> }
   const index = new Map<string, string>()
   for (const [path, { serverRelativeURL }] of Object.entries(paths ?? {})) {
-    // Clients receive it as a path on this server.
+    // Clients receive the URL as a path on this server.
     if (typeof serverRelativeURL === 'string' && serverRelativeURL.startsWith(`/openapi/v3/${path}`)) {
       index.set(path, serverRelativeURL)
     }

@@ -30,7 +30,7 @@ export interface ApiServicesOptions {
   uuid(): string
 }
 
-/** `before` or `now` is absent for what has come or gone. */
+/** `before` is absent for an added APIService, and `now` for a removed one. */
 export type ServiceListener = (before: RemoteService | undefined, now: RemoteService | undefined) => void
 
 export class ApiServices {
@@ -82,7 +82,7 @@ export class ApiServices {
     this.#listeners.add(listener)
   }
 
-  /** Resolves when what was known at the call has been worked on. */
+  /** Resolves when all changes known at the time of the call have been processed. */
   async idle(): Promise<void> {
     for (;;) {
       await new Promise(setImmediate)
@@ -139,7 +139,7 @@ export class ApiServices {
       if (custom !== undefined) wanted.set(`${APISERVICE_PREFIX}/${info.version}.${info.group}`, info)
     }
     for (const key of this.#written) {
-      // The newest: it may have been written meanwhile.
+      // Read the latest state, because the object may have been written in the meantime.
       const entry = range.latest(key)
       if (entry === undefined) continue
       const object = objectOf(entry)
@@ -148,7 +148,7 @@ export class ApiServices {
         await this.#writeStatus(entry)
     }
     for (const [key, info] of wanted) {
-      // A group version may be custom and built in: it is registered already.
+      // A group version that is both custom and built in is already registered.
       if (range.latest(key) === undefined) await this.#create(key, info)
     }
   }

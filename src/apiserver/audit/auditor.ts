@@ -14,9 +14,9 @@ import { AuditRecord, type AuditOutput } from './record.ts'
 export interface Auditor {
   /** Starts a record. Returns undefined if the policy does not log this request. */
   begin(exchange: Exchange, id: string, attributes: Attributes, authenticated: boolean): AuditRecord | undefined
-  /** Requests by the level that the policy gave them, and events written, since the start. */
+  /** Counts since startup: requests by audit level, and events written. */
   readonly counts: Readonly<Record<Level, number>> & { readonly events: number }
-  /** Events that could not be kept. */
+  /** The number of dropped events. */
   readonly dropped: number
 }
 

@@ -11,13 +11,13 @@ import type { AuditOutput } from './record.ts'
 export interface AuditLogOptions {
   /** A file, or `-` for standard output. */
   readonly path: string
-  /** Mebibytes of a file before it is turned over; 0: never. @default 100 */
+  /** File size in mebibytes at which the log is rotated; 0 disables rotation. @default 100 */
   readonly maxSize?: number
-  /** Days that old files are kept; 0: for ever. @default 0 */
+  /** Days for which rotated files are kept; 0 means no limit. @default 0 */
   readonly maxAge?: number
-  /** Old files that are kept; 0: all. @default 0 */
+  /** Number of rotated files that are kept; 0 means no limit. @default 0 */
   readonly maxBackup?: number
-  /** Bytes that may wait. @default 16 MiB */
+  /** Maximum buffered bytes. @default 16 MiB */
   readonly buffer?: number
   /** Called when the file cannot be written. @default none */
   readonly onError?: (error: unknown) => void
@@ -44,7 +44,7 @@ export class AuditLog implements AuditOutput {
   }
 
   write(line: string): void {
-    // Counted in characters: most are one byte.
+    // Counted in characters, most of which take one byte.
     if (this.#bytes + line.length > (this.#options.buffer ?? 16 * MIB)) {
       this.dropped++
       return
@@ -54,7 +54,7 @@ export class AuditLog implements AuditOutput {
     this.#writing ??= this.#drain()
   }
 
-  /** Writes what waits and lets go of the file. */
+  /** Flushes the buffer and closes the file. */
   async close(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing
     await this.#file?.handle.close()
@@ -79,7 +79,7 @@ export class AuditLog implements AuditOutput {
     this.#writing = undefined
   }
 
-  /** How many of the lines that wait go into one file, whatever is in it already: one at least. */
+  /** The number of buffered lines that fit into an empty file, and at least one. */
   #fitting(): number {
     const { maxSize = 100 } = this.#options
     if (maxSize === 0) return this.#waiting.length
@@ -105,7 +105,7 @@ export class AuditLog implements AuditOutput {
     this.#file = { handle, size: (await handle.stat()).size }
   }
 
-  /** The full file is named after the time, as upstream's is: `audit-2026-01-02T15-04-05.000.log`. */
+  /** As upstream, the rotated file is named after the time: `audit-2026-01-02T15-04-05.000.log`. */
   async #rotate(): Promise<void> {
     const { path } = this.#options
     await this.#file!.handle.close()

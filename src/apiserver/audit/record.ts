@@ -5,11 +5,11 @@ import type { AuditConfig, Level, Stage } from './policy.ts'
 import { LEVELS } from './policy.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** Where events go. */
+/** The destination of audit events. */
 export interface AuditOutput {
   /** Takes one line of JSON with its newline. Never blocks. */
   write(line: string): void
-  /** Lines that could not be kept. */
+  /** The number of dropped lines. */
   readonly dropped?: number
 }
 
@@ -29,9 +29,9 @@ export interface ReceivedRequest {
 
 /** Maximum characters of the message that is logged for a long Status, whose other fields are dropped. */
 const MAX_MESSAGE = 4096
-/** Bytes of a body beyond which it is left out, with upstream's mark. */
+/** Body size in bytes above which the body is omitted and marked as truncated, as upstream. */
 const MAX_BODY = 1024 * 1024
-/** Annotations are written by webhooks and policies, which tenants write. */
+/** Annotations are bounded because tenants control the webhooks and policies that write them. */
 const MAX_ANNOTATIONS = 256
 const MAX_ANNOTATION = 64 * 1024
 const MAX_AGENT = 1024
@@ -68,7 +68,9 @@ export class AuditRecord implements AuditSink {
     if (this.wantsRequest) this.annotate(key, value())
   }
 
-  /** The user whom the request acts as. `constraint`: the constrained mode by which it may, '' for the plain one. */
+  /**
+   * Records the impersonated user. `constraint` is the constrained mode that allowed it, or '' for plain impersonation.
+   */
   impersonated(user: UserInfo, constraint: string): void {
     this.#impersonated = user
     this.#constraint = constraint
@@ -108,15 +110,15 @@ export class AuditRecord implements AuditSink {
     if (this.wantsResponse) this.#responseObject = this.#bounded(this.#textOf(object))
   }
 
-  /** The same, of a Status that is too long to be logged whole. */
+  /** Records a Status that is too long to be logged whole. */
   longStatus({ kind: _kind, apiVersion: _apiVersion, details: _details, message = '', ...rest }: Status): void {
     this.#status = { ...rest, message: message.slice(0, MAX_MESSAGE) }
     this.tooLarge()
   }
 
-  /** The same, of an object that is JSON text already. */
+  /** Records a response object that is already serialized. */
   responseBytes(bytes: Buffer): void {
-    // Documents are no objects.
+    // Discovery and OpenAPI documents are not API objects.
     if (!this.wantsResponse || this.#responseObject !== undefined || this.#received.attributes.resource === undefined)
       return
     if (bytes.length > MAX_BODY) this.tooLarge()

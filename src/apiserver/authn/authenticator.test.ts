@@ -145,7 +145,7 @@ describe('certificates', () => {
   const ca = createCa({ commonName: 'ca', now })
   const der = (leaf: object): Buffer =>
     derOf(issueCertificate(ca, { commonName: 'eve', usage: 'client', now, days: 1, ...leaf }).certificate)
-  // A connection has one buffer with all its requests.
+  // All requests of a connection share one certificate buffer.
   const known = authenticator({ tokens, clock })
   const show = (clientCertificate: Buffer, headers = {}) =>
     known({ path: '/', headers, clientCertificate }) as UserInfo | undefined

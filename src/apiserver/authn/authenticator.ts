@@ -22,7 +22,7 @@ import { AUTHENTICATED, CREDENTIAL_ID_EXTRA, anonymous } from './username.ts'
 
 export interface AuthenticatorOptions {
   readonly tokens: TokenSource
-  /** @default certificates of proxies do not count */
+  /** @default front-proxy certificates are not accepted */
   readonly frontProxy?: FrontProxyOptions
   /**
    * Whether a request without credentials continues as system:anonymous, subject to RBAC. @default true for every
@@ -53,14 +53,14 @@ interface CertificateUser {
   readonly to: number
 }
 
-/** Undefined: 401. */
+/** Returns the user. Undefined results in 401. */
 export type Authenticate = (
   request: Credentials,
   observer?: TokenObserver,
 ) => UserInfo | undefined | Promise<UserInfo | undefined>
 
 export function authenticator(options: AuthenticatorOptions): Authenticate {
-  // A connection shows one buffer with all its requests, and takes it along when it ends.
+  // All requests of a connection share one certificate buffer, so the cache entry is collected with the connection.
   const certificates = new WeakMap<Buffer, CertificateUser | 'nobody' | 'wrong'>()
   const { clock } = options
   let lastLoggedAt = -Infinity
@@ -79,7 +79,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
     }
     if (known === 'nobody') return undefined
     if (known === 'wrong') return known
-    // The connection may be older than the end of the certificate.
+    // The certificate may have expired since the connection was opened.
     const now = clock.now()
     options.onCertificate?.(known.to - now)
     return now < known.from || now > known.to ? 'wrong' : known.user
@@ -131,7 +131,7 @@ function firstUser(
   return result instanceof Promise ? result.then(next) : next(result)
 }
 
-/** The token of `Bearer x`; other schemes are not ours and count as nothing. */
+/** Returns the token of `Bearer x`. Other schemes are ignored. */
 export function bearerToken(header: string | undefined): string | undefined {
   if (header === undefined) return undefined
   const [scheme = '', token = ''] = header.trim().split(' ')

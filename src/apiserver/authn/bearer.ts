@@ -4,31 +4,31 @@ import { AUTHENTICATED } from './username.ts'
 
 export type TokenResult =
   | { readonly user: UserInfo; readonly audiences: readonly string[] }
-  /** `problem` is '' for what is no token of this kind at all. */
+  /** `problem` is '' if the token is not of this kind. */
   | { readonly user?: undefined; readonly problem: string }
 
 /** Receives audit annotations and warnings about a token that is used. */
 export interface TokenObserver {
-  /** For the audit log. */
+  /** Adds an audit annotation. */
   annotate(key: string, value: string): void
   /** Adds a warning for the client that uses the token. */
   warn(text: string): void
 }
 
-/** One kind of tokens. */
+/** An authenticator for one kind of token. */
 export interface TokenSource {
-  /** @param audiences of which the token must be for one. @default the API server's */
+  /** The token must be valid for one of the given audiences, which default to the API server's. */
   check(token: string, audiences?: readonly string[], observer?: TokenObserver): TokenResult | Promise<TokenResult>
 }
 
-/** Tokens that know nothing of audiences: they are for the API server. */
+/** An authenticator of tokens without audiences, which are valid only for the API server. */
 export interface PlainTokenSource {
   check(token: string, observer?: TokenObserver): PlainResult | Promise<PlainResult>
 }
 
 export type PlainResult = { readonly user: UserInfo } | { readonly user?: undefined; readonly problem: string }
 
-/** The same as a source that knows the API server's audiences. */
+/** Adapts such an authenticator to check the API server's audiences. */
 export function forAudiences(source: PlainTokenSource, own: readonly string[]): TokenSource {
   const toTokenResult = (result: PlainResult, wanted: readonly string[]): TokenResult => {
     if (result.user === undefined) return result

@@ -45,7 +45,7 @@ function equal(a: string, b: string): boolean {
   return left.length === right.length && timingSafeEqual(left, right)
 }
 
-/** A time that cannot be read has passed. */
+/** An invalid expiration time counts as expired. */
 export function isExpired(expiration: string, now: number): boolean {
   if (expiration === '') return false
   const at = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/.test(expiration) ? Date.parse(expiration) : Number.NaN

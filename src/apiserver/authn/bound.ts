@@ -18,7 +18,7 @@ export interface BoundPod {
   readonly nodeName: string
 }
 
-/** Looks them up in a range, as committed. */
+/** Looks up the committed objects in a keyspace. */
 export function boundObjects(range: Range): BoundObjects {
   const meta = (key: string): ObjectMeta | undefined => {
     const entry = range.get(key)

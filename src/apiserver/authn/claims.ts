@@ -4,7 +4,7 @@ import type { UserInfo } from '../contract.ts'
 import type { BoundObjects } from './bound.ts'
 import { AUTHENTICATED, CREDENTIAL_ID_EXTRA, NODE_NAME_EXTRA, accountGroups, accountUsername } from './username.ts'
 
-/** Seconds by which clocks may differ. */
+/** The tolerated clock skew in seconds. */
 const LEEWAY = 60
 
 interface Ref {
@@ -73,7 +73,7 @@ export function buildClaims(request: ClaimsRequest): TokenClaims {
   }
 }
 
-/** Reads claims out of a token; undefined if they have not the form of a service account token. */
+/** Parses the claims of a token. Returns undefined if they are not those of a service account token. */
 export function readClaims(claims: Readonly<Record<string, unknown>>): TokenClaims | undefined {
   const { iss, sub, exp, nbf, iat, jti } = claims
   const aud = typeof claims['aud'] === 'string' ? [claims['aud']] : claims['aud']
@@ -100,7 +100,7 @@ function isRef(value: unknown): value is Ref {
   return typeof value === 'object' && value !== null && typeof (value as { name?: unknown }).name === 'string'
 }
 
-/** Why a signed token does not count now, or undefined. `now` in Unix seconds. */
+/** Returns why a signed token is currently invalid, or undefined if it is valid. `now` is in Unix seconds. */
 export function validateClaims(claims: TokenClaims, objects: BoundObjects, now: number): string | undefined {
   if (now - LEEWAY > claims.exp) return 'service account token has expired'
   if (now + LEEWAY < claims.nbf) return 'service account token is not valid yet'
@@ -132,7 +132,7 @@ function bindingProblem(kind: string, ref: Ref, found: ObjectMeta | undefined, n
   return isGone(found, now) ? 'service account token has been invalidated' : undefined
 }
 
-/** Deleted, though finalizers or grace still hold it. */
+/** The object is deleted, although finalizers or its grace period still keep it. */
 function isGone(meta: ObjectMeta, now: number): boolean {
   return meta.deletionTimestamp !== undefined && Date.parse(meta.deletionTimestamp) / 1000 < now - LEEWAY
 }

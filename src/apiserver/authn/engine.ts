@@ -12,7 +12,7 @@ import type { Exchange } from '../exchange.ts'
 /** The API server's process itself. */
 export const PROCESS_USER: UserInfo = { name: 'system:tenantry', groups: ['system:masters', 'system:authenticated'] }
 
-/** As whom a syncer works in a tenant. */
+/** The identity of the syncer in a virtual cluster. */
 export const SYNCER_USER: UserInfo = {
   name: 'system:tenantry:syncer',
   groups: ['system:masters', 'system:authenticated'],
@@ -24,7 +24,7 @@ export const ENGINE_KEY = 'TENANTRY_ENGINE_KEY'
 /** The header in which an engine in another process presents its key. It is never forwarded to other servers. */
 export const engineHeader = (key: string): string => `Tenantry ${key}`
 
-/** Knows the syncer of an engine in another process. */
+/** Recognizes the syncer of an engine in another process. */
 export function engineAuthenticator(key: string): (request: Pick<Exchange, 'headers'>) => UserInfo | undefined {
   const digest = (text: string) => createHash('sha256').update(text).digest()
   const wanted = digest(engineHeader(key))

@@ -79,7 +79,7 @@ describe('impersonation', () => {
     }
   })
 
-  // The text is a real server's.
+  // The message was recorded from a real server.
   test('a denial returns the error of the first mode', () => {
     assert.equal(
       as({ 'impersonate-user': 'bob' }, allowing()),

@@ -39,7 +39,7 @@ export interface ImpersonationMetrics {
   impersonationChecked(allowed: boolean, mode: string): void
 }
 
-/** Whom a request acts as. */
+/** The impersonated identity of a request. */
 export interface Impersonated {
   readonly user: UserInfo
   /** The verb of the constrained mode that allowed it, such as `impersonate:user-info`; '' for the plain `impersonate`. */
@@ -98,7 +98,7 @@ function wantedUser(headers: Readonly<Record<string, string>>): Wanted | undefin
   throw errors.badRequest(`requested ${goText({ name, uid, groups, extra })} without impersonating a user name`)
 }
 
-/** As Go prints a user. */
+/** Formats a user as Go prints it. */
 function goText({ name, uid, groups, extra }: Wanted): string {
   const strings = (list: readonly string[]): string => `[]string{${list.map((one) => JSON.stringify(one)).join(', ')}}`
   const pairs = [...extra.keys()].toSorted().map((key) => `${JSON.stringify(key)}:${strings(extra.get(key)!)}`)

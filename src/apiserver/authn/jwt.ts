@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** Bytes; real ones have about 1 KiB. */
+/** Maximum token size in bytes. Real tokens have about 1 KiB. */
 const MAX_TOKEN = 16 * 1024
 
 /** A P-256 key pair, or a public key that only verifies. */
@@ -54,7 +54,7 @@ export interface ParsedToken {
   readonly signature: Buffer
 }
 
-/** Takes a token apart; nothing in it is to be believed yet. Undefined: no such token. */
+/** Parses a token without verifying it, so the result is untrusted. Returns undefined for a malformed token. */
 export function parseToken(token: string): ParsedToken | undefined {
   if (token.length > MAX_TOKEN) return undefined
   const parts = token.split('.')
@@ -123,7 +123,7 @@ export function readRecord(raw: Buffer): Record<string, unknown> | undefined {
   }
 }
 
-/** Strict: the one spelling of each value, so that no second form of a token passes as another one. */
+/** Accepts only the canonical encoding, so that one token cannot be presented in two forms. */
 function bytes(part: string): Buffer | undefined {
   const raw = Buffer.from(part, 'base64url')
   return raw.toString('base64url') === part ? raw : undefined

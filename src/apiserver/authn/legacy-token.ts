@@ -11,9 +11,9 @@ import { accountGroups, accountUsername } from './username.ts'
 
 export const LEGACY_ISSUER = 'kubernetes/serviceaccount'
 const CLAIM = 'kubernetes.io/serviceaccount/'
-/** Set on a Secret whose token is not to be used any more: the day from which on. */
+/** The label with the date from which a Secret's token is invalid. */
 export const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since'
-/** Set on a Secret whose token is used: the day on which it was last. */
+/** The label with the date on which a Secret's token was last used. */
 export const LAST_USED = 'kubernetes.io/legacy-token-last-used'
 const NOTE = 'authentication.k8s.io/'
 const AUTO =
@@ -41,15 +41,15 @@ export function legacyToken(key: TokenKey, { namespace, name, uid, secret }: Leg
 
 /** Receives the uses of a legacy token. */
 export interface LegacyUse {
-  /** It was shown; `invalid-legacy-auto`: though it had been marked invalid. */
+  /** Records that a token was presented. `invalid-legacy-auto` means that it had been marked invalid. */
   used(what: 'legacy' | 'legacy-auto' | 'legacy-manual' | 'invalid-legacy-auto'): void
-  /** Its Secret's label of the day of its last use is another: it is to be `day`. */
+  /** Called when the Secret's last-used label must be updated to `day`. */
   touch(secret: KubeObject, day: string): void
   /** Milliseconds since the epoch. */
   now(): number
 }
 
-/** Checks them against the range, as committed. */
+/** Verifies legacy tokens against the committed state of the keyspace. */
 export function legacyTokens(range: Range, keys: readonly TokenKey[], use: LegacyUse): PlainTokenSource {
   return {
     check(token, observer): PlainResult {

@@ -31,7 +31,7 @@ export function staticTokens(text: string): PlainTokenSource {
 
 const hash = (token: string): string => createHash('sha256').update(token).digest('base64')
 
-/** Fields of a line of comma-separated values; quotes hold commas. */
+/** Splits a CSV line into fields. Quoted fields may contain commas. */
 function columns(line: string): string[] {
   const out: string[] = []
   for (const [, quoted, plain = ''] of line.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"|([^,]*))/g))

@@ -19,7 +19,7 @@ export interface TokenOptions {
   now(): number
 }
 
-/** Signatures that were found good, by the hash of the token. */
+/** Verified signatures, by the hash of the token. */
 const REMEMBERED = 512
 
 export class ServiceAccountTokens implements TokenSource {
@@ -50,7 +50,7 @@ export class ServiceAccountTokens implements TokenSource {
     return signToken(this.#keys[0], buildClaims({ ...request, issuer: this.issuer, now }))
   }
 
-  /** @param wanted audiences of which the token must be for one. @default the API server's */
+  /** The token must be valid for one of the given audiences, which default to the API server's. */
   check(token: string, wanted: readonly string[] = this.audiences, observer?: TokenObserver): TokenResult {
     const claims = this.#verified(token)
     if (typeof claims === 'string') return { problem: claims }
@@ -80,12 +80,15 @@ export class ServiceAccountTokens implements TokenSource {
     observer?.annotate('authentication.k8s.io/stale-token', `subject: ${sub}, seconds after warning threshold: ${late}`)
   }
 
-  /** Claims of a token that one of our keys signed; else why not. Everything that changes with time is checked by the caller. */
+  /**
+   * Returns the claims of a token signed by one of this cluster's keys, or the reason why not. The caller checks
+   * everything that changes with time.
+   */
   #verified(token: string): TokenClaims | string {
     const hash = createHash('sha256').update(token).digest('base64')
     const known = this.#known?.get(hash)
     if (known !== undefined) {
-      // Last used, last forgotten.
+      // Move the entry to the end, so that it is evicted last.
       this.#known!.delete(hash)
       this.#known!.set(hash, known)
       return known

@@ -33,7 +33,7 @@ export function accountOf(username: string): { namespace: string; name: string }
   return { namespace, name }
 }
 
-/** The node whose user this is. */
+/** Returns the node name of a node user. */
 export function nodeOf(username: string): string | undefined {
   if (!username.startsWith(NODE)) return undefined
   const name = username.slice(NODE.length)

@@ -13,8 +13,8 @@ export function offeredProtocols(headers: Headers): readonly string[] {
 }
 
 /**
- * The token among the subprotocols of a WebSocket's handshake. 'wrong': two of them, one that is no text, or one without
- * another protocol that could be agreed on. Undefined: none.
+ * Returns the token among the subprotocols of a WebSocket handshake, or undefined if there is none. Returns 'wrong' for
+ * two tokens, for one that is not valid text, or if no other subprotocol is offered.
  */
 export function webSocketToken(headers: Headers): { readonly token: string } | 'wrong' | undefined {
   if (headers['upgrade']?.toLowerCase() !== 'websocket') return undefined

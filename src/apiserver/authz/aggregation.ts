@@ -1,4 +1,4 @@
-/** Aggregated cluster roles: the rules that the roles selected by an aggregationRule give together. */
+/** Computes the rules of an aggregated ClusterRole from the roles that its aggregationRule selects. */
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../machinery/object.ts'
 import { rulesOf, type PolicyRule } from './rule.ts'

@@ -1,4 +1,7 @@
-/** Whether a set of rules holds every permission of another set, and which are missing: the base of the escalation check. */
+/**
+ * Checks whether a set of rules covers every permission of another set, and lists the missing ones. The escalation
+ * check builds on it.
+ */
 import type { Steps } from '../../machinery/schema/steps.ts'
 import { urlCovers, type PolicyRule } from './rule.ts'
 
@@ -11,9 +14,9 @@ const PART = 20
 const MANY = 1000
 
 /**
- * The permissions of `wanted` that no single rule of `held` covers, broken down to one verb, resource and name each.
- * Tenants write roles: `limit` bounds the work (pairs compared), above it everything not yet checked counts as missing.
- * In steps.
+ * Returns the permissions of `wanted` that no single rule of `held` covers, broken down to one verb, resource and name
+ * each. Runs in steps. Tenants write roles, so `limit` bounds the number of compared pairs; beyond it, every unchecked
+ * permission counts as missing.
  */
 export function* missingPermissions(
   held: readonly PolicyRule[],
@@ -60,7 +63,7 @@ function* breakdown(rule: PolicyRule): Generator<PolicyRule> {
   }
 }
 
-/** The cheap case: an owner rule of stars, for all verbs and names. */
+/** The cheap case: an owner rule with wildcards for all verbs and names. */
 function coversWhole(owner: PolicyRule, rule: PolicyRule): boolean {
   const resources = (owner.apiGroups ?? none).includes('*') && (owner.resources ?? none).includes('*')
   const urls = (owner.nonResourceURLs ?? none).includes('*')

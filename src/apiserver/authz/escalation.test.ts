@@ -56,7 +56,7 @@ describe('escalation', () => {
     assert.equal(await check({ object: role({ verbs: ['get'], apiGroups: [''], resources: ['pods'] }) }), 'allowed')
   })
 
-  // The text is a real server's.
+  // The message was recorded from a real server.
   test('and nothing more', async () => {
     const object = role(
       { apiGroups: ['', 'apps'], resources: ['pods', 'pods/log'], verbs: ['get', 'delete'] },

@@ -103,7 +103,7 @@ function aggregates(role: KubeObject): boolean {
   return Array.isArray(selectors) && selectors.length > 0
 }
 
-/** The garbage collector may take off finalizers and owners of roles that grant more than it has. */
+/** The garbage collector may remove finalizers and owners of roles that grant more than it holds. */
 function onlyForCollector(object: KubeObject, old: KubeObject | undefined): boolean {
   if (old === undefined) return false
   const { ownerReferences: _owners, finalizers: _finalizers, managedFields: _managed, ...metadata } = object.metadata

@@ -1,4 +1,4 @@
-/** The 403 of a denied request, in Kubernetes' words. */
+/** Builds the 403 error of a denied request, with upstream's message. */
 import { errors, type StatusError } from '../../machinery/status.ts'
 import type { Attributes } from '../contract.ts'
 
@@ -12,7 +12,7 @@ export function forbidden(attributes: Attributes, reason: string): StatusError {
   return errors.forbidden(resource, attributes.name ?? '', why)
 }
 
-/** The middle of that text. `<`, `>` and `&` are escaped as upstream does. */
+/** The middle part of that message. `<`, `>` and `&` are escaped as upstream does. */
 export function forbiddenMessage(attributes: Attributes): string {
   return escaped(rawMessage(attributes))
 }

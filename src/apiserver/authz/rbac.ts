@@ -26,16 +26,14 @@ export interface RuleSource {
 }
 
 export interface RbacAuthorizer extends Authorizer, RuleSource {
-  /** Stops following the range. */
+  /** Stops watching the keyspace. */
   close(): void
 }
 
 const allowedAsMaster: Decision = Object.freeze({ allowed: true, reason: '' })
 const denied: Decision = Object.freeze({ allowed: false, reason: '' })
 
-/**
- * @param base the bootstrap roles and bindings that the range was opened with, the same array for all clusters
- */
+/** @param base the bootstrap roles and bindings that the keyspace was opened with, the same array for all clusters */
 export function rbacAuthorizer(range: Range, base: readonly KeyedObject[]): RbacAuthorizer {
   return new Rbac(range, base)
 }
@@ -107,7 +105,10 @@ class Rbac implements RbacAuthorizer {
     return book
   }
 
-  /** Reads what the cluster changed under a prefix. Base entries have the range's first revision: they are known. */
+  /**
+   * Reads the cluster's changes under a prefix. Base entries have the keyspace's first revision and are already
+   * indexed.
+   */
   #read(book: RoleIndex, prefix: string): number {
     const { entries, revision } = this.#range.list(prefix, { written: true })
     const base = new Set(book.baseKeys(prefix))

@@ -8,7 +8,7 @@ import { rulesOf, type PolicyRule } from './rule.ts'
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io'
 
-/** Where each kind of RBAC object lives in a range. */
+/** The key prefix of each RBAC kind in a keyspace. */
 export const prefixes = {
   ClusterRole: `${RBAC_GROUP}/clusterroles/`,
   Role: `${RBAC_GROUP}/roles/`,
@@ -38,14 +38,14 @@ export interface Binding {
   readonly decisions: (Decision | undefined)[]
 }
 
-/** An RBAC object with its key in the range. */
+/** An RBAC object with its store key. */
 export interface KeyedObject {
   readonly key: string
   readonly object: KubeObject
 }
 
 interface Pages {
-  /** By role key. `undefined`: deleted, hides the base. */
+  /** By role key. `undefined` marks a deleted role and hides the base entry. */
   readonly roles: Map<string, readonly PolicyRule[] | undefined>
   /** By binding key, for removal; as with roles. */
   readonly bindings: Map<string, Binding | undefined>
@@ -60,7 +60,7 @@ export type BootstrapRoleIndex = Readonly<Pages>
 
 const compiled = new WeakMap<readonly KeyedObject[], BootstrapRoleIndex>()
 
-/** Compiles bootstrap objects; the same array gives the same book. */
+/** Compiles bootstrap objects. The same array yields the same index. */
 export function getBootstrapRoleIndex(objects: readonly KeyedObject[]): BootstrapRoleIndex {
   let book = compiled.get(objects)
   if (book === undefined) {
@@ -79,7 +79,7 @@ export class RoleIndex {
     this.#base = base
   }
 
-  /** An object was written, or deleted (`undefined`). */
+  /** Records a written object, or a deleted one (`undefined`). */
   set(key: string, object: KubeObject | undefined): void {
     removeBinding(this.#own, key)
     if (object === undefined) leave(this.#own, key)
@@ -99,7 +99,7 @@ export class RoleIndex {
     return this.#own.roles.has(key) ? this.#own.roles.get(key) : this.#base.roles.get(key)
   }
 
-  /** Bindings of a user that hold in `namespace`, cluster-wide ones first; one may come twice. */
+  /** The bindings of a user that apply in `namespace`, cluster-wide ones first. A binding may appear twice. */
   *bindings(user: UserInfo, namespace: string): Generator<Binding> {
     yield* this.#in('', user)
     if (namespace !== '') yield* this.#in(namespace, user)

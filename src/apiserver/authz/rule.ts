@@ -1,4 +1,4 @@
-/** RBAC rules and what they match: the meaning of Kubernetes' PolicyRule. */
+/** RBAC rule matching: the semantics of Kubernetes' PolicyRule. */
 import type { Attributes } from '../contract.ts'
 
 /** rbac.authorization.k8s.io/v1 PolicyRule */

@@ -22,15 +22,15 @@ export const DEFAULT_SERVICE_CIDR = '10.96.0.0/16'
 /** The revision of base entries: the first revision of a keyspace. */
 const BASE_REVISION = '1'
 
-/** Stands for the birth time inside shared objects. No Kubernetes text holds a NUL. */
+/** Placeholder for the creation time in shared objects. No Kubernetes string contains a NUL. */
 const BIRTH = '\u0000birth'
-/** Stands for the day of birth. */
+/** Placeholder for the creation date. */
 const BIRTHDAY = '\u0000day'
 
 const cache = new Map<string, readonly BaseEntry[]>()
 const CACHED_CIDRS = 64
 
-/** Sorted by key, as OpenOptions.base wants them. Equal options give the same array. */
+/** Sorted by key, as OpenOptions.base requires. Equal options yield the same array. */
 export function bootstrapEntries(options: BootstrapOptions = {}): readonly BaseEntry[] {
   const cidr = options.serviceCidr ?? DEFAULT_SERVICE_CIDR
   let entries = cache.get(cidr)
@@ -52,7 +52,7 @@ export function bootstrapUid(seed: string, key: string): string {
 
 let shared: readonly BaseEntry[] | undefined
 
-/** All but the service CIDR is the same in every cluster. */
+/** Everything except the ServiceCIDR is the same in every cluster. */
 function build(cidr: string): readonly BaseEntry[] {
   shared ??= [
     ...keyed('core/namespaces/', namespaces()),
@@ -136,7 +136,7 @@ function tokenTracking(): KubeObject {
   }
 }
 
-/** One for each group version, but that of API services itself. */
+/** One APIService for each group version, except for that of APIServices itself. */
 function apiServices(): KubeObject[] {
   const versions = new Map(typeTable.resources.map((info) => [`${info.version}.${info.group}`, info]))
   versions.delete('v1.apiregistration.k8s.io')

@@ -17,7 +17,7 @@ export class QuotaLedger {
   readonly #range: Range
   /** Counters by key prefix. Empty if nothing is limited, in which case nothing is counted. */
   readonly #tallies = new Map<string, UsageCounter>()
-  /** Stop the watches on volumes and contents, whose retention changes the usage. */
+  /** Functions that stop the watches on volumes and contents, whose retention changes the usage. */
   readonly #unwatch: (() => void)[] = []
   #quota: ClusterQuota = {}
   #changed: () => void = () => undefined
@@ -139,7 +139,7 @@ export class QuotaLedger {
 
 const NOTHING: Quantities = new Map()
 
-/** The highest amount of each. */
+/** The maximum amount of each resource. */
 function mostOf(all: readonly Amounts[]): Amounts {
   const most = new Map<string, Quantity>()
   for (const [name, amount] of all.flatMap((amounts) => [...quantities(amounts)])) {

@@ -14,7 +14,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const NAMESPACE = 'default'
 const KEY = `core/resourcequotas/${NAMESPACE}/${CLUSTER_QUOTA_NAME}`
-/** Milliseconds in which many changes become one write. */
+/** Milliseconds for which changes are batched into one write. */
 const GATHER = 500
 
 export interface QuotaViewOptions {
@@ -54,7 +54,7 @@ export class QuotaView {
     const { range, ledger, clock, uuid } = this.#options
     const entry = range.latest(KEY)
     const there = entry === undefined ? undefined : objectOf(entry)
-    // A quota of that name that is the users' own.
+    // The tenant created a ResourceQuota with that name.
     if (there !== undefined && !isMirroredFromHost(there)) return
     const { quota: hard } = ledger
     if (hard === undefined) {

@@ -12,11 +12,11 @@ export const RESIZE = 4
 const ENDED = 255
 
 export interface ChannelListener {
-  /** The piece may be kept. */
+  /** The receiver may retain the chunk. */
   data(channel: number, piece: Buffer): void
   /** The client has closed a channel. */
   end(channel: number): void
-  /** The client is gone. */
+  /** Called when the client has disconnected. */
   close(): void
 }
 
@@ -44,7 +44,7 @@ export class Channels {
     socket.on('close', () => listener.close())
   }
 
-  /** False: wait for `onDrain` before more. */
+  /** Returns false if the caller must wait for `onDrain` before writing more. */
   write(channel: number, piece: Buffer): boolean {
     if (this.#over || this.#socket.destroyed) return true
     return this.#socket.write(Buffer.concat([frameHead(BINARY, piece.length + 1), Buffer.from([channel]), piece]))
@@ -62,7 +62,7 @@ export class Channels {
     this.#socket.resume()
   }
 
-  /** A normal end, behind all that was written. */
+  /** Closes normally, after all written data. */
   close(): void {
     if (this.#over) return
     this.#over = true

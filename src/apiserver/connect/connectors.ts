@@ -29,7 +29,7 @@ export interface ConnectorOptions extends ProxyContext {
   readonly logs: LogSource
   /** Explains why a node runs no containers; undefined for a node that does. @default every node runs its pods */
   readonly absent?: (node: KubeObject | undefined) => string | undefined
-  /** Where the pods of this cluster are, if they are pods of another one. @default on its own nodes */
+  /** Access to this cluster's pods if they run on a host cluster. @default pods run on the cluster's own nodes */
   readonly elsewhere?: HostPodAccess
   /** With `elsewhere`: whether some pods run on the tenant's own nodes, see ../mixed-nodes.ts. @default false */
   readonly mixed?: boolean
@@ -84,7 +84,7 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
     'nodes/proxy': async (connection) => {
       const { scheme, name, port } = split(connection.target.name, 'node')
       const node = nodeOf(objects, name)
-      // They are another cluster's, whose kubelets would do more than its pods may.
+      // The nodes belong to the host cluster, whose kubelets expose more than this cluster's pods.
       if (hostPods !== undefined && (options.mixed !== true || isMirroredNode(node)))
         throw errors.serviceUnavailable(`error trying to reach service: ${NOT_HERE}`)
       const kubelet = resolveKubeletLocation(node)
@@ -100,7 +100,7 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
 const isHere = ({ mixed, objects }: ConnectorOptions, pod: KubeObject): boolean =>
   mixed === true && isBoundToOwnNodes(pod, objects.node)
 
-/** Its node may hold a tunnel. */
+/** The pod's node may have a tunnel. */
 const ofPod = (objects: ObjectLookup, { place, node }: OnNode): OnNode => ({
   place: { ...place, on: objects.node(node)?.metadata },
   node,

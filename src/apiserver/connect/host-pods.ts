@@ -13,7 +13,7 @@ export interface HostPodAccess {
    * @throws StatusError
    */
   stream(pod: KubeObject, rest: string, reply: Reply): Promise<void>
-  /** The pod's first address there; '' while it has none. */
+  /** The pod's first IP on the host; '' while it has none. */
   address(pod: KubeObject): Promise<string> | string
   readonly services: ServiceResolver
   /** The resource usage of the cluster's pods and nodes on the host. */
@@ -25,7 +25,7 @@ interface Port {
   readonly port?: number
 }
 
-/** Where a Service is reached, by the name or number of a port. @throws StatusError 404, 503 */
+/** Resolves a Service to an address, by port name or number. @throws StatusError 404, 503 */
 export async function resolveServiceOnHost(
   { services }: HostPodAccess,
   objects: ObjectLookup,

@@ -39,7 +39,7 @@ const TAG = /^<([A-Za-z][^\s/>]*)((?:[^>"']|"[^"]*"|'[^']*')*)>/
 // The value is optional, so that no character is scanned twice.
 const ATTRIBUTE = /([^\s=/>"']+)(?:(\s*=\s*)("[^"]*"|'[^']*'|[^\s>"']+))?/g
 
-/** Gives each reference to `rewrite`. Text comes in pieces of any size. */
+/** Passes each URL to `rewrite`. The input arrives in chunks of any size. */
 export class HtmlRewriter {
   readonly #rewrite: (reference: string) => string
   #waiting = ''

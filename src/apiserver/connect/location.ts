@@ -10,30 +10,30 @@ import { isGlobalUnicast } from '../../machinery/ip.ts'
 import { errors } from '../../machinery/status.ts'
 import { type ReadyEndpoint, type ServiceSource, readyEndpoints } from '../dial/services.ts'
 
-/** Objects of a cluster by name. */
+/** Looks up the objects of a cluster by name. */
 export interface ObjectLookup extends ServiceSource {
   pod(namespace: string, name: string): KubeObject | undefined
   node(name: string): KubeObject | undefined
 }
 
-/** One end of a connection. */
+/** The target of a connection. */
 export interface ConnectLocation {
   readonly scheme: 'http' | 'https'
   /** An address or a name. */
   readonly host: string
-  /** '' for the scheme's own. A text that is no number is no port. */
+  /** '' for the scheme's default port. A string that is not a number is an invalid port. */
   readonly port: string
-  /** Whether this server shows its certificate for kubelets. */
+  /** Whether this server presents its kubelet client certificate. */
   readonly kubelet: boolean
   /** Whether the host must be resolved to addresses that a proxy may reach: see {@link isGlobalUnicast}. */
   readonly vetted: boolean
-  /** The node that has it, if that may hold a tunnel. */
+  /** The node that hosts the target, if that node may have a tunnel. */
   readonly on?: ObjectMeta | undefined
   /** Whether the target may be reached only through that tunnel. @default false */
   readonly tunnelled?: boolean
 }
 
-/** A place, and the name of the node it is on. */
+/** A target and the name of its node. */
 export interface OnNode {
   readonly place: ConnectLocation
   readonly node: string
@@ -81,10 +81,7 @@ export function resolveKubeletLocation(node: KubeObject): ConnectLocation {
 
 export const nodeNameOf = (pod: KubeObject): string => (pod['spec'] as PodSpec | undefined)?.nodeName ?? ''
 
-/**
- * The container that is meant: the only one when none is named.
- * @throws StatusError 400
- */
+/** Resolves the container name, which defaults to the pod's only container. @throws StatusError 400 */
 export function containerOf(pod: KubeObject, requested: string | undefined): string {
   const { containers = [], initContainers = [], ephemeralContainers = [] } = (pod['spec'] ?? {}) as PodSpec
   const names = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name)

@@ -16,7 +16,7 @@ import { dialLocation, hostOf, withConnection, type ProxyContext } from './proxy
 import { escapePath } from './paths.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** v1.PodLogOptions with the container that is meant. */
+/** v1.PodLogOptions with the container name resolved. */
 export interface LogQuery {
   readonly container: string
   readonly follow: boolean
@@ -28,7 +28,7 @@ export interface LogQuery {
   readonly sinceTime: string | undefined
 }
 
-/** Whole, or its bytes as fast as they are read. */
+/** The whole log, or a stream with backpressure. */
 export type PodLog = string | AsyncIterable<Uint8Array>
 
 /**
@@ -95,7 +95,7 @@ function messages(reply: Reply): ResponseStream {
   const head = handshake(reply.exchange, { ...reply.headers, ...agreed })
   const [first] = byteFramings.values()
   const stream = new WebSocketStream(reply.takeOver(101), head, byteFramings.get(protocol ?? '') ?? first!)
-  // An empty message comes first, as clients are used to.
+  // As upstream, an empty message is sent first.
   stream.write('')
   return stream
 }

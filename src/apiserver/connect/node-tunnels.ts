@@ -25,11 +25,11 @@ import type { ReadyEndpoint } from '../dial/services.ts'
 import type { Reply } from '../http/reply.ts'
 import { nodeNameOf, findPodByAddress, type ObjectLookup } from './location.ts'
 
-/** Tunnels of one node; the oldest goes when there is one more. */
+/** Maximum tunnels per node. The oldest is closed when another opens. */
 const EACH = 4
 /** Milliseconds within which a node must report whether it connected. Its own timeout for the kubelet is shorter. */
 const SILENT = 20_000
-/** Characters of a reason that a node gives. */
+/** Maximum length of a failure reason that a node reports. */
 const MAX_WHY = 200
 
 /** Whether a user with permission to open tunnels may open this node's tunnel. Pure. */
@@ -52,7 +52,7 @@ export class NodeTunnels {
     return path.startsWith(NODE_TUNNELS_PATH)
   }
 
-  /** Takes the tunnel that is offered, until it ends. @throws StatusError */
+  /** Accepts a node's tunnel and serves it until it closes. @throws StatusError */
   async answer(path: string, user: UserInfo, reply: Reply): Promise<void> {
     const name = path.slice(NODE_TUNNELS_PATH.length)
     const resource = { group: '', resource: 'nodes' }
@@ -108,7 +108,7 @@ export class NodeTunnels {
       if (signal.aborted) end()
       signal.addEventListener('abort', end, { once: true })
       session.on('error', () => undefined)
-      // It takes no more connections.
+      // The tunnel accepts no more connections.
       session.once('goaway', () => this.#drop(uid, session))
       session.once('close', () => {
         signal.removeEventListener('abort', end)

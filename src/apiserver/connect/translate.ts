@@ -11,7 +11,7 @@ import { DialedAgent, openStreamed } from '../dial/streamed.ts'
 import { Channels, ERROR, PROTOCOL, RESIZE, STDERR, STDIN, STDOUT } from './channels.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** v1.PodExecOptions and v1.PodAttachOptions, as far as they name streams. */
+/** The stream selection fields of v1.PodExecOptions and v1.PodAttachOptions. */
 export interface StreamOptions {
   readonly stdin?: boolean
   readonly stdout?: boolean
@@ -21,7 +21,7 @@ export interface StreamOptions {
 
 export interface Translation {
   readonly reply: Reply
-  /** Of the kubelet, with the query. */
+  /** The kubelet path, including the query. */
   readonly target: string
   /** `https://1.2.3.4:10250`, for errors. */
   readonly origin: string
@@ -48,7 +48,7 @@ export async function translateToSpdy({ reply, target, origin, streams, signal, 
   })
   // Input that arrives before the command runs stays buffered in the client's connection.
   channels.pause()
-  // The client learns that it is connected.
+  // Notify the client that it is connected.
   channels.write(streams.stdout === true ? STDOUT : streams.stderr === true ? STDERR : ERROR, Buffer.alloc(0))
   try {
     const connected = await connect(dial, target, origin, signal)

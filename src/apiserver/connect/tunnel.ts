@@ -13,7 +13,7 @@ const SUFFIX = '.k8s.io'
 
 const isTunnel = (protocol: string): boolean => protocol.startsWith(PREFIX) && protocol.endsWith(SUFFIX)
 
-/** Whether one of the protocols on offer tunnels. */
+/** Whether one of the offered subprotocols is a tunnelling protocol. */
 export const offersTunnel = (reply: Reply): boolean => offeredProtocols(reply.exchange.headers).some(isTunnel)
 
 /** Serves the request. @throws StatusError */
@@ -59,7 +59,7 @@ export async function tunnelSpdy(
   await join(client, socket)
 }
 
-/** Until both are over. */
+/** Wait until both connections have closed. */
 function join(client: Duplex, server: Duplex): Promise<void> {
   return new Promise((resolve) => {
     let open = 2

@@ -4,11 +4,11 @@ import type { CallResponse } from './contract.ts'
 
 export interface BufferedRequestOptions {
   readonly signal: AbortSignal
-  /** Called with the size of each piece; false: no more is taken. */
+  /** Called with the size of each chunk. Returning false aborts the response. */
   take(bytes: number): boolean
 }
 
-/** @throws the error of undici, or the signal's reason; then nothing of the response is kept */
+/** @throws the error of undici, or the signal's reason; the partial response is discarded */
 export function requestBuffered(
   dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,

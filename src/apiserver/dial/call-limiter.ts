@@ -6,11 +6,11 @@
 export interface CallLimiterOptions {
   /** Concurrent calls that a cluster is always allowed. @default 4 */
   readonly own?: number
-  /** Calls of a cluster at a time, with its own. @default 64 */
+  /** Maximum concurrent calls per cluster, including its reserved ones. @default 64 */
   readonly each?: number
-  /** Calls beyond the own ones, of all clusters together. @default 1024 */
+  /** Maximum concurrent calls of all clusters beyond their reserved ones. @default 1024 */
   readonly shared?: number
-  /** Calls of a cluster that may wait. @default 256 */
+  /** Maximum queued calls per cluster. @default 256 */
   readonly queue?: number
 }
 
@@ -23,7 +23,7 @@ interface Cluster {
   readonly waiting: Set<() => void>
 }
 
-/** Ends a call's use of its lane, or its waiting. Calling it again does nothing. */
+/** Releases a call's slot, or removes it from the queue. Calling it again does nothing. */
 export type ReleaseCall = () => void
 
 export class CallLimiter {

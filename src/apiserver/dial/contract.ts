@@ -64,9 +64,9 @@ export interface EndpointOptions {
   /** An address, or a name that is looked up. */
   readonly host: string
   readonly port: number
-  /** Without TLS. @default false */
+  /** Whether to connect without TLS. @default false */
   readonly plain?: boolean
-  /** Without a check of the certificate. @default false */
+  /** Whether to skip certificate verification. @default false */
   readonly insecure?: boolean
   /** PEM of a client certificate. @default none */
   readonly client?: { readonly certificate: string; readonly key: string }

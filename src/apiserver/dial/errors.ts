@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** The time is over. */
+/** The error for an expired deadline. */
 export const DEADLINE_EXCEEDED = 'context deadline exceeded'
 
 const CONNECT: Readonly<Record<string, string>> = {
@@ -34,7 +34,7 @@ interface Coded {
 export const connectionRefused = (host: string, port: number): Error =>
   new Error(`dial tcp ${host.includes(':') ? `[${host}]` : host}:${port}: ${CONNECT['ECONNREFUSED']}`)
 
-/** Before there is a connection. `authority` is `1.2.3.4:443`. */
+/** Describes a failure to connect. `authority` is such as `1.2.3.4:443`. */
 export function connectFailure(error: unknown, authority: string): Error {
   const { code = '', message } = error as Coded
   const known = Object.hasOwn(CONNECT, code) ? CONNECT[code] : undefined

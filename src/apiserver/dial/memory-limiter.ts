@@ -1,11 +1,11 @@
 /** Limits the memory that outbound requests and their responses hold, as {@link CallLimiter} limits calls. Pure. */
 
 export interface MemoryLimiterOptions {
-  /** Bytes that every cluster may always hold. @default 8 MiB */
+  /** Bytes reserved for each cluster. @default 8 MiB */
   readonly own?: number
-  /** Bytes of one cluster at most. @default 64 MiB */
+  /** Maximum bytes per cluster. @default 64 MiB */
   readonly each?: number
-  /** Bytes beyond the own ones, of all clusters together. @default 256 MiB */
+  /** Maximum bytes of all clusters beyond their reserved amounts. @default 256 MiB */
   readonly shared?: number
 }
 
@@ -31,7 +31,7 @@ export class MemoryLimiter {
     this.#shared = shared
   }
 
-  /** Whether a cluster may hold so much more; then it is counted. */
+  /** Charges this many more bytes to a cluster, and returns false if they exceed its limit. */
   take(id: string, bytes: number): boolean {
     const held = this.#held.get(id) ?? 0
     const more = this.#beyond(held + bytes) - this.#beyond(held)

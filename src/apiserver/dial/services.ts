@@ -100,7 +100,7 @@ export function* readyEndpoints(
   }
 }
 
-/** Services and EndpointSlices of a range. */
+/** Reads Services and EndpointSlices from a keyspace. */
 export function rangeServices(range: Range): ServiceSource {
   return {
     service(namespace, name) {

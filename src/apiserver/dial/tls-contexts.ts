@@ -14,13 +14,13 @@ export interface TlsContext {
   readonly context: SecureContext
 }
 
-/** Identities remembered with a bundle. */
+/** Maximum client identities cached per bundle. */
 const MAX = 64
-/** Characters of bundles remembered, of all clusters together. */
+/** Total characters of the cached bundles of all clusters. */
 const MAX_TEXT = 16 * 1024 * 1024
 /** The minimum size charged for a bundle, which covers the TLS context's own overhead. */
 const LEAST = 16 * 1024
-/** Bytes of a bundle: reading certificates takes time that all clusters of the process share. */
+/** Maximum bundle size in bytes, because parsing certificates blocks all clusters of the process. */
 const MAX_BUNDLE = 512 * 1024
 
 export class TlsContextCache {
@@ -29,7 +29,7 @@ export class TlsContextCache {
   #size = 0
   #count = 0
 
-  /** @throws Error with upstream's words for a text that holds no certificate */
+  /** @throws Error with upstream's message if the bundle contains no certificate */
   get(caBundle: string | undefined, identity: ClientIdentity | undefined): TlsContext {
     const ca = caBundle ?? ''
     let byIdentity = this.#known.get(ca)

@@ -32,7 +32,7 @@ function respond(document: ETaggedDocument, type: string, headers: Readonly<Reco
 /** Upstream serves these documents before its router checks media types. */
 const UNROUTED = { table: false, metadata: false, unrouted: true } as const
 
-/** JSON text as the client takes it. */
+/** Sends JSON in the encoding that the client accepts. */
 export function inForm(body: Buffer | string, encoding: Encoding): Document {
   if (encoding === 'json') return { status: 200, headers: { 'content-type': 'application/json' }, body }
   const object = parseJson(body.toString()) as { kind: string }

@@ -20,7 +20,7 @@ export function withETag(document: object | string): ETaggedDocument {
 const subresourcesOf = (resource: ServedResource): SubresourceInfo[] =>
   [...resource.subresources.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1))
 
-/** By which clients see that stored objects have another form than before: of the group, version and kind of storage. */
+/** The storageVersionHash, from which clients detect a change of the storage group, version and kind. */
 function storageHash({ info, custom }: ServedResource): { readonly storageVersionHash?: string } {
   if (!info.verbs.includes('watch')) return {}
   const { group, version } = storageOf(info, custom)
@@ -32,7 +32,7 @@ function storageOf({ group, version, resource }: ServedResource['info'], custom:
   if (custom !== undefined) return { group, version: custom.storageVersion }
   // Events are stored in the core group, whichever group is requested.
   if (resource === 'events') return { group: '', version: 'v1' }
-  // Upstream stores definitions in the version that is not served any more.
+  // Upstream stores CRDs in a version that is no longer served.
   if (resource === 'customresourcedefinitions') return { group, version: 'v1beta1' }
   let best = { group, version, priority: -1 }
   for (const other of typeTable.resources) {
@@ -48,7 +48,7 @@ function responseKind(own: { group: string; version: string }, of: { group: stri
   return same ? { group: '', version: '', kind: of.kind } : { group: of.group, version: of.version, kind: of.kind }
 }
 
-/** In upstream's order. While a definition is deleted, its objects only go. */
+/** In upstream's order. A terminating CRD allows only reads and deletes. */
 const CUSTOM_VERBS = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
 const WRITES: ReadonlySet<string> = new Set(['create', 'patch', 'update'])
 
@@ -130,7 +130,7 @@ function* legacyResources(resource: ServedResource): Generator<object> {
 
 function resourceList({ groupVersion, resources }: ServedVersion): object {
   const listed = resources.flatMap((resource) => [...legacyResources(resource)])
-  // The core group's list is older than the field.
+  // The core group's list predates this field.
   const own = groupVersion.includes('/') ? { apiVersion: 'v1' } : {}
   return { kind: 'APIResourceList', ...own, groupVersion, resources: listed }
 }

@@ -1,4 +1,4 @@
-/** Groups and their versions in the order that discovery has them, which clients resolve bare names by. */
+/** Orders groups and versions for discovery. Clients resolve unqualified resource names in this order. */
 import { compareVersions } from '../../machinery/schema/versions.ts'
 import { apiVersionOf } from '../../machinery/object.ts'
 import type { ServedResource } from '../contract.ts'

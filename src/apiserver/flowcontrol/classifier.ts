@@ -62,7 +62,7 @@ export class FlowClassifier {
     return { schemaUid: uid(`${SCHEMAS}/${name}`), levelUid: uid(`${LEVELS}/${level}`), schema: name, level }
   }
 
-  /** The bootstrap's, as long as the cluster has changed none. */
+  /** The bootstrap FlowSchemas, as long as the cluster has changed none. */
   #read(): readonly FlowSchema[] {
     if (this.#stops.length === 0) this.#follow()
     const bootstrap = bootstrapSchemas()

@@ -37,7 +37,7 @@ export type RawHandler = (
   signal: AbortSignal | undefined,
 ) => Promise<string>
 
-/** Resources that are not in the catalog: other servers have them. */
+/** Resources that are not in the catalog, because aggregated servers serve them. */
 export interface Remote {
   has(group: string, version: string): boolean
   /** A client with the same identity. The provider closes it. */
@@ -52,7 +52,7 @@ export interface InProcessOptions {
   readonly fieldManager?: string
   /** @default raw requests are rejected with 404 */
   readonly raw?: RawHandler
-  /** For what other servers serve. @default nothing */
+  /** The client for resources of aggregated servers. @default none */
   readonly remote?: Remote
 }
 
@@ -196,7 +196,7 @@ export class InProcessClient implements Client {
     const { group, version, resource: plural } = resource
     const { namespace = '', labelSelector = '', fieldSelector = '' } = options
     const key = JSON.stringify([group, version, plural, namespace, labelSelector, fieldSelector])
-    // One that is not shared holds nothing once its handlers are gone.
+    // An unshared informer releases its resources when its last handler is removed.
     const shared = options.signal === undefined
     let informer = shared ? this.#informers.get(key) : undefined
     if (informer === undefined) {
@@ -221,7 +221,7 @@ export class InProcessClient implements Client {
     for (const end of this.#watches) end()
   }
 
-  /** A client for what this server does not serve itself. */
+  /** Returns the client for a resource that this server does not serve itself. */
   #remoteClient({ group, version, resource }: Resource): Client | undefined {
     if (this.#remote === undefined || this.#api.catalog.find(group, version, resource) !== undefined) return undefined
     return this.#remote.has(group, version) ? this.#remote.client() : undefined

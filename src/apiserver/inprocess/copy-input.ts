@@ -8,7 +8,7 @@ import { typeTable } from '../../machinery/types/index.ts'
 import type { TypeInfo } from '../../machinery/types/table.ts'
 import { copyJson } from '../registry/json.ts'
 
-/** @throws StatusError 400 for values that the kind's fields can not have */
+/** @throws StatusError 400 for values that are invalid for the kind's fields */
 export function copyInput(object: KubeObject, target: Target): KubeObject {
   const type = typeOf(target)
   if (type === undefined) return copyJson(object)

@@ -1,6 +1,6 @@
 /**
- * The informer of a client inside the process. Its cache is the range itself: nothing is held twice, and it is ready
- * at once. Reads show what is committed, which may be newer than the event that a handler is looking at.
+ * The in-process informer. Its cache is the keyspace itself, so no object is held twice and it is ready immediately.
+ * Reads return the committed state, which may be newer than the event that a handler is processing.
  */
 import type { ServedResource, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
@@ -54,7 +54,7 @@ export class RangeInformer implements Informer {
 
   list(namespace = ''): KubeObject[] {
     const prefix = listPrefix(this.#resource, namespace)
-    // The narrower of both; disjoint namespaces have nothing.
+    // Use the narrower of the two namespaces. Disjoint namespaces match nothing.
     const from = prefix.startsWith(this.#prefix) ? prefix : this.#prefix.startsWith(prefix) ? this.#prefix : undefined
     if (from === undefined) return []
     const out: KubeObject[] = []
@@ -98,7 +98,7 @@ export class RangeInformer implements Informer {
   }
 
   onEvent(handler: Handler): () => void {
-    // A function of its own, so that the same handler can be added twice.
+    // Wrap the handler, so that the same handler can be added twice.
     const own: Handler = (event) => handler(event)
     this.#handlers = withMember(this.#handlers, own)
     this.#listen()

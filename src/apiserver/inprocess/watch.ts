@@ -1,4 +1,4 @@
-/** A watch of the Api as an async iterable. */
+/** Adapts a watch of the Api to an async iterable. */
 import type { ApiWatchEvent } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { Resource, WatchEvent, WatchQuery } from '../../client/contract.ts'
@@ -11,7 +11,7 @@ const MAX_WAITING = 100_000
 
 type Start = (listener: (event: ApiWatchEvent) => void, onEnd: (error?: StatusError) => void) => () => void
 
-/** `open` holds the ends of all running watches. */
+/** `open` holds the functions that stop the running watches. */
 export async function* watchIterator<T extends KubeObject>(
   start: Start,
   resource: Resource,

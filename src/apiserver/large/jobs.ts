@@ -21,7 +21,7 @@ import { isNormalized } from './offload.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const builtins = createCatalog(typeTable.resources)
-/** By edition of their definition; the oldest goes. */
+/** Keyed by CRD edition. The oldest entry is evicted first. */
 const customs = new Map<string, LiveCatalog>()
 const MAX_CUSTOMS = 16
 

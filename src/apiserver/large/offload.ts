@@ -11,9 +11,9 @@ import type { Seat, Target } from '../contract.ts'
 import { runStepsForTenant } from '../registry/steps.ts'
 import type { JobTarget } from './contract.ts'
 
-/** Bytes below which nothing has many members: an empty one takes two and a comma. */
+/** A document below this size in bytes cannot have many members: an empty member takes two bytes and a comma. */
 const FROM_BYTES = 16 * 1024
-/** Members from which on a text counts: each step of a write takes a microsecond or two a member. */
+/** The member count from which a document counts as large. Each step of a write takes 1 to 2 µs per member. */
 const FROM_MEMBERS = 4000
 const TEXT_SIGNS: readonly string[] = [',', '{', '[']
 const SIGNS: readonly number[] = [0x2c, 0x7b, 0x5b]
@@ -52,7 +52,7 @@ export function entryHasManyMembers(entry: Entry): boolean {
   return many
 }
 
-/** The value of a text that `JSON.stringify` wrote. */
+/** Parses a string that `JSON.stringify` produced. */
 export async function parseLarge<T>(text: string, seat: Seat | undefined): Promise<T> {
   return (await runStepsForTenant(seat, parseInSteps(text))) as T
 }
@@ -66,7 +66,7 @@ export async function stringifyLarge(value: unknown, seat: Seat | undefined): Pr
   return entry === undefined ? runStepsForTenant(seat, stringifyInSteps(value)) : entry.bytes.toString('utf8')
 }
 
-/** A deep copy that shares nothing that can change. */
+/** Returns a deep copy that shares no mutable value. */
 export async function copyLarge<T>(value: T, seat: Seat | undefined): Promise<T> {
   return parseLarge<T>(await stringifyLarge(value, seat), seat)
 }
@@ -94,12 +94,12 @@ export function markNormalized({ resource, subresource }: Target, object: object
   if (resource.custom !== undefined || subresource === undefined) shaped.add(object)
 }
 
-/** Whether an object is pruned and defaulted already; once: others may change it then. */
+/** Whether an object is already pruned and defaulted. Returns true only once, because the caller may then change it. */
 export function isNormalized(object: object): boolean {
   return shaped.delete(object)
 }
 
-/** A target as the thread understands it. */
+/** Converts a target to the form that the worker thread can resolve. */
 export function toJobTarget({ resource, namespace, name, subresource }: Target): JobTarget {
   const { group, version, resource: plural } = resource.info
   return {

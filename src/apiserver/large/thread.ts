@@ -5,7 +5,7 @@ import { StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
 import type { JobName, Jobs, Reply, Request } from './contract.ts'
 
-/** MiB of objects that the thread may hold: some dozens of the largest. */
+/** The thread's heap limit in MiB, enough for a few dozen of the largest objects. */
 const MAX_HEAP = 1024
 
 class LargeThread {
@@ -14,7 +14,7 @@ class LargeThread {
   readonly #onEnd: () => void
   #last = 0
 
-  /** @param onEnd called when it does no more jobs */
+  /** @param onEnd called when the thread accepts no more jobs */
   constructor(onEnd: () => void) {
     this.#onEnd = onEnd
     this.#worker = new Worker(ownFile(import.meta.url, 'apiserver/large/worker'), {

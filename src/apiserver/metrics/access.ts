@@ -4,12 +4,12 @@ import type { Registry } from './registry.ts'
 import { Sampler } from './sampler.ts'
 
 const DURATIONS = Array.from({ length: 15 }, (_, i) => 0.001 * 2 ** i)
-/** Upstream's: half an hour to a year, in seconds. */
+/** Upstream's buckets in seconds, from half an hour to a year. */
 const EXPIRATIONS = [
   0, 1800, 3600, 7200, 21_600, 43_200, 86_400, 172_800, 345_600, 604_800, 2_592_000, 7_776_000, 15_552_000, 31_104_000,
 ] as const
 
-/** Names that upstream shows as they are. */
+/** User names that upstream exposes unchanged. */
 const EXPOSED: ReadonlySet<string> = new Set([
   'admin',
   'client',
@@ -127,7 +127,7 @@ export class AccessMetrics {
     this.#impersonationChecks.count(undefined, allowed ? 'allowed' : 'denied', mode)
   }
 
-  /** A request showed a certificate that counts for so long. */
+  /** Records the remaining validity of a presented client certificate. */
   certificate(milliseconds: number): void {
     this.#expirations.observe(milliseconds / 1000)
   }

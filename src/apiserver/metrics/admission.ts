@@ -8,7 +8,7 @@ const WEBHOOKS = [...STEPS, 10, 25] as const
 const CONDITIONS = [0.001, 0.005, 0.01, 0.025, 0.1, 0.2, 0.25] as const
 const POLICIES = [5e-7, 1e-3, 1e-2, 1e-1, 1] as const
 
-/** Names of webhooks and policies are a tenant's: so many label sets are kept. */
+/** Tenants name webhooks and policies, so the number of label sets is bounded. */
 const SERIES = 300
 
 export type Pass = 'admit' | 'validate'
@@ -29,7 +29,7 @@ export interface WebhookCallResult {
 
 const POD = ['request_operation', 'resource', 'subresource'] as const
 
-/** A request that the Pod Security Standards are about. */
+/** A request that the Pod Security Standards apply to. */
 export interface PodRequest {
   readonly operation: string
   readonly resource: 'pod' | 'controller' | 'namespace'
@@ -183,7 +183,7 @@ export class AdmissionMetrics {
 
   called({ name, type, operation, code, rejected, seconds }: WebhookCallResult): void {
     this.#webhooks.observe(seconds, [name, operation, String(rejected), type])
-    // Upstream's: codes beyond are nonsense of the webhook.
+    // As upstream, codes above 600 are capped.
     const codeLabel = String(code > 600 ? 600 : code)
     this.#requests.add([codeLabel, name, operation, String(rejected), type])
   }

@@ -60,7 +60,7 @@ export class ClusterMetrics {
     return (this.#conversions ??= new ConversionMetrics(this.#registry))
   }
 
-  /** Calls `work` before each reading. */
+  /** Calls `work` before each scrape. */
   onRender(work: () => void): void {
     this.#before.push(work)
   }
@@ -70,7 +70,7 @@ export class ClusterMetrics {
     this.#registry.reset()
   }
 
-  /** All of it as `/metrics` shows it. */
+  /** Renders all metrics for `/metrics`. */
   render(): string {
     for (const work of this.#before) work()
     // Metrics without labels are exported before their first use.

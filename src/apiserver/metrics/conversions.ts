@@ -44,7 +44,7 @@ export class ConversionMetrics {
     })
   }
 
-  /** @param failure undefined: it went well */
+  /** @param failure undefined if the conversion succeeded */
   converted(
     definition: string,
     from: string,

@@ -11,7 +11,7 @@ export interface MetricOptions {
   readonly stability?: 'STABLE' | 'BETA' | 'ALPHA'
   /** Names of the labels; values are given in this order. @default none */
   readonly labels?: readonly string[]
-  /** Label sets that are kept. @default 2000 */
+  /** Maximum number of label sets. @default 2000 */
   readonly series?: number
 }
 
@@ -52,7 +52,7 @@ abstract class Family<C> {
     return cell
   }
 
-  /** Forgets one label set: its subject is gone. */
+  /** Removes one label set, whose subject no longer exists. */
   delete(labels: Labels): void {
     this.#cells.delete(labels.join('\0'))
   }
@@ -105,7 +105,7 @@ abstract class Numbers extends Family<Cell> {
   }
 }
 
-/** Only grows. */
+/** A counter, which only increases. */
 export class Counter extends Numbers {
   protected override get type(): string {
     return 'counter'
@@ -120,7 +120,7 @@ export class Counter extends Numbers {
   }
 }
 
-/** Goes up and down. */
+/** A gauge, which can increase and decrease. */
 export class Gauge extends Numbers {
   protected override get type(): string {
     return 'gauge'

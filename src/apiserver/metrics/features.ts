@@ -5,7 +5,7 @@
 
 export interface Feature {
   readonly name: string
-  /** `ALPHA`, `BETA`, '' for those that are general, `DEPRECATED`. */
+  /** `ALPHA`, `BETA`, `DEPRECATED`, or '' for generally available features. */
   readonly stage: string
   readonly enabled: boolean
 }

@@ -26,7 +26,7 @@ export class Registry {
     return this.add(new Histogram(options))
   }
 
-  /** Calls `work` before each reading: for gauges whose labels are read off something. */
+  /** Calls `work` before each scrape, for gauges whose labels depend on the current state. */
   onRender(work: () => void): void {
     this.#before.push(work)
   }
@@ -42,7 +42,7 @@ export class Registry {
     return new Map([...this.#metrics].map(([name, metric]) => [name, metric.render()]))
   }
 
-  /** All of them in the text format 0.0.4, by name. */
+  /** Renders all metrics in the text format 0.0.4, ordered by name. */
   render(): string {
     return inOrder(this.texts())
   }

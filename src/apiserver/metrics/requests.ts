@@ -133,7 +133,7 @@ export class RequestMetrics {
     this.#inQueue = pair('current_inqueue_requests', 'Queued requests, by request kind.', 'ALPHA')
   }
 
-  /** Where requests of one kind are counted. `owner` is what the route belongs to and ends with. */
+  /** Returns the metrics of one kind of request. They are cached for as long as `owner` lives. */
   route(owner: object, { info, verb, subresource, scope, endless }: Route, dryRun = ''): RouteMetrics {
     let routes = this.#routes.get(owner)
     if (routes === undefined) this.#routes.set(owner, (routes = new Map<string, RouteMetrics>()))
@@ -164,7 +164,7 @@ export class RequestMetrics {
     return this.#bodies.at([group, resource, verb])
   }
 
-  /** A request was ended with 429 or 504, or by a failure of the server. */
+  /** Records a request that was terminated with 429 or 504, or by a server failure. */
   terminated(route: RouteMetrics, code: number): void {
     this.#terminations.add([String(code), ...route.where])
   }
@@ -215,7 +215,7 @@ const READS: ReadonlySet<string> = new Set(['GET', 'LIST', 'WATCH'])
 /** Requests of one kind. */
 export class RouteMetrics {
   readonly #metrics: RequestMetrics
-  /** Values of the labels but for the dry run. */
+  /** The label values, except for the dry run label. */
   readonly where: readonly string[]
   readonly detailed: readonly string[]
   /** Whether response sizes are recorded. */

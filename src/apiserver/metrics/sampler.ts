@@ -5,7 +5,7 @@
 export class Sampler {
   #count = 0
 
-  /** Whether this one is to be measured: every sixteenth. */
+  /** Whether to measure this run, which is true for every sixteenth. */
   isDue(): boolean {
     return (++this.#count & 15) === 0
   }

@@ -10,7 +10,7 @@ export interface StateOptions {
   readonly range: Pick<Range, 'count' | 'list'>
   readonly catalog: Catalog
   readonly audit: Auditor | undefined
-  /** Seats of the process, of which priority levels have their parts. */
+  /** The seats of the process, which the priority levels share. */
   readonly seats: number
 }
 
@@ -100,7 +100,7 @@ interface Condition {
   readonly status: string
 }
 
-/** APIServices by whether what they stand for cannot be reached. */
+/** Reports for each APIService whether it is unavailable. */
 function availability(range: Pick<Range, 'list'>): Text {
   const samples = range.list(SERVICES).entries.map((entry) => {
     const { metadata, status } = objectOf(entry) as {

@@ -12,7 +12,7 @@ export function goFloat(value: number): string {
   return `${sign}${digits}e${power < 0 ? '-' : '+'}${String(Math.abs(power)).padStart(2, '0')}`
 }
 
-/** Digits with the point moved: no exponent of JavaScript's own comes in. */
+/** Move the decimal point in the digits, so that JavaScript's own exponent format never appears. */
 function plain(digits: string, power: number): string {
   const bare = digits.replace('.', '')
   if (power < 0) return `0.${'0'.repeat(-power - 1)}${bare}`

@@ -42,7 +42,7 @@ export class WatchMetrics {
     })
   }
 
-  /** Where one watch is counted. */
+  /** The metrics of one watch. */
   of({ group, resource, version }: Info, scope: string): WatchCount {
     const labels = [group, resource, version]
     return new WatchCount(this.#events.at(labels), this.#sizes.at(labels), (seconds) =>
@@ -63,7 +63,7 @@ export class WatchCount {
     this.listed = listed
   }
 
-  /** Several events of so many bytes together were sent: each counts with the mean. */
+  /** Records several events with their total size in bytes. Each is observed with the mean size. */
   sent(events: number, bytes: number): void {
     this.#events.value += events
     this.#sizes.observe(bytes / events, events)

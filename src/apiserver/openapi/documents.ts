@@ -37,7 +37,7 @@ function stateOf(catalog: Catalog): State {
   return state
 }
 
-/** Where the version 3 document of `apis/G/V` is, as long as it has this hash. */
+/** The URL of the v3 document of `apis/G/V` with this hash. */
 export const urlOf = (path: string, hash: string): string => `/openapi/v3/${path}?hash=${hash}`
 
 function index(state: State): Buffer {
@@ -52,7 +52,7 @@ function index(state: State): Buffer {
   return state.index
 }
 
-/** A document that can be had in several forms. */
+/** A document that is available in several formats. */
 interface Forms {
   readonly hash: string
   readonly json: () => Document['body']

@@ -68,7 +68,7 @@ function customV3(resources: readonly ServedResource[]): RenderedDocument {
   return { hash, body: () => piecesV3(resources), protobuf: () => encodedV3(resources) }
 }
 
-/** Messages one behind the other are one. */
+/** Concatenated protobuf messages merge into one. */
 function* encodedV3(resources: readonly ServedResource[]): Generator<Buffer> {
   const all = resources.map(published)
   const parts = customParts(typeTable, all, 3)
@@ -104,7 +104,7 @@ interface PiecesV2 {
   readonly paths: Buffer
   readonly names: ReadonlySet<string>
   readonly hash: string
-  /** The whole in protobuf, in pieces; they are kept. */
+  /** The whole document in protobuf, as cached chunks. */
   protobuf(): Iterable<Buffer>
 }
 
@@ -124,7 +124,7 @@ function pieces(resources: readonly ServedResource[]): PiecesV2 {
     paths: routes,
     names: new Set(Object.keys(schemas)),
     hash: hashOf(definitions, routes),
-    // The objects are not kept for it: the text has all.
+    // Encodes from the JSON, so that the objects need not be retained.
     *protobuf() {
       if (protobuf !== undefined) return yield* protobuf
       const rendered: Buffer[] = []
@@ -218,7 +218,7 @@ export class DocumentV2 {
     yield Buffer.from('}}')
   }
 
-  /** The whole in protobuf: messages one behind the other are one. */
+  /** The whole document in protobuf. Concatenated messages merge into one. */
   *protobuf(): Generator<Buffer> {
     yield* this.#builtin.protobuf()
     if (this.#custom.length === 0) return

@@ -1,4 +1,4 @@
-/** The verbs of one cluster over its range: authorization, then admission, then the registry. */
+/** The verbs of one cluster over its keyspace: authorization, then admission, then the registry. */
 import { randomUUID } from 'node:crypto'
 import type { Api, Authorizer, Call, Target } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -40,7 +40,7 @@ import type { Created } from './subresource.ts'
 import { updateObject } from './write/update.ts'
 import { watchObjects } from './read/watch.ts'
 
-/** Answers a review (TokenReview, SubjectAccessReview …): the request with its status. */
+/** Evaluates a review (TokenReview, SubjectAccessReview …) and returns the request with its status. */
 export type Reviewer = (call: Call, review: KubeObject, namespace: string) => Promise<KubeObject> | KubeObject
 
 export interface ApiOptions {
@@ -52,7 +52,7 @@ export interface ApiOptions {
   readonly plugins?: readonly AdmissionPlugin[]
   /** By `group/resource`: `authorization.k8s.io/subjectaccessreviews`. A resource without a reviewer returns 404. */
   readonly reviewers?: ReadonlyMap<string, Reviewer>
-  /** @default none: serviceaccounts/token is answered with 404 */
+  /** @default none: serviceaccounts/token returns 404 */
   readonly issueToken?: TokenIssuer
   /** IPv4 range of the cluster IPs. @default '10.96.0.0/16' */
   readonly serviceCidr?: string
@@ -60,7 +60,7 @@ export interface ApiOptions {
   readonly serviceIps?: ServiceIps
   /** @default 30000–32767 */
   readonly nodePorts?: PortPool
-  /** Gives addresses and ports of Services in the place of ranges. @default none */
+  /** Allocates the addresses and ports of Services instead of the local ranges. @default none */
   readonly serviceHost?: ServiceHost
   /** @default the cluster may store any amount */
   readonly storeLimits?: StoreLimits
@@ -109,7 +109,7 @@ export function createApi(options: ApiOptions): Registry {
     uuid: options.uuid ?? randomUUID,
   }
   const find = createFinder(options.issueToken)
-  /** The verb is served, and the user may do it. */
+  /** Checks that the verb is served and that the user is authorized. */
   const enter = (call: Call, verb: string, target: Target, name = target.name, fieldSelector = ''): void => {
     requireVerb(target.resource, verb, target.subresource)
     if (call.authorized !== true) authorize(authorizer, call, verb, target, name, fieldSelector)
@@ -122,7 +122,7 @@ export function createApi(options: ApiOptions): Registry {
     events: core.events,
     async get(call, target, at) {
       enter(call, 'get', target)
-      // Upstream reads events from its store, everything else from a cache, which words what it refuses in its own way.
+      // Upstream reads Events from its store and everything else from a cache, which has its own error messages.
       const events = target.resource.prefix === 'core/events/'
       const requested = parseResourceVersion(at, events ? undefined : errors.unknown)
       if (requested !== undefined && requested > range.revision)
@@ -172,7 +172,7 @@ export function createApi(options: ApiOptions): Registry {
   }
 }
 
-/** `metadata.name=x` names what a list or watch is about, so that rules with resourceNames can allow it. */
+/** `metadata.name=x` names the object of a list or watch, so that rules with resourceNames can allow it. */
 function nameIn(fieldSelector: string | undefined): string {
   const match = fieldSelector === undefined ? null : /(?:^|,)metadata\.name==?([^,=]*)(?:,|$)/.exec(fieldSelector)
   return match?.[1] ?? ''

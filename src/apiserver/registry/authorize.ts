@@ -12,7 +12,7 @@ export function requireVerb(served: ServedResource, verb: string, subresource = 
   if (!verbs.includes(verb)) throw errors.methodNotAllowed(groupResource(served), verb)
 }
 
-/** @throws StatusError 403 in upstream's words, when the user may not do this. */
+/** @throws StatusError 403 with upstream's message if the user is not authorized */
 export function authorize(
   authorizer: Authorizer,
   call: Call,

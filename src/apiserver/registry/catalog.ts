@@ -106,7 +106,7 @@ export function createCatalog(builtins: readonly ResourceInfo[]): LiveCatalog {
 /** The custom resources of one cluster. */
 class Customs {
   readonly byPath = new Map<string, ServedResource>()
-  /** How many resources a group version has. */
+  /** The number of resources of each group version. */
   readonly groupVersions = new Map<string, number>()
   readonly storage = new Map<string, ServedResource>()
   readonly #byPrefix = new Map<string, readonly ServedResource[]>()

@@ -11,7 +11,7 @@ const states = new WeakMap<Core, ClusterState>()
 const NOTHING: readonly KubeObject[] = []
 const SOME: readonly KubeObject[] = [{ metadata: {} }]
 
-/** Lists of a cluster that are remembered, and how long they may be. */
+/** The maximum number of cached lists per cluster, and their maximum length. */
 const MAX_LISTS = 128
 const MAX_LENGTH = 32
 

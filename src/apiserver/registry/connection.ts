@@ -5,7 +5,10 @@ import type { AdmissionRequest } from '../admission/contract.ts'
 import { stateOf } from './cluster-state.ts'
 import type { Core } from './core.ts'
 
-/** Both passes, at once: there is nothing to write. `options`: a PodExecOptions and the like. @throws StatusError */
+/**
+ * Runs both passes in sequence, because nothing is written. `options` is a PodExecOptions or similar.
+ * @throws StatusError
+ */
 export async function admitConnection(core: Core, call: Call, target: Target, options: KubeObject): Promise<void> {
   const { resource, namespace, name, subresource = '' } = target
   const request: AdmissionRequest = {

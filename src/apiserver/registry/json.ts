@@ -3,7 +3,7 @@ import { keysOf } from '../../machinery/codec/key-cache.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Steps } from '../../machinery/schema/index.ts'
 
-/** A deep copy that shares nothing that can change. */
+/** Returns a deep copy that shares no mutable value. */
 export function copyJson<T>(value: T): T {
   return copy(value) as T
 }
@@ -31,10 +31,10 @@ function copy(value: unknown): unknown {
 
 const NONE: ReadonlySet<string> = new Set()
 
-/** Members of one step. */
+/** The number of members processed per step. */
 const STRIDE = 128
 
-/** As `equalMembers`, of many members. */
+/** Like `equalMembers`, for objects with many members. */
 export function* equalInSteps(
   a: Readonly<Record<string, unknown>>,
   b: Readonly<Record<string, unknown>>,

@@ -10,8 +10,8 @@ export function prefixOf(group: string, resource: string): string {
 }
 
 /**
- * The key of one object. No name leaves its resource's prefix: a `/` never gets into a key.
- * @throws StatusError 400 as upstream words it
+ * The key of one object. A name cannot contain `/`, so it cannot escape its resource's prefix.
+ * @throws StatusError 400 with upstream's message
  */
 export function keyOf(served: ServedResource, namespace: string, name: string): string {
   if (served.info.namespaced) {
@@ -35,7 +35,7 @@ const RENAMED: Readonly<Record<string, string>> = {
 }
 const GROUPED: ReadonlySet<string> = new Set(['apiextensions.k8s.io', 'apiregistration.k8s.io'])
 
-/** Where upstream has an object in etcd; some of its errors show it. */
+/** The object's key in upstream's etcd, which some of upstream's errors include. */
 export function upstreamKey({ resource: { info, custom, prefix }, namespace, name }: Target): string {
   const grouped = custom !== undefined || GROUPED.has(info.group)
   const place = RENAMED[prefix] ?? (grouped ? `${info.group}/${info.resource}` : info.resource)

@@ -79,7 +79,7 @@ const GENERATION: ReadonlySet<string> = new Set([
   'scheduling.k8s.io/priorityclasses',
 ])
 
-/** A delete returns the object, not with a Status. */
+/** Kinds whose delete returns the object instead of a Status. */
 const NOT_STORED: ReadonlySet<string> = new Set([
   '/namespaces',
   '/persistentvolumeclaims',

@@ -16,7 +16,7 @@ import type { Seat } from '../contract.ts'
 
 /** Milliseconds of one time slice. */
 const TIME_SLICE_MS = 8
-/** Milliseconds of work that is done at once. */
+/** Milliseconds of work that run synchronously before the first yield. */
 const SHORT = 2
 
 /**

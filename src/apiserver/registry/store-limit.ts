@@ -1,9 +1,8 @@
 /**
- * Enforces a cluster's store limit and its share of the manager's memory budget.
- *
- * Only a write that adds data can be rejected, and deletes never come here. Writes that keep existing workloads going have
- * headroom beyond the point at which the cluster became full, wherever that point is: data may be far above a limit that
- * was lowered. Events have a bound of their own, at which the oldest make room for new ones.
+ * Enforces a cluster's store limit and its share of the manager's memory budget. Only a write that adds data can be
+ * rejected; deletes are never checked. Writes that keep existing workloads running have headroom above the usage at
+ * which the cluster became full, which may be far above a limit that was lowered. Events have their own bound, at which
+ * the oldest are evicted.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
@@ -16,9 +15,9 @@ import { createReencoder } from './stored.ts'
 
 /** The limits of one cluster. The values may change between two writes. */
 export interface StoreLimits {
-  /** The most `Usage.storedBytes`. */
+  /** The maximum of `Usage.storedBytes`. */
   readonly limitBytes: number
-  /** The most `Usage.memoryBytes` that the manager's budget leaves to this cluster now. */
+  /** The maximum of `Usage.memoryBytes` that the manager's budget currently allows this cluster. */
   readonly maxMemoryBytes: number
   /** The budget of all clusters together, for messages. */
   readonly budgetBytes: number
@@ -39,7 +38,7 @@ export const EVENT_SHARE = 1 / 8
 const MIN_EVENT_BYTES = MIB
 /** An event up to this size is never rejected. */
 const ORDINARY_EVENT_BYTES = 16 << 10
-/** Events that one write evicts at most. */
+/** Maximum number of Events that one write evicts. */
 const MAX_EVICTIONS = 512
 
 /** Formats bytes as a quantity, rounded up to a tenth of its unit: `256Mi`, `1.5Gi`. */

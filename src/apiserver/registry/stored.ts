@@ -48,7 +48,7 @@ export async function prepareJson(object: KubeObject, seat: Seat | undefined): P
   return textOf(object)
 }
 
-/** `JSON.stringify` of an object in stored order, whose managed fields have a text already. */
+/** Like `JSON.stringify` for an object in stored order whose managed fields are already serialized. */
 function textOf(object: KubeObject): string {
   const texts = textCache.get(object)
   if (texts !== undefined) return joined(object, texts)
@@ -108,7 +108,7 @@ export function createReencoder(object: KubeObject): (revision: number) => Encod
   }
 }
 
-/** The writes of other objects that go with one. */
+/** Builds the side writes that accompany a write. */
 export function sideWrites(writes: readonly SideWrite[]): Write[] {
   return writes.map(({ group, resource, object }) => {
     const { namespace = '', name, resourceVersion } = object.metadata
@@ -126,7 +126,7 @@ export function synthetic(object: KubeObject, key: string, revision: number, cre
   return { entry, object }
 }
 
-/** metadata with the members in the order of Kubernetes' own JSON; unknown members do not exist here. */
+/** Orders the metadata fields as Kubernetes' own JSON does. Metadata has no unknown fields at this point. */
 export function orderedMeta(meta: ObjectMeta): ObjectMeta {
   const out: ObjectMeta = {}
   if (meta.name !== undefined) out.name = meta.name

@@ -6,23 +6,26 @@ import type { Core } from './core.ts'
 
 export type Created = Awaited<ReturnType<Api['create']>>
 
-/** Objects are in the target's version, except where storage version is named. */
+/** Objects are in the target's version unless a member specifies the storage version. */
 export interface Subresource {
-  /** How get shows it. @default the object itself */
+  /** The representation that get returns. @default the object itself */
   view?(parent: KubeObject, target: Target): KubeObject
-  /** The object as a write of the view leaves it; `parent` is a private copy. @default the view is the object */
+  /** Returns the parent after a write of the view. `parent` is a private copy. @default the view is the object */
   merge?(parent: KubeObject, view: KubeObject, target: Target): KubeObject
-  /** Puts back what this subresource may not change. Storage version. `now` returns the current timestamp. */
+  /**
+   * Restores the fields that this subresource may not change, in the storage version. `now` returns the current
+   * timestamp.
+   */
   restrict?(object: KubeObject, old: KubeObject, target: Target, now: () => string): void
   /** For custom resources: only the status may change. */
   readonly part?: 'status'
   /**
-   * Everything wrong with the change of a built-in. Storage version. `now` returns the current timestamp.
-   * @default as an update of the whole object
+   * Returns all errors in the change of a built-in object, in the storage version. `now` returns the current timestamp.
+   * @default validated as an update of the whole object
    */
   validate?(object: KubeObject, old: KubeObject, target: Target, now: () => string): FieldError[]
   create?(core: Core, call: Call, target: Target, object: KubeObject): Promise<Created>
-  /** When get is more than a view. */
+  /** Replaces get, for a subresource that is more than a view. */
   get?(core: Core, call: Call, target: Target): StoredObject
 }
 

@@ -1,4 +1,4 @@
-/** The parts of the access reviews' specs and their checks, in upstream's words and order. */
+/** The specs of access reviews and their validation, with upstream's messages and order. */
 import * as field from '../../machinery/field.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { isLabelValue, isQualifiedName } from '../../machinery/names.ts'
@@ -162,7 +162,7 @@ function fieldSelectorOf(selector: Selector | undefined): { fieldSelector?: stri
   return terms.length === 0 ? {} : { fieldSelector: terms.join(',') }
 }
 
-/** Characters of a selector that is read: none is longer in a URL. */
+/** Maximum length of a selector that is parsed. A URL cannot hold a longer one. */
 const MOST_SELECTOR = 64 * 1024
 
 /** The evaluation error for invalid selectors. They are dropped, which broadens the request. */

@@ -32,7 +32,7 @@ export interface TokenRequestContext {
   readonly maxSeconds?: number
   /** Receives messages for Warning headers. */
   readonly warnings?: string[]
-  /** @default nothing is noted */
+  /** @default nothing is recorded */
   readonly audit?: Pick<AuditSink, 'annotate'>
 }
 

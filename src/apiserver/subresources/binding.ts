@@ -1,4 +1,4 @@
-/** binding: puts a pod on a node, once. */
+/** binding: assigns a pod to a node, once. */
 import type { Call, Target } from '../contract.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { validateBinding } from '../../machinery/kinds/index.ts'
@@ -22,7 +22,10 @@ export const SUCCESS = (): KubeObject => ({
 
 const BINDING = { group: '', resource: 'pods/binding' }
 
-/** POST pods/x/binding, and POST bindings (`requestTarget`) with the pod's name in the body. @throws StatusError 400, 404, 409; 500 for what is wrong with the binding */
+/**
+ * Handles POST pods/x/binding, and POST bindings (`requestTarget`) with the pod's name in the body.
+ * @throws StatusError 400, 404, 409; 500 for an invalid binding
+ */
 export async function bindPod(
   core: Core,
   call: Call,
@@ -72,7 +75,7 @@ export async function bindPod(
   return { object: SUCCESS(), created: true }
 }
 
-/** Upstream has no reason for what is wrong with a binding. */
+/** Upstream returns no reason for an invalid binding. */
 function listed(wrong: readonly FieldError[]): string {
   const texts = wrong.map(({ field, message }) => `${field}: ${message}`)
   return texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`

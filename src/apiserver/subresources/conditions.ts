@@ -12,13 +12,15 @@ export interface Condition {
   observedGeneration?: number
 }
 
-/** A status with a condition set; the time of transition moves only with the condition's status. */
+/** Sets a condition in a status. The transition time changes only with the condition's status. */
 export function withCondition(status: KubeObject['status'], condition: Condition, now: string): object {
   const conditions = (status?.conditions ?? []) as Condition[]
   return { ...status, conditions: setCondition(conditions, { ...condition, lastTransitionTime: now }) }
 }
 
-/** Gives conditions without times the time of now; the time of transition is kept with the condition's status. */
+/**
+ * Fills in missing condition times with the current time. The transition time is kept while the status is unchanged.
+ */
 export function stampConditions(object: KubeObject, old: KubeObject, now: () => string): void {
   const conditions = object['status']?.conditions as StampedCondition[] | undefined
   if (conditions === undefined) return

@@ -19,7 +19,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const CAUSE = 'DisruptionBudget'
 const ALLOWED = 'DisruptionAllowed'
-/** Pods that a budget remembers as being disrupted; more means that its controller does not keep up. */
+/** Maximum number of disrupted pods that a budget records. More means that its controller is not keeping up. */
 const MAX_DISRUPTED = 2000
 /** How often to retry when the pod changes concurrently. */
 const ATTEMPTS = 20
@@ -79,7 +79,7 @@ async function attemptEviction(core: Core, call: Call, target: Target, options: 
   await markAndDelete(core, call, target, options)
 }
 
-/** @throws StatusError 500 for more than one */
+/** @throws StatusError 500 if more than one budget matches */
 function budgetOf(core: Core, target: Target, pod: KubeObject): KubeObject | undefined {
   const { entries } = core.range.list(`policy/poddisruptionbudgets/${target.namespace}/`)
   const matching = entries.map(objectOf).filter((budget) => {

@@ -25,7 +25,7 @@ const BUILT_IN: ReadonlyMap<string, Subresource> = new Map([
   ['certificates.k8s.io/certificatesigningrequests/approval', approval],
 ])
 
-/** Subresources that are connections (log, exec, proxy …) are the HTTP layer's. */
+/** The HTTP layer handles the subresources that are connections (log, exec, proxy …). */
 export function createFinder(issueToken: TokenIssuer | undefined): SubresourceFinder {
   const token: Subresource = {
     async create(core, call, target, request): Promise<Created> {

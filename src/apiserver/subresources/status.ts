@@ -1,4 +1,4 @@
-/** status: everything but the status, and some of the metadata, stays as it is stored. */
+/** status: changes only the status and some of the metadata. */
 import type { Target } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { rulesFor } from '../../machinery/kinds/index.ts'

@@ -160,7 +160,7 @@ test('the manager of a resize also owns fields that a resize cannot change', asy
   const callOptions = { ...call, fieldManager: 'resizer' }
   const { object } = await cluster.api.patch(callOptions, target, 'strategic', body)
   assert.notEqual(object['spec'].containers[0].image, 'other')
-  // As kube-apiserver 1.37 has it: the endpoint names no fields that it leaves alone.
+  // As in kube-apiserver 1.37, this endpoint declares no reset fields.
   const entry = object.metadata.managedFields!.find((e) => (e as { subresource?: string }).subresource === 'resize')
   assert.match(JSON.stringify(entry), /"f:image":\{\}/)
 })

@@ -53,7 +53,7 @@ class AutoscalerController implements Controller {
   readonly #autoscalers: Informer<Autoscaler>
   readonly #recorder: EventRecorder
   readonly #histories = new Map<string, History>()
-  /** Which pods the target of each autoscaler selects, as seen last. */
+  /** The last observed pod selector of each autoscaler's target. */
   readonly #selectors = new Map<string, LabelSelector>()
   #ticking = false
 

@@ -131,7 +131,7 @@ const textOf = (selector: LabelSelectorObject | null | undefined): string =>
 
 const UNITS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 }
 
-/** Milliseconds of `1m30s` and the like. */
+/** Parses a duration such as `1m30s` into milliseconds. */
 function durationOf(text: string | undefined): number {
   let sum = 0
   for (const [, number, unit] of (text ?? '').matchAll(/([0-9.]+)(ms|h|m|s)/g)) sum += Number(number) * UNITS[unit!]!

@@ -1,4 +1,4 @@
-/** HorizontalPodAutoscaler in autoscaling/v2, as far as the controller reads and writes it. */
+/** The fields of an autoscaling/v2 HorizontalPodAutoscaler that the controller reads and writes. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Condition, LabelSelectorObject } from '../objects.ts'
 
@@ -18,7 +18,7 @@ export interface MetricTarget {
   readonly type?: string
   readonly value?: string
   readonly averageValue?: string
-  /** Percent of what pods request. */
+  /** Percent of the pods' requests. */
   readonly averageUtilization?: number
 }
 
@@ -35,7 +35,7 @@ export interface MetricSpec {
   readonly external?: { readonly metric: MetricIdentifier; readonly target: MetricTarget }
 }
 
-/** `type`, and under the name of the source what was measured. */
+/** `type`, and the measured value under the name of the source. */
 export type MetricStatus = { readonly type: string } & Readonly<Record<string, unknown>>
 
 export interface ScalingRules {

@@ -25,7 +25,7 @@ export interface Target {
   readonly namespace: string
   readonly selector: string
   readonly pods: readonly Pod[]
-  /** Replicas that are wanted, and that exist. */
+  /** The desired and the current replica count. */
   readonly wanted: number
   readonly existing: number
   readonly tolerance: Tolerance
@@ -34,7 +34,7 @@ export interface Target {
 
 export interface Proposal {
   readonly replicas: number
-  /** The metric in words. */
+  /** A description of the metric for messages. */
   readonly metric: string
   readonly status: MetricStatus
 }
@@ -230,7 +230,7 @@ function amountOf(milli: bigint, resource = ''): string {
   return formatQuantity({ nanos: milli * 1_000_000n, format: resource === 'memory' ? 'BinarySI' : 'DecimalSI' })
 }
 
-/** As Go prints a selector. */
+/** Formats a selector as Go prints it. */
 function selectorText(selector: LabelSelectorObject | null | undefined): string {
   if (selector === undefined || selector === null) return 'nil'
   const labels = Object.entries(selector.matchLabels ?? {})

@@ -13,7 +13,7 @@ export interface PodMetric {
   readonly window: number
 }
 
-/** By name of the pod. */
+/** Keyed by pod name. */
 export type PodMetrics = ReadonlyMap<string, PodMetric>
 
 /** Deviations from the target within these fractions cause no scaling. */
@@ -66,7 +66,7 @@ function isWarmingUp(pod: Pod, metric: PodMetric, now: number): boolean {
 
 /** The target of a pod metric: a utilization of the requests, or an average value per pod. */
 export interface MetricGoal<Usage> {
-  /** @throws Error when it cannot be applied to these pods */
+  /** @throws Error when the target cannot be applied to these pods */
   measure(metrics: PodMetrics): { readonly ratio: number; readonly usage: Usage }
   /** The value assumed for a pod without a metric when scaling down. */
   assumed(pod: string): bigint
@@ -197,7 +197,7 @@ export function replicasOfValue(
   return whole(ratio * pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod)).length)
 }
 
-/** For one number that all pods share. `replicas` are those that exist. */
+/** For a single value that is averaged over all pods. `replicas` is the current replica count. */
 export function replicasOfShare(
   usage: bigint,
   target: bigint,

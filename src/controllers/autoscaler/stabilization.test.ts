@@ -100,7 +100,7 @@ test('random behaviours stay within bounds, never move against the proposal, and
       const text = `${JSON.stringify(spec)} from ${current} to ${proposed}: ${replicas}`
       assert.ok(replicas >= 2 && replicas <= 10, text)
       const bounded = Math.min(Math.max(proposed, 2), 10)
-      // Without behaviour the highest proposal of five minutes counts, also upwards.
+      // Without `behavior`, the highest proposal of the last five minutes applies, also when scaling up.
       if (replicas > current && spec.behavior !== undefined) assert.ok(replicas <= bounded, text)
       if (replicas < current) assert.ok(replicas >= bounded, text)
       if (replicas !== current) recordRescale(spec, current, replicas, history, second * 1000)

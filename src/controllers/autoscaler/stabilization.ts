@@ -11,7 +11,7 @@ interface Sample {
 /** An autoscaler's recent recommendations and scale events. As upstream, they are lost on restart. */
 export interface History {
   proposals: Sample[]
-  /** Replicas that were added and taken away, both positive. */
+  /** The numbers of added and removed replicas, both positive. */
   added: Sample[]
   removed: Sample[]
 }
@@ -68,7 +68,7 @@ export function newHistory(replicas: number, now: number): History {
   return { proposals: [{ replicas, time: now }], added: [], removed: [] }
 }
 
-/** The replicas that come next, and why. Notes the proposal. */
+/** Returns the next replica count with its reasons, and records the proposal. */
 export function limitReplicas(
   { minReplicas = 1, maxReplicas, behavior }: Autoscaler['spec'],
   current: number,
@@ -90,7 +90,7 @@ export function limitReplicas(
   return result(steady, paced(scaleUp, scaleDown, current, steady, bounds, history, now), able)
 }
 
-/** Notes that the number of replicas was changed. */
+/** Records a change of the replica count. */
 export function recordRescale(
   { behavior }: Autoscaler['spec'],
   from: number,
@@ -123,7 +123,7 @@ function result(steady: number, { replicas, why }: Outcome, able: Reason): Limit
   return { replicas, able, limited: { ...why, status: replicas === steady ? 'False' : 'True' } }
 }
 
-/** Without rules of its own an autoscaler doubles at most, or adds up to four. */
+/** Without `behavior`, an autoscaler at most doubles the replicas, or scales up to four. */
 function bounded(current: number, wanted: number, { least, most }: Bounds): Outcome {
   const fastest = Math.max(2 * current, 4)
   if (wanted < least) return { replicas: least, why: TOO_FEW }
@@ -133,7 +133,7 @@ function bounded(current: number, wanted: number, { least, most }: Bounds): Outc
   return { replicas: wanted, why: IN_RANGE }
 }
 
-/** As near to the current number as all proposals of the two windows allow. */
+/** Stays as close to the current replica count as the proposals in both windows allow. */
 function stabilized(
   up: ScalingRules,
   down: ScalingRules,
@@ -193,7 +193,7 @@ function furthest(
       samples.reduce((total, { replicas, time }) => (time > since ? total + replicas : total), 0)
     const start = current - sum(added) + sum(removed)
     if (type === 'Pods') return start + direction * value
-    // Upwards a part of a replica is one, or a small target would never grow.
+    // Round up when scaling up, or a small target would never grow.
     const reached = start * (1 + (direction * value) / 100)
     return direction === 1 ? Math.ceil(reached) : Math.trunc(reached)
   })

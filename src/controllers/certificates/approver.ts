@@ -48,7 +48,7 @@ export const certificateApprover: ControllerFactory = (context) => {
   }
 }
 
-/** Whether it is a kubelet's request that is neither approved nor denied. */
+/** Whether the request is a kubelet's and is neither approved nor denied. */
 function isOpen(csr: SigningRequest): boolean {
   if (csr.spec.signerName !== KUBELET_CLIENT || (csr.status?.certificate ?? '') !== '') return false
   return condition(csr, 'Approved') === undefined && condition(csr, 'Denied') === undefined

@@ -10,7 +10,7 @@ import { condition, type SigningRequest } from './signers.ts'
 const DECIDED_TTL_MS = 60 * 60_000
 const PENDING = 24 * 60 * 60_000
 
-/** Milliseconds until the request may go. */
+/** Milliseconds until the request may be deleted. */
 export function timeUntilCleanup(csr: SigningRequest, now: number): number {
   const since = (time: string | undefined): number => parseTime(time ?? csr.metadata.creationTimestamp)
   const certificate = csr.status?.certificate ?? ''

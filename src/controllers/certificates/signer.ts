@@ -16,7 +16,7 @@ export interface SignerOptions {
   readonly longest?: number
 }
 
-/** Seconds that a certificate is valid at least. */
+/** The minimum validity of a certificate in seconds. */
 const SHORTEST = 600
 /** Milliseconds by which certificates are backdated, to tolerate clock skew. */
 const BACKDATE = 5 * 60_000
@@ -44,7 +44,9 @@ export function certificateSigner({ ca, longest = 365 * 86_400 }: SignerOptions)
     }
   }
 
-  /** The status with a certificate or with the reason why there will be none; undefined: not for this signer. */
+  /**
+   * Returns the status with a certificate or a failure condition, or undefined if the request is for another signer.
+   */
   function decide(csr: SigningRequest, now: number): SigningRequest['status'] | undefined {
     const { request: text, usages = [], expirationSeconds } = csr.spec
     try {

@@ -21,7 +21,7 @@ export interface SigningRequest extends KubeObject {
 /** A request that a signer will never sign. */
 export class SigningError extends Error {}
 
-/** Whether the signer signs such a request. @throws SigningError for one that breaks its rules */
+/** Whether the signer signs such a request. @throws SigningError if the request violates the signer's rules */
 type Signer = (request: CertificateRequest, usages: readonly string[]) => boolean
 
 const SIGNERS: ReadonlyMap<string, Signer> = new Map([
@@ -31,7 +31,7 @@ const SIGNERS: ReadonlyMap<string, Signer> = new Map([
   ['kubernetes.io/legacy-unknown', () => true],
 ])
 
-/** undefined for signers of others. */
+/** Returns undefined for a signer that is not built in. */
 export function signerOf({ spec }: SigningRequest): Signer | undefined {
   return SIGNERS.get(spec.signerName)
 }
@@ -74,7 +74,7 @@ function nodeName({ commonName }: CertificateRequest): void {
   }
 }
 
-/** Keys other than RSA are not for encipherment, so that one of the usages may be left out. */
+/** Only RSA keys support key encipherment, so that usage is optional. */
 function exactly(usages: readonly string[], auth: string): void {
   const wanted = new Set(['digital signature', 'key encipherment', auth])
   const has = new Set(usages)

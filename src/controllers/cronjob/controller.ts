@@ -86,7 +86,7 @@ class CronJobController implements Controller {
     if (failure !== undefined) throw failure
   }
 
-  /** Takes note of jobs that have finished or gone. */
+  /** Records the Jobs that have finished or were deleted. */
   async #observe(cron: CronJob, jobs: readonly Job[]): Promise<CronJobStatus> {
     const status: CronJobStatus = { ...cron.status }
     let active = status.active ?? []

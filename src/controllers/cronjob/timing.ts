@@ -1,4 +1,4 @@
-/** When a CronJob's next job is due. Pure. */
+/** Computes when a CronJob's next Job is due. Pure. */
 import { nextTime, parseSchedule, type Schedule } from '../../machinery/schedule/schedule.ts'
 import { offsetAt } from '../../machinery/schedule/zone.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -44,13 +44,13 @@ const MANY = 100
 export interface Due {
   /** The last due time that has no job yet, in milliseconds. */
   readonly time?: number
-  /** More were missed than are worth making up. */
+  /** Whether too many schedules were missed. */
   readonly many: boolean
   /** Milliseconds until the next reconcile. */
   readonly next: number
 }
 
-/** `problem`: a schedule that can be read and never comes. */
+/** `problem` reports a schedule that is valid but never fires. */
 export type Timing = Due | { readonly problem: string }
 
 /** The schedule of a CronJob. */
@@ -69,7 +69,7 @@ export function timingOf(cron: CronJob, schedule: Schedule, now: number): Timing
 interface Recent {
   readonly earliest: number
   readonly time?: number
-  /** About how many times have passed. */
+  /** The approximate number of missed schedules. */
   readonly missed: number
 }
 
@@ -94,7 +94,7 @@ function mostRecent(
   if (now < second) return { earliest, time: first, missed: 0 }
   const interval = second - first
   const missed = Math.floor((now - first) / interval) + 1
-  // Most schedules are regular: near the end of what was missed, only a few steps are left.
+  // Most schedules are regular, so starting near the end of the missed period leaves only a few steps.
   let time: number | undefined
   let step = after(first + (missed - 2) * interval)
   while (step !== undefined && step <= now) {
@@ -111,7 +111,7 @@ function untilNext(cron: CronJob, schedule: Schedule, now: number): number {
   return Math.max(0, (nextTime(schedule, from, cron.spec.timeZone) ?? now) - now) + AFTER_DUE
 }
 
-/** Whether it is too late for a time that is due. */
+/** Whether the starting deadline of a due time has passed. */
 export function isTooLate({ spec }: CronJob, due: number, now: number): boolean {
   return spec.startingDeadlineSeconds !== undefined && due + spec.startingDeadlineSeconds * 1000 < now
 }

@@ -1,4 +1,4 @@
-/** The DaemonSet controller: one pod on each node that the set is for. */
+/** The DaemonSet controller: runs one pod on each eligible node. */
 import { NODES_LABEL, OWN_NODES } from '../../apiserver/mixed-nodes.ts'
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
@@ -20,7 +20,7 @@ import { groupByNode, daemonPod, nodeOf, placementOn } from './pods.ts'
 
 /** Maximum pods created or deleted per reconcile. */
 const BURST = 250
-/** Milliseconds until the first failed pod of a node is replaced again; doubled each time. */
+/** Milliseconds until a node's first failed pod is replaced. The delay doubles with each failure. */
 const FIRST_BACKOFF = 1000
 const LONGEST_BACKOFF = 15 * 60_000
 
@@ -136,7 +136,7 @@ class DaemonSetController implements Controller {
     this.#checkAgain(key, set, pods, now)
   }
 
-  /** First every node is put right; only then, old pods are replaced. */
+  /** Old pods are replaced only after every node has the right number of pods. */
   async #advance(
     key: string,
     set: DaemonSet,
@@ -244,7 +244,7 @@ class DaemonSetController implements Controller {
   }
 }
 
-/** Heartbeats of nodes are none of a daemon's business. */
+/** Node heartbeats do not affect DaemonSets. */
 function changesPlacement(old: Node, node: Node): boolean {
   return (
     !sameValue(old.metadata.labels, node.metadata.labels) ||

@@ -8,7 +8,7 @@ import type { DaemonSet, DaemonSetStatus } from './objects.ts'
 import { isUpdated, placementOn, type ByNode } from './pods.ts'
 
 export interface Step {
-  /** Nodes that are to get a pod. */
+  /** Nodes that need a new pod. */
   readonly create: readonly string[]
   readonly remove: readonly Pod[]
 }
@@ -23,7 +23,7 @@ interface Limits {
   readonly unavailable: number
 }
 
-/** How many nodes may be without a pod, or have two; both 0 would never move. */
+/** How many nodes may have no pod, and how many may have two. If both were 0, the rollout could not progress. */
 export function limitsOf({ spec }: DaemonSet, desired: number): Limits {
   const { type = 'RollingUpdate', rollingUpdate } = spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return { surge: 0, unavailable: 0 }
@@ -36,7 +36,7 @@ function allowsSurge(set: DaemonSet): boolean {
   return limitsOf(set, 100).surge > 0
 }
 
-/** One pod on each node that should have one. `mayRetry`: whether a node's failed pod may be replaced by now. */
+/** Plans one pod on each eligible node. `mayRetry` returns whether a node's failed pod may be replaced now. */
 export function planPodChanges(
   set: DaemonSet,
   nodes: readonly Node[],

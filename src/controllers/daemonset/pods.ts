@@ -11,7 +11,7 @@ const GENERATION_LABEL = 'pod-template-generation'
 const GENERATION_ANNOTATION = 'deprecated.daemonset.template.generation'
 const HOST_NAME = 'metadata.name'
 
-/** The conditions of nodes that daemons live with. */
+/** The node conditions that DaemonSet pods tolerate. */
 const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
   ['not-ready', 'NoExecute'],
   ['unreachable', 'NoExecute'],
@@ -21,7 +21,7 @@ const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
   ['unschedulable', 'NoSchedule'],
 ]
 
-/** The set's own tolerations and those of all daemons. */
+/** The DaemonSet's own tolerations and the default tolerations of all DaemonSet pods. */
 export function daemonTolerations({ tolerations = [], hostNetwork }: PodSpec): Toleration[] {
   const wanted = [...TOLERATED, ...(hostNetwork === true ? [['network-unavailable', 'NoSchedule'] as const] : [])]
   const out = [...tolerations]
@@ -38,7 +38,7 @@ export function daemonTolerations({ tolerations = [], hostNetwork }: PodSpec): T
 export interface Placement {
   /** Whether a missing pod should be created. */
   readonly run: boolean
-  /** A pod that is there may stay. */
+  /** Whether an existing pod may stay. */
   readonly keep: boolean
 }
 
@@ -99,7 +99,7 @@ export function nodeOf({ spec }: Pod): string {
 
 export type ByNode = ReadonlyMap<string, readonly Pod[]>
 
-/** Pods by node, the one that counts first: scheduled before not, older before younger. */
+/** Groups pods by node, the preferred pod first: scheduled before unscheduled, older before younger. */
 export function groupByNode(pods: readonly Pod[]): ByNode {
   const out = new Map<string, Pod[]>()
   for (const pod of pods) {

@@ -21,7 +21,7 @@ const OWN: ReadonlySet<string> = new Set([
   'deprecated.deployment.rollback.to',
 ])
 
-/** Characters that the revision history may take. */
+/** Maximum length of the revision history in characters. */
 const MAX_HISTORY = 2000
 
 /**
@@ -48,7 +48,7 @@ export function revisionAnnotations(deployment: Deployment, current: StringMap, 
   return changed ? asObject(out) : current
 }
 
-/** The annotations with the sizes that proportional scaling compares; the same object when they are right. */
+/** Sets the size annotations that proportional scaling compares. Returns the same object if they are up to date. */
 export function sizeAnnotations(deployment: Deployment, current: StringMap): StringMap {
   const desired = desiredReplicas(deployment)
   const sizes = { [DESIRED_REPLICAS]: String(desired), [MAX_REPLICAS]: String(desired + maxSurge(deployment)) }

@@ -1,4 +1,4 @@
-/** The Deployment controller: moves pods from one template to the next through ReplicaSets. */
+/** The Deployment controller: rolls out a new pod template through ReplicaSets. */
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -144,7 +144,7 @@ class DeploymentController implements Controller {
     try {
       await new Rollout(this.#context, this.#recorder, this.#pods, deployment, sets).run()
     } catch (error) {
-      // Deleted meanwhile: nothing is left to do.
+      // The Deployment was deleted in the meantime.
       const what = isReason(error, 'NotFound') ? error.status.details : undefined
       if (what?.kind !== 'deployments' || what.name !== name) throw error
     }
@@ -269,7 +269,7 @@ class Rollout {
     })
   }
 
-  /** Brings the new set, if there is one, and the Deployment to the revision after all old ones'. */
+  /** Sets the revision of the new ReplicaSet, if any, and of the Deployment to one above all old ReplicaSets. */
   async #syncRevision(): Promise<void> {
     const set = this.#newSet
     if (set === undefined) return
@@ -295,7 +295,7 @@ class Rollout {
     if (annotation(this.#deployment, REVISION) === revision) return
     const body = { metadata: { annotations: { [REVISION]: revision } } }
     const { name } = this.#deployment.metadata
-    // Through the status: there an annotation is no new generation.
+    // Write through the status subresource, where an annotation change does not increment the generation.
     const patched = await this.#context.client.patch<Deployment>(
       resources.deployments,
       name!,
@@ -369,7 +369,9 @@ class Rollout {
     }
   }
 
-  /** The name is taken: by this very set, which the cache does not show yet, or by another template with this hash. */
+  /**
+   * The name is taken, either by this ReplicaSet, which is not cached yet, or by another template with the same hash.
+   */
   async #resolveCollision(name: string, error: unknown): Promise<ReplicaSet> {
     const deployment = this.#deployment
     const found = await this.#context.client.get<ReplicaSet>(resources.replicasets, name, {
@@ -391,7 +393,7 @@ class Rollout {
     await this.#progress('False', 'ReplicaSetCreateError', message)
   }
 
-  /** After a change of size, or while paused: all active sets share the change. */
+  /** After a scaling event, or while paused, the change is spread over all active ReplicaSets. */
   async #scaleAll(): Promise<void> {
     const deployment = this.#deployment
     const single = activeOrLatest(this.#newSet, this.#old)
@@ -408,7 +410,7 @@ class Rollout {
     for (const { set, replicas } of proportionalScale(deployment, active)) await this.#scale(set, replicas)
   }
 
-  /** Writes a set's size and the annotations that belong to it, where they differ. */
+  /** Updates a ReplicaSet's replicas and size annotations if they differ. */
   async #scale(set: ReplicaSet, replicas: number): Promise<void> {
     const before = replicasOf(set)
     const current = annotationsOf(set)

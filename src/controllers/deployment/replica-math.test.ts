@@ -114,7 +114,7 @@ test('proportional scaling adds up, moves in the right direction and is never ne
         const total = scaled.reduce((sum, { replicas }) => sum + replicas, 0)
         const allowed = n === 0 ? 0 : n + surge
         const before = sizes.reduce((sum, { replicas }) => sum + replicas, 0)
-        // Growth is spent to the last pod; of a cut, what one set cannot give waits for the next reconcile.
+        // A scale-up is distributed completely. In a scale-down, any remainder waits for the next reconcile.
         if (before <= allowed) assert.equal(total, allowed)
         else assert.ok(total >= allowed && total < before)
       },

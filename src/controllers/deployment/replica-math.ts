@@ -62,7 +62,7 @@ export function availableOf(set: ReplicaSet): number {
   return set.status?.availableReplicas ?? 0
 }
 
-/** Older first; of the same age, by name. */
+/** Orders by age, oldest first, and then by name. */
 export function byAge(a: ReplicaSet, b: ReplicaSet): number {
   const difference = parseTime(a.metadata.creationTimestamp) - parseTime(b.metadata.creationTimestamp)
   return difference === 0 ? compareNames(a, b) : difference
@@ -88,7 +88,7 @@ export function maxRevision(sets: readonly ReplicaSet[]): bigint {
   return sets.reduce((most, set) => (revisionOf(set) > most ? revisionOf(set) : most), 0n)
 }
 
-/** The new set's size now: it grows as far as the surge allows. */
+/** Returns the new ReplicaSet's next size, which grows as far as the surge allows. */
 export function newSetReplicas(deployment: Deployment, all: readonly ReplicaSet[], current: number): number {
   const desired = desiredReplicas(deployment)
   if (!isRolling(deployment)) return desired
@@ -149,7 +149,7 @@ export function activeOrLatest(newSet: ReplicaSet | undefined, old: readonly Rep
   return newSet ?? old.toSorted(byAge).at(-1)
 }
 
-/** Whether the new set has all replicas, for this size of the Deployment, and all are available. */
+/** Whether the new ReplicaSet has all of the Deployment's current replicas, and all are available. */
 export function isSaturated(deployment: Deployment, set: ReplicaSet | undefined): boolean {
   if (set === undefined) return false
   const desired = desiredReplicas(deployment)

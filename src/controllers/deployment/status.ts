@@ -112,7 +112,7 @@ function withProgress(
   }
   if (madeProgress(deployment.status ?? {}, status)) {
     const fresh = condition(PROGRESSING, 'True', 'ReplicaSetUpdated', `${subject} is progressing.`, now)
-    // With the same reason the update time still moves: the deadline counts from there.
+    // The update time changes even if the reason does not, because the progress deadline counts from it.
     if (current?.status === 'True' && current.lastTransitionTime !== undefined) {
       fresh.lastTransitionTime = current.lastTransitionTime
     }
@@ -159,6 +159,6 @@ export function timeUntilDeadline(deployment: Deployment, status: DeploymentStat
   if (deadline === undefined || progressing === undefined) return undefined
   if (isComplete(deployment, status) || progressing.reason === 'ProgressDeadlineExceeded') return undefined
   if (progressing.reason === 'NewReplicaSetAvailable') return undefined
-  // Times have whole seconds: a second more, so that the check comes after.
+  // Timestamps have whole seconds, so add one second to check after the deadline.
   return Math.max(0, parseTime(progressing.lastUpdateTime) + deadline * 1000 - now) + 1000
 }

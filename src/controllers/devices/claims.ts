@@ -12,7 +12,7 @@ import { isTerminal } from '../pods.ts'
 import { createRecorder } from '../recorder.ts'
 
 const { pods: POD, resourceclaims, resourceclaimtemplates } = resources
-/** Which of a pod's claims one is. */
+/** Identifies the pod's claim entry that a ResourceClaim was created for. */
 const MARK = 'resource.kubernetes.io/pod-claim-name'
 /** Leaves room for the suffix that the server appends to `generateName`. */
 const LONGEST = 57

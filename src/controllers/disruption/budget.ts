@@ -27,9 +27,9 @@ export interface BudgetStatus {
   conditions?: Condition[]
 }
 
-/** Milliseconds that an evicted pod may take until it is being deleted; then the eviction is taken for failed. */
+/** Milliseconds within which an evicted pod must start terminating. After that, the eviction counts as failed. */
 const DELETION_TIMEOUT = 2 * 60_000
-/** Milliseconds after which a pod that was to be disrupted and lives on is no longer called so. */
+/** Milliseconds after which the DisruptionTarget condition of a pod that still runs is stale. */
 const STALE_AFTER = 2 * 60_000
 
 export const ALLOWED = 'DisruptionAllowed'
@@ -50,15 +50,15 @@ export function expectedCounts(budget: Budget, pods: number, scale: number): { e
 }
 
 export interface Disrupted {
-  /** Evictions that are still to be seen, by pod. */
+  /** Evictions that have not been observed yet, by pod. */
   readonly awaited: StringMap
   /** Pods that were evicted but never deleted. */
   readonly forgotten: readonly Pod[]
-  /** Milliseconds until the next one is given up. */
+  /** Milliseconds until the next pending eviction expires. */
   readonly recheck?: number
 }
 
-/** Which evictions that the budget remembers still count. */
+/** Determines which of the evictions recorded in the budget are still pending. */
 export function disruptedPods(budget: Budget, pods: readonly Pod[], now: number): Disrupted {
   const known = budget.status?.disruptedPods ?? {}
   const awaited: [string, string][] = []
@@ -77,7 +77,7 @@ export function disruptedPods(budget: Budget, pods: readonly Pod[], now: number)
   return { awaited: Object.fromEntries(awaited), forgotten, ...(recheck === Infinity ? {} : { recheck: recheck + 1 }) }
 }
 
-/** Pods that are ready and not about to go. */
+/** Counts the pods that are ready and are neither terminating nor being evicted. */
 export function healthyPods(pods: readonly Pod[], disrupted: StringMap): number {
   const stays = (pod: Pod): boolean =>
     pod.metadata.deletionTimestamp === undefined && !Object.hasOwn(disrupted, pod.metadata.name!)
@@ -106,7 +106,7 @@ export function budgetStatus(
   }
 }
 
-/** The fail-safe status: nothing may be disrupted when the budget cannot be worked out. */
+/** The fail-safe status: no disruption is allowed when the budget cannot be computed. */
 export function failedStatus(budget: Budget, error: string, now: number): BudgetStatus {
   const generation = budget.metadata.generation ?? 0
   const status = budget.status ?? { currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 }
@@ -131,7 +131,7 @@ function allowedCondition(
   return [...rest, { ...next, lastTransitionTime: since ?? timestamp(now) }]
 }
 
-/** Milliseconds until the pod's `DisruptionTarget` is stale; undefined when it has none that can become so. */
+/** Milliseconds until the pod's `DisruptionTarget` is stale; undefined if the pod has no such condition. */
 export function timeUntilStale(pod: Pod, now: number): number | undefined {
   if (pod.metadata.deletionTimestamp !== undefined || isTerminal(pod)) return undefined
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget')
@@ -139,7 +139,7 @@ export function timeUntilStale(pod: Pod, now: number): number | undefined {
   return Math.max(0, parseTime(condition.lastTransitionTime) + STALE_AFTER - now)
 }
 
-/** The pod's status with `DisruptionTarget` taken back. */
+/** The pod's status with `DisruptionTarget` reset. */
 export function withoutDisruption(pod: Pod, now: number): NonNullable<Pod['status']> {
   const condition = { type: 'DisruptionTarget', status: 'False', lastTransitionTime: timestamp(now) }
   return { ...pod.status, conditions: withCondition(pod.status?.conditions ?? [], condition) }

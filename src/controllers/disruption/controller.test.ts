@@ -9,7 +9,7 @@ import type { Budget } from './budget.ts'
 
 function deployment(name: string, replicas: number): object {
   const containers = [{ name: 'main', image: 'nginx:1' }]
-  // So that one that was evicted is missing for a while.
+  // The delay keeps an evicted pod missing for a while.
   const annotations = { 'simulated.tenantry.dev/ready-delay-seconds': '1' }
   const template = { metadata: { labels: { app: name }, annotations }, spec: { containers } }
   return { metadata: { name }, spec: { replicas, selector: { matchLabels: { app: name } }, template } }

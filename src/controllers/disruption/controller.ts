@@ -101,7 +101,7 @@ export function disruptionController(context: ControllerContext): Controller {
     return total
   }
 
-  /** The revision goes along: an eviction that was granted meanwhile must not be overwritten. */
+  /** Send the resourceVersion, so that an eviction that was granted in the meantime is not overwritten. */
   async function write(budget: Budget, status: BudgetStatus): Promise<void> {
     if (sameValue(status, budget.status)) return
     const namespace = budget.metadata.namespace!

@@ -64,7 +64,7 @@ async function scaleOf(
   return deployment?.metadata.uid === parent.uid ? found(deployment) : undefined
 }
 
-/** Anything that has a `scale`, such as a custom resource. */
+/** Any other resource with a `scale` subresource, such as a custom resource. */
 async function customScale(
   client: Client,
   owner: OwnerReference,
@@ -81,7 +81,7 @@ async function customScale(
   const resource: Resource = { ...same, version }
   const scale = await find(client, resource, owner.name, namespace, 'scale')
   if (scale !== undefined) return scale.metadata.uid === owner.uid ? found(scale) : undefined
-  // Missing is the object, or only its scale.
+  // Either the object or only its scale subresource is missing.
   if ((await find(client, resource, owner.name, namespace)) === undefined) return undefined
   const name = group === '' ? resource.resource : `${resource.resource}.${group}`
   throw new Error(`${name} does not implement the scale subresource`)

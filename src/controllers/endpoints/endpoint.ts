@@ -1,4 +1,4 @@
-/** From a service and its pods to endpoints. Pure. */
+/** Computes endpoints from a Service and its pods. Pure. */
 import type { StringMap } from '../../machinery/object.ts'
 import type { Container, Pod, Service, ServicePort } from '../objects.ts'
 import { isReady } from '../pods.ts'
@@ -32,7 +32,7 @@ export function selectsPods(service: Service): boolean {
   return service.spec.type !== 'ExternalName' && service.spec.selector !== undefined
 }
 
-/** The labels of a service with others in place of those that only controllers set. */
+/** The labels of a Service, with the controller-owned labels replaced. */
 export function labelsFrom(service: Service, own: StringMap): StringMap {
   const out: StringMap = { ...service.metadata.labels, ...own }
   if (isHeadless(service)) out[HEADLESS] = ''
@@ -40,7 +40,7 @@ export function labelsFrom(service: Service, own: StringMap): StringMap {
   return out
 }
 
-/** Whether a pod of a service is one of its endpoints at all: it has an address and will run on. */
+/** Whether a selected pod is an endpoint: it has an IP address and has not finished. */
 export function isEndpoint(pod: Pod, withTerminating: boolean): boolean {
   const { phase } = pod.status ?? {}
   if (phase === 'Failed' || phase === 'Succeeded') return false
@@ -58,7 +58,7 @@ export function addressTypeOf(ip: string): AddressType {
   return ip.includes(':') ? 'IPv6' : 'IPv4'
 }
 
-/** The address types that a service has endpoints of. */
+/** The address types for which a Service has endpoints. */
 export function addressTypes(service: Service): AddressType[] {
   const { ipFamilies, clusterIP } = service.spec
   const families = (ipFamilies ?? []).filter((family) => family === 'IPv4' || family === 'IPv6')
@@ -101,7 +101,7 @@ function hasHostname(service: Service, pod: Pod): boolean {
   return pod.spec.hostname !== undefined && pod.spec.hostname !== '' && pod.spec.subdomain === service.metadata.name
 }
 
-/** The service's ports as this pod has them. Ports that the pod lacks are left out. */
+/** Resolves the Service's ports for this pod. Ports that the pod lacks are omitted. */
 export function portsOf(service: Service, pod: Pod): EndpointPort[] {
   return (service.spec.ports ?? []).flatMap((port) => {
     const found = findPort(pod, port)

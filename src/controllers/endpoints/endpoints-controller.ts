@@ -1,4 +1,4 @@
-/** The Endpoints controller: the older API beside EndpointSlices. */
+/** The Endpoints controller, for the API that predates EndpointSlices. */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -17,7 +17,7 @@ interface Endpoints extends KubeObject {
   subsets?: Subset[]
 }
 
-/** Keeps the Endpoints of services with a selector; they go with their service. */
+/** Maintains the Endpoints of Services with a selector, and deletes them with their Service. */
 export function endpointsController(context: ControllerContext): Controller {
   const endpoints = context.client.informer<Endpoints>(resources.endpoints)
   let source: ServiceSource

@@ -18,7 +18,7 @@ interface Changes<T> {
 export class ManagedSlices<T extends KubeObject> {
   readonly informer: Informer<T>
   readonly #context: ControllerContext
-  /** As slices name it; also the name of their index. */
+  /** The controller's name in the managed-by label of slices, and the name of their index. */
   readonly #manager: string
   readonly #expectations: Expectations
 

@@ -12,9 +12,8 @@ import { podsOf, type ServiceSource, watchServices } from './watch.ts'
 const ZONE = 'topology.kubernetes.io/zone'
 
 /**
- * Keeps the slices of services with a selector. Those of a deleted service go with it, by owner reference.
- *
- * @param mixed whether pods of a host have slices of their own, which no kube-proxy of this cluster reads
+ * Maintains the EndpointSlices of Services with a selector. The garbage collector deletes them with their Service.
+ * @param mixed whether pods on the host get separate slices, which this cluster's kube-proxy ignores
  */
 export function endpointSliceController(context: ControllerContext, mixed = false): Controller {
   const slices = new ManagedSlices<EndpointSlice>(context, MANAGER)

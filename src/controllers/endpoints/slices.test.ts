@@ -23,7 +23,7 @@ function pod(index: number, ready = true, extra: Partial<Pod['metadata']> = {}):
   }
 }
 
-/** The slices after the changes, named as they come. */
+/** Returns the slices after the changes, with names assigned in order of creation. */
 let names = 0
 function apply(before: readonly EndpointSlice[], pods: readonly Pod[], of = service): EndpointSlice[] {
   const changes = sliceChanges(of, pods, before, () => undefined)

@@ -18,9 +18,9 @@ import {
 export const SERVICE_NAME = 'kubernetes.io/service-name'
 export const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
 export const MANAGER = 'endpointslice-controller.k8s.io'
-/** Slices that kube-proxy passes over, as it does those of headless services. */
+/** Labels of slices that kube-proxy ignores, as it ignores those of headless Services. */
 const HOST_SLICE_LABELS = { [HEADLESS]: '', [NODES_LABEL]: 'host' }
-/** Endpoints in one slice at most. */
+/** Maximum number of endpoints per slice. */
 export const MAX_ENDPOINTS = 100
 
 export interface EndpointSlice extends KubeObject {
@@ -58,7 +58,7 @@ export function sliceChanges(
 
 interface Group {
   readonly ports: EndpointPort[]
-  /** No kube-proxy of this cluster has a route to them. */
+  /** Whether the endpoints are on the host, where this cluster's kube-proxy has no route to them. */
   readonly onHost: boolean
   readonly endpoints: Map<string, Endpoint>
 }

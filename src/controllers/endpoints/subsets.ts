@@ -1,9 +1,9 @@
-/** The older form of endpoints: subsets of addresses that share their ports. Pure. */
+/** Computes the subsets of an Endpoints object: groups of addresses that share their ports. Pure. */
 import type { Pod, Service } from '../objects.ts'
 import { isReady } from '../pods.ts'
 import { addressesOf, addressTypeOf, addressTypes, type EndpointPort, behind, isEndpoint, portsOf } from './endpoint.ts'
 
-/** Addresses that an Endpoints object holds at most. */
+/** Maximum number of addresses in an Endpoints object. */
 export const CAPACITY = 1000
 
 export interface EndpointAddress {
@@ -61,7 +61,7 @@ function byAddress(a: EndpointAddress, b: EndpointAddress): number {
   return a.targetRef.uid < b.targetRef.uid ? -1 : 1
 }
 
-/** Here an empty name is no name; in EndpointSlices it is written. */
+/** Endpoints omit an empty port name, whereas EndpointSlices keep it. */
 function withoutEmptyName(port: EndpointPort): EndpointPort {
   if (port.name !== '') return port
   const { name: _, ...rest } = port

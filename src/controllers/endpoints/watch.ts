@@ -8,7 +8,7 @@ import type { Pod, Service } from '../objects.ts'
 import { isReady } from '../pods.ts'
 import { selectsPods } from './endpoint.ts'
 
-/** Milliseconds in which changes of pods gather before a service is worked on. */
+/** Milliseconds for which pod changes are batched before a Service is reconciled. */
 const GATHER = 20
 
 export interface ServiceSource {

@@ -12,10 +12,9 @@ export interface Disruption {
 }
 
 /**
- * Marks a pod and deletes it gracefully.
- *
+ * Sets the condition on a pod and deletes the pod gracefully.
  * @param now milliseconds since the epoch
- * @returns whether it was this call; `false`: it goes already, or has gone
+ * @returns whether this call deleted the pod; `false` if it was already terminating or deleted
  */
 export async function evict(client: Client, pod: Pod, { reason, message }: Disruption, now: number): Promise<boolean> {
   if (pod.metadata.deletionTimestamp !== undefined) return false
@@ -35,7 +34,7 @@ export async function evict(client: Client, pod: Pod, { reason, message }: Disru
     await client.delete(resources.pods, name!, { namespace: namespace!, preconditions: { uid: uid! } })
     return true
   } catch (error) {
-    // Gone already, or another of the same name: a uid never changes.
+    // The pod was deleted or replaced by another of the same name: a uid never changes.
     if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) return false
     throw error
   }

@@ -1,7 +1,7 @@
 /** Taints that a mirrored Node inherits from the host node. The host cluster acts on them, not this cluster. */
 import type { Node, Taint } from '../objects.ts'
 
-/** `key:effect`, with commas between them. */
+/** A comma-separated list of `key:effect`. */
 export const HOST_TAINTS_ANNOTATION = 'tenantry.dev/host-taints'
 
 const text = ({ key, effect }: Taint): string => `${key}:${effect}`

@@ -3,7 +3,7 @@ import type { Node, Taint, Toleration } from '../objects.ts'
 import { isHostTaint } from './host-taints.ts'
 import { tolerates } from '../scheduler/node-affinity.ts'
 
-/** The taints that drive pods away here. The same empty list when there are none. */
+/** The taints that evict pods in this cluster. Returns a shared empty list if there are none. */
 export function noExecuteTaints(node: Node | undefined): readonly Taint[] {
   const taints = node?.spec?.taints
   if (taints === undefined) return NONE
@@ -14,8 +14,8 @@ export function noExecuteTaints(node: Node | undefined): readonly Taint[] {
 const NONE: readonly Taint[] = []
 
 /**
- * Milliseconds that a pod may stay: 0 when it does not tolerate one of the taints, `Infinity` when it tolerates all for
- * ever. For each taint the first toleration that fits counts; of these, the shortest.
+ * Milliseconds that a pod may stay: 0 if it does not tolerate one of the taints, `Infinity` if it tolerates all of them
+ * indefinitely. The first matching toleration counts for each taint, and the shortest of these applies.
  */
 export function toleratedFor(tolerations: readonly Toleration[] | undefined, taints: readonly Taint[]): number {
   let least = Infinity

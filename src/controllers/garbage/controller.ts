@@ -12,7 +12,7 @@ import { decide, type OwnerState } from './decision.ts'
 import { ObjectFeed, versionOf } from './feed.ts'
 import { FOREGROUND, type Item, ORPHAN, OwnerGraph, type Work } from './graph.ts'
 
-/** Owners remembered as absent. */
+/** Maximum number of owners that are cached as absent. */
 const REMEMBERED = 1000
 const REFRESH = 'refresh'
 const COMPLETE = 'complete'
@@ -28,7 +28,7 @@ export function garbageCollector(options: GarbageCollectorOptions = {}): Control
   return (context) => new GarbageCollector(context, options)
 }
 
-/** Keys: `check/<uid>`, `orphan/<uid>`, `refresh`, and `complete` once the first object has gone. */
+/** Keys: `check/<uid>`, `orphan/<uid>`, `refresh`, and `complete` after the first deletion. */
 class GarbageCollector implements Controller {
   readonly name = 'garbage-collector'
   readonly #context: ControllerContext
@@ -39,7 +39,7 @@ class GarbageCollector implements Controller {
   readonly #unknown = new Set<string>()
   #complete = false
   #ready = false
-  /** Keys that came before everything was known. */
+  /** Keys that arrived before all resources were synced. */
   readonly #early = new Set<string>()
 
   constructor(context: ControllerContext, options: GarbageCollectorOptions) {
@@ -70,7 +70,7 @@ class GarbageCollector implements Controller {
 
   async reconcile(key: string): Promise<void> {
     if (key === REFRESH) return this.#refresh()
-    // Until all is known, owners may be there that do not show. Nothing waits here: that would keep others from work.
+    // Until all resources are synced, an owner may exist without being cached. Waiting here would block a worker.
     if (!this.#ready) {
       this.#early.add(key)
       return
@@ -135,7 +135,7 @@ class GarbageCollector implements Controller {
     else if (decision.type === 'delete') await this.#delete(item, latest, decision.policy, decision.unblock)
   }
 
-  /** `undefined`: this cannot be decided, and the item stays. */
+  /** Returns `undefined` if the owner's state cannot be determined, in which case the item is kept. */
   async #stateOf(item: Item, reference: OwnerReference): Promise<OwnerState | undefined> {
     const resource = this.#feed.resourceOf(reference.apiVersion, reference.kind)
     if (resource === undefined) {
@@ -171,7 +171,7 @@ class GarbageCollector implements Controller {
     )
   }
 
-  /** An owner that waits for its dependents: without blocking ones it is let go. */
+  /** An owner in foreground deletion is finalized once it has no blocking dependents. */
   async #finishForeground(item: Item, latest: KubeObject): Promise<void> {
     const blocking = this.#graph.blocking(item.uid)
     if (blocking.length === 0) return this.#removeFinalizer(item, latest, FOREGROUND)

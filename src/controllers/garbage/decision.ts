@@ -3,18 +3,18 @@ import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { FOREGROUND, ORPHAN } from './graph.ts'
 
 export type OwnerState =
-  /** It is there, and stays. */
+  /** The owner exists and is not being deleted. */
   | 'solid'
   /** No object with this UID exists. */
   | 'absent'
-  /** It is being deleted and waits for its dependents. */
+  /** The owner is being deleted and waits for its dependents. */
   | 'waiting'
 
 export type Decision =
   | { readonly type: 'keep' }
-  /** Take these owners out. */
+  /** Remove these owner references. */
   | { readonly type: 'release'; readonly owners: readonly OwnerReference[] }
-  /** Delete; with `unblock`, first stop blocking the owners, because a cycle would never end. */
+  /** Delete the object. With `unblock`, first stop blocking the owners, because a cycle would deadlock. */
   | {
       readonly type: 'delete'
       readonly policy: 'Orphan' | 'Background' | 'Foreground'

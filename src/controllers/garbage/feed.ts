@@ -18,12 +18,12 @@ interface Source {
   readonly stop: () => void
 }
 
-/** Objects that never own anything nor are owned, and are many. */
+/** Numerous objects that are never owners or dependents. */
 const IGNORED: ReadonlySet<string> = new Set(['/events', 'events.k8s.io/events'])
 
 /**
- * Resources of which every cluster has objects from its birth, none with owners. Reading them all costs more than
- * everything else in an idle cluster, so it waits until an owner goes: nothing can be collected before that.
+ * Resources of which every cluster has bootstrap objects, none with owners. Reading them all costs more than everything
+ * else in an idle cluster, so they are read only when an owner is deleted: nothing can be collected before that.
  */
 const LATE: ReadonlySet<string> = new Set([
   'rbac.authorization.k8s.io/clusterroles',
@@ -44,7 +44,7 @@ export class ObjectFeed {
   readonly #handler: FeedHandler
   readonly #sources = new Map<string, Source>()
   readonly #kinds = new Map<string, Resource>()
-  /** Served, and not read yet. */
+  /** Resources that are served but have not been read yet. */
   readonly #late = new Map<string, Resource>()
   #complete = false
   readonly #builtin: readonly DiscoveredResource[] | undefined
@@ -62,7 +62,7 @@ export class ObjectFeed {
     this.#aggregated = aggregated
   }
 
-  /** Subscribes to all that is served now, and leaves what no longer is. */
+  /** Subscribes to all served resources, and unsubscribes from those that are no longer served. */
   async refresh(signal: AbortSignal): Promise<void> {
     const builtin = this.#builtin ?? (await discover(this.#client, signal)).resources
     const crds = this.#client.informer(known.customresourcedefinitions)
@@ -98,7 +98,7 @@ export class ObjectFeed {
     await Promise.all(own.map(({ informer }) => informer.ready()))
   }
 
-  /** Reads what has not been read yet, before anything is decided. */
+  /** Reads the deferred resources. Call it before any deletion decision. */
   async complete(): Promise<void> {
     if (this.#complete) return
     this.#complete = true
@@ -107,13 +107,13 @@ export class ObjectFeed {
     this.#late.clear()
   }
 
-  /** The resource of a kind that an owner reference names; `undefined`: none is served. */
+  /** The resource of the kind that an owner reference names; `undefined` if that kind is not served. */
   resourceOf(apiVersion: string, kind: string): Resource | undefined {
     const gv = parseApiVersion(apiVersion)
     return gv === undefined ? undefined : this.#kinds.get(`${gv.group}/${kind}`)
   }
 
-  /** An object as the cache has it. */
+  /** Returns an object from the cache. */
   cached(resource: Resource, namespace: string, name: string): KubeObject | undefined {
     return this.#sources.get(`${resource.group}/${resource.resource}`)?.informer.get(namespace, name)
   }
@@ -141,7 +141,7 @@ function isCollectable({ verbs }: DiscoveredResource): boolean {
   return ['delete', 'list', 'watch', 'get'].every((verb) => verbs.includes(verb))
 }
 
-/** The resource of an established definition, in its storage version if that is served. */
+/** The resource of an established CRD, in its storage version if that is served. */
 function customResource(crd: KubeObject): Resource[] {
   const { spec, status } = crd
   const conditions: { type: string; status: string }[] = status?.conditions ?? []

@@ -12,9 +12,9 @@ export interface Item {
   readonly name: string
   readonly owners: readonly OwnerReference[]
   readonly deleting: boolean
-  /** Being deleted, after its blocking dependents. */
+  /** Whether the object is being deleted after its blocking dependents (foreground deletion). */
   readonly foreground: boolean
-  /** Being deleted, its dependents to be kept. */
+  /** Whether the object is being deleted while its dependents are kept (orphan deletion). */
   readonly orphaning: boolean
 }
 
@@ -55,7 +55,7 @@ export class OwnerGraph {
     return [...this.#items.values()].filter((item) => sameResource(item.resource, resource))
   }
 
-  /** An object was seen. */
+  /** Records an added or updated object. */
   put(resource: Resource, object: KubeObject): Work {
     const item = itemOf(resource, object)
     const old = this.#items.get(item.uid)
@@ -67,7 +67,7 @@ export class OwnerGraph {
       for (const owner of old?.owners ?? []) this.#unlink(owner.uid, item.uid)
       for (const owner of item.owners) this.#link(owner.uid, item.uid)
       if (item.owners.length > 0) check.add(item.uid)
-      // A foreground deletion may have waited for what this item no longer is.
+      // A foreground deletion may have been blocked by a reference that this item no longer has.
       for (const { uid } of [...(old?.owners ?? []), ...item.owners]) {
         if (this.#items.get(uid)?.foreground === true) check.add(uid)
       }
@@ -84,7 +84,7 @@ export class OwnerGraph {
     return { check, orphan }
   }
 
-  /** An object is gone. */
+  /** Records a deleted object. */
   remove(uid: string): Work {
     const check = new Set<string>()
     for (const dependent of this.#dependents.get(uid) ?? []) check.add(dependent)

@@ -9,13 +9,13 @@ const LONGEST = 10 * 60_000
 /** Failures since a pod of the job last succeeded. */
 export interface Failures {
   readonly count: number
-  /** When the last one was, in milliseconds. */
+  /** The time of the last failure in milliseconds. */
   readonly last: number
 }
 
 export const NO_FAILURES: Failures = { count: 0, last: 0 }
 
-/** The record with pods that have finished and are not counted yet. */
+/** Updates the record with the finished pods that are not counted yet. */
 export function failuresAfter(known: Failures, succeeded: readonly Pod[], failed: readonly Pod[]): Failures {
   if (succeeded.length === 0 && failed.length === 0) return known
   const times = failed.map(finishedAt)

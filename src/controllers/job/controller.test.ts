@@ -20,7 +20,7 @@ const find = async (cluster: LoopCluster, name: string): Promise<Job> =>
 const podsOf = async (cluster: LoopCluster, name: string): Promise<Pod[]> =>
   (await cluster.client.list<Pod>(resources.pods, { labelSelector: `batch.kubernetes.io/job-name=${name}` })).items
 
-/** The types of conditions in their order, once the last one is there. */
+/** Waits for the last condition, and returns the condition types in order. */
 const ended = (cluster: LoopCluster, name: string, type: string): Promise<Job> =>
   cluster.until(`${name} to be ${type}`, async () => {
     const found = await find(cluster, name)

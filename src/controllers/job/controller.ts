@@ -57,7 +57,7 @@ class JobController implements Controller {
   readonly #pods: Informer<Pod>
   readonly #expectations: Expectations
   readonly #recorder: EventRecorder
-  /** Uids whose finalizer was taken off and that the cache shows with it, by job. */
+  /** By Job, the uids of pods whose finalizer was removed but is still in the cache. */
   readonly #released = new Map<string, Set<string>>()
   readonly #failures = new Map<string, Failures>()
 
@@ -218,7 +218,7 @@ class JobController implements Controller {
     if (moved.error !== undefined) throw moved.error
   }
 
-  /** Notes, frees and counts the pods that have finished, and ends the job when all are counted. */
+  /** Records finished pods, removes their finalizers and counts them. Finishes the Job when all pods are counted. */
   async #count(
     key: string,
     view: JobSummary,
@@ -331,12 +331,12 @@ class JobController implements Controller {
     return { made: done, ...(error === undefined ? {} : { error }) }
   }
 
-  /** Pods of a job that ends keep their finalizer until they are counted. */
+  /** Pods of a finishing Job keep their finalizer until they are counted. */
   #endAll(key: string, view: JobSummary): Promise<Moved> {
     return this.#deletePods(key, view, view.active, false)
   }
 
-  /** With `release`, the pods count for nothing. */
+  /** With `release`, the pods are not counted. */
   async #deletePods(key: string, view: JobSummary, pods: readonly Pod[], release: boolean): Promise<Moved> {
     const { namespace } = splitKey(key)
     let [gone, ready] = [0, 0]
@@ -394,7 +394,7 @@ class JobController implements Controller {
     try {
       await this.#context.client.patch(resources.pods, name!, { type: 'strategic', body }, { namespace: namespace! })
     } catch (error) {
-      // Gone, or replaced by another of the same name.
+      // The pod was deleted or replaced by another of the same name.
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict') && !isReason(error, 'Invalid')) throw error
     }
   }

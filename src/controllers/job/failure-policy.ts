@@ -1,4 +1,4 @@
-/** `podFailurePolicy`: what a failed pod means for its job. Pure. */
+/** Evaluates a Job's `podFailurePolicy` for a failed pod. Pure. */
 import type { ContainerStatus, Pod } from '../objects.ts'
 import type { FailureRule, Job } from './objects.ts'
 

@@ -54,12 +54,12 @@ export class Indexes {
     return interval !== undefined && interval.first <= index
   }
 
-  /** How many indexes there are. */
+  /** The number of indexes. */
   get size(): number {
     return this.#intervals.reduce((sum, { first, last }) => sum + last - first + 1, 0)
   }
 
-  /** How many indexes both have. */
+  /** The number of indexes that are in both sets. */
   overlap(other: Indexes): number {
     let count = 0
     for (let [i, j] = [0, 0]; i < this.#intervals.length && j < other.#intervals.length;) {
@@ -71,7 +71,7 @@ export class Indexes {
     return count
   }
 
-  /** The lowest indexes below `below` that are not in it, at most `count`. */
+  /** Returns up to `count` of the lowest indexes below `below` that are not in the set. */
   missing(count: number, below: number): number[] {
     const out: number[] = []
     let candidate = 0
@@ -92,7 +92,7 @@ export class Indexes {
   }
 }
 
-/** Sorted intervals without overlaps and neighbours. */
+/** Sorted intervals that neither overlap nor touch. */
 function joined(sorted: readonly Interval[]): Interval[] {
   const out: Interval[] = []
   for (const interval of sorted) {

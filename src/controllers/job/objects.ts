@@ -63,7 +63,7 @@ export function isSuspended(job: Job): boolean {
   return job.spec.suspend === true
 }
 
-/** Complete or Failed: nothing changes any more. */
+/** Whether the Job is Complete or Failed, which is final. */
 export function isFinished(job: Job): boolean {
   return finishedCondition(job) !== undefined
 }
@@ -84,12 +84,12 @@ export function replacesFailedOnly(job: Job): boolean {
   return job.spec.podReplacementPolicy === 'Failed'
 }
 
-/** Whether the job has still to count the pod. */
+/** Whether the Job has not counted the pod yet. */
 export function isTracked(pod: Pod): boolean {
   return pod.metadata.finalizers?.includes(TRACKING_FINALIZER) === true
 }
 
-/** Whether the job takes the pod for failed. */
+/** Whether the Job counts the pod as failed. */
 export function isFailed(pod: Pod, job: Job): boolean {
   if (pod.status?.phase === 'Failed') return true
   if (replacesFailedOnly(job)) return false

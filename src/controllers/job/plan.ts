@@ -14,7 +14,7 @@ export type Plan =
   | { readonly do: 'nothing' }
   | { readonly do: 'wait'; readonly milliseconds: number }
   | { readonly do: 'delete'; readonly pods: readonly Pod[] }
-  /** `indexes` for indexed jobs only, as many as `count`. */
+  /** `indexes` is set only for indexed Jobs, and has `count` entries. */
   | { readonly do: 'create'; readonly count: number; readonly indexes?: readonly number[] }
 
 const NOTHING: Plan = { do: 'nothing' }
@@ -42,7 +42,7 @@ export function planFor(view: JobSummary, now: number): Plan {
 
 function wantedPods({ job, active, succeeded }: JobSummary): number {
   const { completions, parallelism = 1 } = job.spec
-  // Without a number of completions, the first success ends the making of pods.
+  // Without `completions`, no pod is created after the first success.
   if (completions === undefined) return succeeded > 0 ? active.length : parallelism
   return Math.max(0, Math.min(completions - succeeded, parallelism))
 }
@@ -67,7 +67,7 @@ function surplusPods({ job, active }: JobSummary, least: number, now: number): P
   return surplus
 }
 
-/** The lowest indexes that nothing works on and that are neither done nor given up. */
+/** The lowest indexes that have no active pod and have neither succeeded nor failed. */
 function pendingIndexes(view: JobSummary, count: number): number[] {
   const { job, pods, active, succeededIndexes, failedIndexes } = view
   const busy = [...active]

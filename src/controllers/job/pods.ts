@@ -13,18 +13,18 @@ export function indexOf(pod: Pod): number | undefined {
   return text !== undefined && /^[0-9]{1,10}$/.test(text) ? Number(text) : undefined
 }
 
-/** The index, if the job has it. */
+/** The pod's index, if it is within the Job's completions. */
 export function validIndexOf(pod: Pod, job: Job): number | undefined {
   const index = indexOf(pod)
   return index !== undefined && index < (job.spec.completions ?? 0) ? index : undefined
 }
 
-/** Failures of the pod's index before it that count. */
+/** The number of earlier counted failures of the pod's index. */
 export function failureCount(pod: Pod): number {
   return count(pod, FAILURE_COUNT)
 }
 
-/** Failures of the pod's index before it, also those that the policy ignored. */
+/** The number of earlier failures of the pod's index, including those that the policy ignored. */
 export function absoluteFailureCount(pod: Pod): number {
   return failureCount(pod) + ignoredFailureCount(pod)
 }
@@ -40,7 +40,7 @@ function count(pod: Pod, name: string): number {
   return value < 2 ** 31 ? value : 0
 }
 
-/** When the pod ended, in milliseconds, by the best evidence that there is. */
+/** The best available estimate of when the pod finished, in milliseconds. */
 export function finishedAt(pod: Pod): number {
   const containers = lastFinish(pod)
   if (containers !== undefined) return containers

@@ -1,4 +1,4 @@
-/** `successPolicy`: when enough indexes have succeeded. Pure. */
+/** Evaluates a Job's `successPolicy` against its succeeded indexes. Pure. */
 import { Indexes } from './indexes.ts'
 import type { Job } from './objects.ts'
 

@@ -18,24 +18,24 @@ export interface JobSummary {
   readonly ready: number
   /** Pods that are being deleted and have not finished. */
   readonly terminating: number
-  /** Counted and not yet counted together. */
+  /** The sum of counted and uncounted pods. */
   readonly succeeded: number
   readonly failed: number
   readonly failures: Failures
-  /** Uids that the status has taken note of, whose finalizers are still there. */
+  /** Uids that are recorded in the status and still have their finalizers. */
   readonly uncounted: { readonly succeeded: ReadonlySet<string>; readonly failed: ReadonlySet<string> }
-  /** Uids whose finalizer this controller has taken off already, whatever the cache shows. */
+  /** Uids whose finalizer this controller has already removed, even if the cache still shows it. */
   readonly released: ReadonlySet<string>
-  /** Indexed jobs only: as the status has them, and with the pods that have finished since. */
+  /** Indexed Jobs only: the indexes in the status, and those including pods that have finished since. */
   readonly previous?: Indexes
   readonly succeededIndexes?: Indexes
   /** With `backoffLimitPerIndex` only. */
   readonly failedIndexes?: Indexes
-  /** The failed pod of an index that waits for its successor, which continues its count. */
+  /** The failed pod of an index that waits for its replacement, which continues its failure count. */
   readonly delayed: ReadonlyMap<number, Pod>
   /** Why the job ends: `SuccessCriteriaMet`, `FailureTarget` or, if the status has that already, `Failed`. */
   readonly finish?: Condition
-  /** Milliseconds until `activeDeadlineSeconds` is over. */
+  /** Milliseconds until `activeDeadlineSeconds` expires. */
   readonly deadlineIn?: number
 }
 
@@ -44,7 +44,7 @@ export function jobCondition(type: string, status: string, reason: string, messa
   return { type, status, lastProbeTime: time, lastTransitionTime: time, reason, message }
 }
 
-/** Whether the pod has finished and is in no count yet. */
+/** Whether the pod has finished and has not been counted yet. */
 export function isUncounted(pod: Pod, { job, released }: Pick<JobSummary, 'job' | 'released'>): boolean {
   if (!isTracked(pod) || released.has(pod.metadata.uid!)) return false
   return !isIndexed(job) || validIndexOf(pod, job) !== undefined

@@ -1,4 +1,4 @@
-/** The pods of a Job. */
+/** Builds the pods of a Job. */
 import { controllerReference } from '../meta.ts'
 import type { Container, Pod, PodSpec } from '../objects.ts'
 import { matchFailurePolicy } from './failure-policy.ts'
@@ -50,7 +50,7 @@ export function jobPod(job: Job, index: number | undefined, replaced: Pod | unde
   }
 }
 
-/** A name that is cut would be shared with other jobs' pods; the generated part tells them apart. */
+/** A truncated name could collide with other Jobs' pods, so a generated suffix distinguishes them. */
 function indexedPrefix(name: string, number: string): string {
   const suffix = `-${number}-`
   return `${name.slice(0, LONGEST_PREFIX - suffix.length)}${suffix}`

@@ -13,9 +13,9 @@ import { jobCondition, type JobSummary } from './summary.ts'
 const MOST_NOTED = 500
 
 export interface Tracking {
-  /** To be written before any finalizer comes off. */
+  /** The status to write before any finalizer is removed. */
   readonly status: JobStatus
-  /** Pods whose finalizer may come off then. */
+  /** Pods whose finalizer may be removed after that write. */
   readonly release: readonly Pod[]
   /** Uids of pods that have their finalizer. */
   readonly tracked: Set<string>
@@ -72,7 +72,7 @@ export function track(view: JobSummary, base: JobStatus, finish: Condition | und
   return { status, release, tracked, ...(ended === undefined || full ? {} : { finish: ended.final }) }
 }
 
-/** Notes of pods without a finalizer become counts. */
+/** Moves the recorded uids of pods without a finalizer into the counters. */
 export function settle(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
   const won = succeeded.filter((uid) => tracked.has(uid))
@@ -90,7 +90,7 @@ export function settle(status: JobStatus, tracked: ReadonlySet<string>): JobStat
   return next
 }
 
-/** The status with the last condition; undefined while something is left to count or pods are still ending. */
+/** The status with the terminal condition; undefined while pods are uncounted or still terminating. */
 export function finished(status: JobStatus, finish: Condition, terminating: number): JobStatus | undefined {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
   if (succeeded.length + failed.length > 0 || terminating > 0) return undefined

@@ -5,7 +5,7 @@ import { keyOf, parseTime, splitKey } from '../meta.ts'
 import { workloads } from '../resources.ts'
 import { finishedCondition, type Job } from './objects.ts'
 
-/** Milliseconds until the job may go; undefined when it stays. */
+/** Milliseconds until the Job may be deleted; undefined if it is kept. */
 export function timeUntilExpiry(job: Job, now: number): number | undefined {
   const { ttlSecondsAfterFinished } = job.spec
   if (ttlSecondsAfterFinished === undefined || job.metadata.deletionTimestamp !== undefined) return undefined
@@ -14,7 +14,7 @@ export function timeUntilExpiry(job: Job, now: number): number | undefined {
   return Math.max(0, parseTime(finish.lastTransitionTime) + ttlSecondsAfterFinished * 1000 - now)
 }
 
-/** Nothing waits while there are no such jobs. */
+/** A cluster without such Jobs has no queue entry. */
 export function ttlAfterFinishedController(context: ControllerContext): Controller {
   const { client } = context
   const jobs = client.informer<Job>(workloads.jobs)
@@ -32,7 +32,7 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
     async reconcile(key) {
       const { namespace, name } = splitKey(key)
       try {
-        // The cache may lag behind a longer time to live.
+        // The cache may not show yet that the TTL was extended.
         const job = await client.get<Job>(workloads.jobs, name, { namespace })
         const wait = timeUntilExpiry(job, context.now())
         if (wait === undefined) return

@@ -16,7 +16,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const RUNNER = 'migration-runner-controller'
 const MIGRATOR = 'storage-version-migrator-controller'
-/** Milliseconds that a resource may take to appear in discovery, and how often it is looked for. */
+/** Milliseconds that a resource may take to appear in discovery, and the polling interval. */
 const PATIENCE = 60_000
 const AGAIN = 2_000
 const PAGE = 500
@@ -118,7 +118,7 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
     await save(withStatus(migration, 'Failed', 'True', 'StorageVersionMigrationFailed', message, now()))
   }
 
-  /** The resource as discovery has it; undefined when there is none. */
+  /** Looks up the resource in discovery. Returns undefined if it is not served. */
   async function find({ spec }: Migration): Promise<Served | undefined> {
     const { group = '', resource = '' } = spec.resource ?? {}
     const read = async <T>(path: string): Promise<T | undefined> => {
@@ -200,7 +200,7 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
     await save(withStatus(running, 'Succeeded', 'True', reason, 'Migration completed', now()))
   }
 
-  /** @throws the error when it may pass */
+  /** @throws the error if it may be transient */
   async function stopped(migration: Migration, progress: Progress, error: unknown): Promise<void> {
     const why = error instanceof Error ? error.message : String(error)
     const passing = error instanceof StatusError && RETRIABLE.has(error.reason)

@@ -17,7 +17,7 @@ export function isTrue({ status }: Migration, type: ConditionType): boolean {
 export const isFinished = (migration: Migration): boolean =>
   isTrue(migration, 'Succeeded') || isTrue(migration, 'Failed')
 
-/** Objects that are still to be migrated, of how many. */
+/** The number of objects that remain to be migrated, and the total. */
 export interface Progress {
   readonly left: number
   readonly total: number
@@ -32,7 +32,7 @@ export function runningMessage(progress?: Progress, transient?: string): string 
   return transient === undefined ? text : `${text}; transient error: ${transient}`
 }
 
-/** The migration with a condition; `now` as objects hold times. */
+/** Returns the migration with a condition set. `now` is an RFC 3339 timestamp. */
 export function withStatus(
   migration: Migration,
   type: ConditionType,

@@ -31,7 +31,7 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
     },
   }
 
-  /** The Endpoints of this name, if there is anything to mirror. */
+  /** Returns the Endpoints of this name, if they should be mirrored. */
   function mirrored(namespace: string, name: string): Endpoints | undefined {
     const found = endpoints.get(namespace, name)
     const service = services.get(namespace, name)

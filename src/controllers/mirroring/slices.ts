@@ -5,7 +5,7 @@ import { MANAGED_BY, SERVICE_NAME } from '../endpoints/slices.ts'
 import { annotation, controllerReference, label, sameValue } from '../meta.ts'
 
 export const MANAGER = 'endpointslicemirroring-controller.k8s.io'
-/** Addresses of one subset that are mirrored at most. */
+/** Maximum number of mirrored addresses per subset. */
 const MOST = 1000
 const UNMIRRORED = new Set([
   'endpoints.kubernetes.io/last-change-trigger-time',
@@ -53,7 +53,7 @@ export function isMirrored(endpoints: Endpoints): boolean {
   return annotation(endpoints, 'control-plane.alpha.kubernetes.io/leader') === undefined
 }
 
-/** From the slices that there are to those that there should be; `endpoints` absent: to none. */
+/** Computes the changes from the existing slices to the desired ones. Without `endpoints`, all slices are deleted. */
 export function mirrorChanges(endpoints: Endpoints | undefined, existing: readonly MirrorSlice[]): MirrorChanges {
   const changes: MirrorChanges = { create: [], update: [], delete: [] }
   const left = new Set(existing)

@@ -66,7 +66,7 @@ class Deletion {
   readonly #pods: Informer<Pod>
   readonly #name: string
   readonly #findings: Findings = { discovery: undefined, failures: [], remaining: new Map(), finalizers: new Map() }
-  /** Milliseconds until the rest is expected to be gone. */
+  /** Milliseconds until the remaining objects are expected to be deleted. */
   #estimate = 0
 
   constructor(context: ControllerContext, pods: Informer<Pod>, name: string) {
@@ -113,7 +113,7 @@ class Deletion {
     await ignoreNotFound(this.#context.client.update(resources.namespaces, changed, { subresource: 'finalize' }))
   }
 
-  /** Whether nothing is left. */
+  /** Whether the namespace is empty. */
   async #deleteContents(namespace: Namespace): Promise<boolean> {
     const { resources: served, failures } = await this.#discover()
     if (failures.size > 0) {

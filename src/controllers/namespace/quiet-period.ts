@@ -15,14 +15,13 @@ interface Seen {
 }
 
 export class QuietPeriod {
-  /** Namespaces that are waited for, with the last change that was seen. */
+  /** The waiting namespaces, each with the last observed change. */
   readonly #seen = new Map<string, Seen>()
 
   /**
-   * Milliseconds to wait before the next look, 0 when the contents may go.
-   *
-   * @param deleted when the namespace was
-   * @param revision that of the cluster now
+   * Milliseconds until the next check, or 0 when the contents may be deleted.
+   * @param deleted the time at which the namespace was deleted
+   * @param revision the cluster's current revision
    */
   left(name: string, deleted: number, revision: string, now: number): number {
     const seen = this.#seen.get(name)

@@ -9,7 +9,7 @@ import type { Node, Pod } from '../objects.ts'
 import { isReady } from '../pods.ts'
 import { mayEvict, nodeLifecycleController } from './lifecycle.ts'
 
-/** The controller with a clock of its own: `pass` lets time go by, in which the nodes of `alive` renew their leases. */
+/** Runs the controller with a fake clock. `pass` advances it while the nodes in `alive` renew their Leases. */
 function watched(cluster: LoopCluster) {
   let now = Date.parse('2026-01-01T00:00:00Z')
   const { signal } = new AbortController()

@@ -20,7 +20,7 @@ const LEASES = 'kube-node-lease'
 const CHECK_KEY = 'look'
 /** Milliseconds between checks of the Leases, which kubelets renew at the same rate. */
 const INTERVAL = 10_000
-/** Milliseconds of silence until a node counts as lost. */
+/** Milliseconds without a heartbeat after which a node counts as unreachable. */
 const PATIENCE = 50_000
 /** The conditions that kubelets report. Network availability is reported by other components. */
 const KUBELET_CONDITIONS = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
@@ -35,7 +35,7 @@ interface Heard {
   readonly at: number
 }
 
-/** The only key is `look`: at all nodes. There is a timer only where there are kubelets. */
+/** There is one key, which checks all nodes. A cluster without kubelets has no timer. */
 export function nodeLifecycleController(context: ControllerContext): Controller {
   const { client } = context
   const nodes = client.informer<Node>(resources.nodes)
@@ -83,7 +83,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
     },
   }
 
-  /** Takes the node's lease in. @returns whether it has or had one */
+  /** Records the node's Lease. @returns whether the node has or had a Lease */
   function listen(node: Node): boolean {
     const name = node.metadata.name!
     const lease = leases?.get(LEASES, name) as (KubeObject & { spec?: { renewTime?: string } }) | undefined
@@ -159,7 +159,7 @@ function unknownConditions(node: Node, now: string): Condition[] {
   ]
 }
 
-/** The node's taints, with the one that drives pods away when it may. */
+/** The node's taints, including the NoExecute taint if eviction is allowed. */
 function withExpelling(node: Node, expels: boolean, now: number): Taint[] {
   const taints = node.spec?.taints ?? []
   const wanted = expels ? EXPELLING[readiness(node) ?? ''] : undefined

@@ -14,7 +14,7 @@ import { isSimulated } from '../simulation/annotations.ts'
 
 const NODES = 'nodes'
 
-/** The only key is `nodes`: they get their ranges one after the other. */
+/** The only key is `nodes`, so that CIDRs are allocated sequentially. */
 export function podCidrAllocator(context: ControllerContext): Controller {
   const { client } = context
   const nodes = client.informer<Node>(resources.nodes)
@@ -32,7 +32,7 @@ export function podCidrAllocator(context: ControllerContext): Controller {
       if (!nodes.list().some(wants)) return
       const all = await podRange(context)
       if (all === undefined) return
-      // The cache may not show yet what was given a moment ago.
+      // The cache may not show recent allocations yet.
       const { items } = await client.list<Node>(resources.nodes)
       const taken = new Set(items.flatMap(({ spec }) => spec?.podCIDRs ?? []))
       for (const node of items.filter(wants)) {
@@ -63,7 +63,7 @@ async function podRange({ client, log }: ControllerContext): Promise<string | un
   }
 }
 
-/** The range of pod addresses in the ConfigMap `kubeadm-config`. @throws Error when it is no YAML */
+/** Reads the pod subnet from the ConfigMap `kubeadm-config`. @throws Error when it is not valid YAML */
 export async function configuredPodCidr(map: KubeObject): Promise<string | undefined> {
   const { load } = await import('js-yaml')
   const { ClusterConfiguration = '' } = (map['data'] ?? {}) as Record<string, string>
@@ -84,7 +84,7 @@ export function findFreeCidr(all: string, taken: ReadonlySet<string>): string | 
   const count = 2 ** Math.min(16, bits - whole.bits)
   for (let index = 0; index < count; index++) {
     const at = Uint8Array.from(first)
-    // Both lengths end with a byte.
+    // Both prefix lengths end on a byte boundary.
     at[bits / 8 - 1]! |= index & 255
     at[bits / 8 - 2]! |= index >> 8
     const range = `${formatAddress(at)}/${bits}`

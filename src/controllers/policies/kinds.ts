@@ -43,7 +43,7 @@ export class Kinds {
     this.#definitions = (await this.#client.list<Definition>(DEFINITIONS)).items
   }
 
-  /** A resource without a group may be one of any group, as upstream's mapper has it. */
+  /** As in upstream's REST mapper, a resource without a group matches any group. */
   ofResource({ group, version, resource }: ResourceVersion): readonly KnownKind[] {
     const name = resource.toLowerCase()
     const builtin = typeTable.resources.filter(

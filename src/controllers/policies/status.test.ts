@@ -1,4 +1,4 @@
-/** Against what a real kube-controller-manager wrote into the status of the same policies. */
+/** Compares the results with the status that a real kube-controller-manager wrote for the same policies. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

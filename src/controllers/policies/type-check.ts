@@ -42,7 +42,7 @@ export interface ResourceVersion {
   readonly resource: string
 }
 
-/** Kinds that one rule may bring. */
+/** Maximum number of kinds per rule. */
 const MOST_KINDS = 10
 
 /** The resources that a policy's rules name, sorted. Wildcards and subresources are omitted. */
@@ -67,7 +67,7 @@ export function kindsToCheck(
     let count = 0
     for (const kind of resources.flatMap((resource) => kindsOf(resource))) {
       found.set(`${kind.group}\0${kind.version}\0${kind.kind}`, kind)
-      // As upstream: a rule with too many ends the search.
+      // As upstream, a rule with too many kinds ends the search.
       if (++count === MOST_KINDS) return sorted(found)
     }
   }
@@ -77,7 +77,7 @@ export function kindsToCheck(
 const sorted = (found: ReadonlyMap<string, KnownKind>): readonly KnownKind[] =>
   [...found].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, kind]) => kind)
 
-/** The warnings of a policy, in steps. `params`: the type of its parameters where it is known. */
+/** Computes the warnings of a policy, in steps. `params` is the type of its parameters, if known. */
 export function* checkTypes(
   spec: CheckedSpec,
   kinds: readonly KnownKind[],

@@ -1,4 +1,4 @@
-/** Keeps classes of volume attributes that a claim or a volume names: `kubernetes.io/vac-protection`. */
+/** Protects VolumeAttributesClasses that a claim or a volume references: `kubernetes.io/vac-protection`. */
 import type { InformerEvent } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'

@@ -1,4 +1,4 @@
-/** Keeps claims that pods use: `kubernetes.io/pvc-protection`. */
+/** Protects claims that pods use: `kubernetes.io/pvc-protection`. */
 import { resources } from '../../client/resources.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { Protection } from './finalizer.ts'

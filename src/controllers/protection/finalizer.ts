@@ -1,4 +1,4 @@
-/** Puts a finalizer on objects and takes it off again. */
+/** Adds and removes a protection finalizer. */
 import type { Client, Resource } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -15,12 +15,12 @@ export class Protection {
     this.#finalizer = finalizer
   }
 
-  /** An object that is to go, or one from before the time of the finalizer. */
+  /** Whether the object is terminating, or predates the finalizer. */
   needsWork(object: KubeObject): boolean {
     return object.metadata.deletionTimestamp !== undefined || !this.#has(object)
   }
 
-  /** Keeps the object, or lets it go when it is to go and nothing uses it. */
+  /** Adds the finalizer, or removes it when the object is terminating and unused. */
   async settle(object: KubeObject, isUsed: () => boolean): Promise<void> {
     const { deletionTimestamp, finalizers = [] } = object.metadata
     if (deletionTimestamp === undefined) {

@@ -1,4 +1,4 @@
-/** Which claims a pod uses, and for how long. */
+/** Determines which claims a pod uses, and for how long. */
 import type { KubeObject } from '../../machinery/object.ts'
 
 export interface Pod extends KubeObject {
@@ -15,7 +15,7 @@ export interface Pod extends KubeObject {
 
 export type Claim = KubeObject
 
-/** Names of the claims of a pod, those of its ephemeral volumes among them. */
+/** The names of a pod's claims, including those of its ephemeral volumes. */
 export function claimsOf({ metadata, spec }: Pod): readonly string[] {
   return (spec?.volumes ?? []).flatMap(({ name = '', persistentVolumeClaim, ephemeral }) => {
     if (ephemeral !== undefined) return [`${metadata.name}-${name}`]

@@ -1,4 +1,4 @@
-/** Keeps volumes that a claim is bound to: `kubernetes.io/pv-protection`. */
+/** Protects volumes that are bound to a claim: `kubernetes.io/pv-protection`. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { resources } from '../../client/resources.ts'

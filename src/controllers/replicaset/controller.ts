@@ -40,7 +40,7 @@ export interface ReplicaKind {
   readonly resource: Resource
   /** The apiVersion in owner references. */
   readonly apiVersion: string
-  /** What the kind's selector selects. */
+  /** Returns the object's pod selector. */
   selectorOf(set: ReplicaSet): LabelSelector
   /** Whether the status counts pods that are being deleted. */
   readonly countsTerminating: boolean
@@ -229,7 +229,7 @@ class ReplicaController implements Controller {
     return { client: this.#context.client, recorder: this.#recorder, expectations: this.#expectations, owner, key }
   }
 
-  /** Pods of all sets with the same controller: a rollout's old and new ones share nodes. */
+  /** Count the pods of all ReplicaSets with the same controller, because a rollout's old and new pods share nodes. */
   #relatedPods(set: ReplicaSet): Pod[] {
     const owner = controllerOf(set)
     const sets = owner === undefined ? [set] : this.#sets.byIndex(SETS_BY_CONTROLLER, owner.uid)

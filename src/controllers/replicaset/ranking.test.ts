@@ -8,7 +8,7 @@ const NOW = Date.parse('2026-01-02T00:00:00Z')
 interface Shape {
   readonly node?: string
   readonly phase?: string
-  /** Seconds that it has been ready. */
+  /** Seconds for which the pod has been ready. */
   readonly ready?: number
   readonly age?: number
   readonly cost?: string
@@ -34,7 +34,7 @@ function pod(name: string, { node = 'n', phase = 'Running', ready, age = 3600, c
   }
 }
 
-/** Each pair: the first goes before the second. */
+/** In each pair, the first pod is deleted before the second. */
 const pairs: readonly [why: string, first: Shape, second: Shape][] = [
   ['without a node', { node: '', phase: 'Running', ready: 100 }, { phase: 'Pending' }],
   ['pending', { phase: 'Pending', cost: '100' }, { ready: 100 }],

@@ -1,4 +1,4 @@
-/** Which pods of a ReplicaSet go first when it has too many. */
+/** Ranks the pods of a ReplicaSet for deletion when it scales down. */
 import { annotation, parseTime } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 import { isActive, isReady, maxRestarts, readySince } from '../pods.ts'
@@ -66,7 +66,7 @@ function magnitude(age: number): number {
   return age > 0 ? Math.trunc(Math.log2(age * 1e6)) : -1
 }
 
-/** An annotation that is no 32 bit integer counts as 0. */
+/** An annotation that is not a 32-bit integer counts as 0. */
 function deletionCost(pod: Pod): number {
   const text = annotation(pod, 'controller.kubernetes.io/pod-deletion-cost')
   if (text === undefined || !/^(0|-?[1-9][0-9]{0,9})$/.test(text)) return 0

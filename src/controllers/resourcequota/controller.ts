@@ -19,14 +19,14 @@ import type { Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { workloads } from '../resources.ts'
 
-/** Milliseconds after which a quota is worked out again, for what changes without a write. */
+/** Milliseconds between periodic recomputations, which catch usage that changes without a write. */
 const RESYNC = 5 * 60_000
 /**
- * Milliseconds after a status has been written in which new objects have it worked out again: they may have been
- * admitted before the quota was in force, or been charged to what has been overwritten.
+ * Milliseconds after a status write in which new objects trigger a recomputation. They may have been admitted before
+ * the quota took effect, or charged to a status that was overwritten.
  */
 const UNSETTLED = 10_000
-/** Milliseconds in which many new objects become one piece of work. */
+/** Milliseconds for which new objects are batched into one reconcile. */
 const GATHER = 50
 
 interface Quota extends KubeObject {
@@ -41,7 +41,7 @@ const SPECIAL: readonly Resource[] = [
   workloads.resourceclaims,
 ]
 
-/** Where there is no quota, nothing but quotas is listened to. */
+/** A cluster without quotas watches only ResourceQuotas. */
 export function resourceQuotaController(context: ControllerContext): Controller {
   const { client } = context
   const quotas = client.informer<Quota>(workloads.resourcequotas)
@@ -114,7 +114,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     return served.filter(({ group, resource, namespaced }) => namespaced && wanted.has(`${group}/${resource}`))
   }
 
-  /** From the first quota on that counts a resource, what its objects give back is noticed. */
+  /** Watches a resource for released usage, starting with the first quota that counts it. */
   function listen(resource: Resource, evaluator: Evaluator): Informer {
     const id = `${resource.group}/${resource.resource}`
     let informer = counted.get(id)
@@ -146,7 +146,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
   }
 }
 
-/** Whether a change of an object may change what it uses. */
+/** Whether an update may change the object's usage. */
 function matters(resource: Resource, old: KubeObject, object: KubeObject): boolean {
   if (resource === resources.pods) {
     const [before, now] = [old as Pod, object as Pod]

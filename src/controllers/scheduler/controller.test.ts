@@ -37,7 +37,7 @@ test('a high-priority pod preempts a low-priority one, which is notified and ter
   assert.equal(condition.message, 'default-scheduler: preempting to accommodate a higher priority pod')
   assert.equal(low.metadata.deletionGracePeriodSeconds, 30)
 
-  // It would fit where the victim was, but another waits for that.
+  // This pod would fit in the victim's place, but the preemptor is nominated for it.
   await cluster.create(resources.pods, pod('late', 1, '100'))
   await cluster.until('the high-priority pod', () => ready('high'))
   assert.ok(await ready('medium'))

@@ -1,4 +1,4 @@
-/** The scheduler: gives pods their nodes. */
+/** The scheduler: assigns pods to nodes. */
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -60,18 +60,18 @@ class Scheduler implements Controller {
   readonly #nodes: Informer<Node>
   readonly #namespaces: Informer
   readonly #budgets: Informer<Budget>
-  /** Undefined: they are the host's matter. */
+  /** Undefined if the host schedules volumes. */
   readonly #volumes: Volumes | undefined
   readonly #recorder: EventRecorder
   readonly #states = new Map<string, NodeState>()
   /** States of nodes that exist. */
   #present: NodeState[] = []
-  /** Node by pod, for pods on nodes, decided ones included. */
+  /** The node of each bound or assumed pod. */
   readonly #placed = new Map<string, NodeState>()
   readonly #line = new SchedulingQueue()
-  /** Decided, and not yet seen on their nodes. */
+  /** Assumed pods, whose binding has not been observed yet. */
   readonly #assumed = new Set<string>()
-  /** Decided, and waiting for their volumes there; by uid. */
+  /** Assumed pods that wait for their volumes, by uid. */
   readonly #awaiting = new Map<
     string,
     { readonly waiting: QueuedPod; readonly state: NodeState; readonly until: number }
@@ -120,7 +120,7 @@ class Scheduler implements Controller {
     this.#volumes?.onChange(() => this.#volumesChanged())
   }
 
-  /** Other pods are to be placed here when nodes have other resources that the host does not know. */
+  /** The set of pods scheduled here changes with the extended resources that the host does not know. */
   #share(before: ReadonlySet<string>): void {
     const now = new Set(this.#present.flatMap(({ node }) => ownResourcesOf(node!)))
     if (now.size === before.size && [...now].every((name) => before.has(name))) return
@@ -356,7 +356,7 @@ class Scheduler implements Controller {
     for (const other of overtaken) this.#track(this.#takeBackNomination(other.pod))
     for (const victim of victims) {
       const evicted = this.#evict(victim.pod, pod, node.name).catch((error: unknown) => {
-        // Let it be tried again.
+        // Retry the pod.
         going.delete(victim.uid)
         this.#somethingChanged()
         throw error

@@ -1,4 +1,4 @@
-/** Where a pod goes: filters, then scores. Pure. */
+/** Selects a node for a pod by filtering and then scoring. Pure. */
 import { isCordoned, preference, findUntoleratedTaint, selectsNode, tolerates } from './node-affinity.ts'
 import type { Node } from '../objects.ts'
 import type { NodeState } from './node-state.ts'
@@ -12,15 +12,15 @@ export type Choice =
 
 export interface SchedulingContext {
   readonly states: readonly NodeState[]
-  /** Whether any pod that runs has such rules. */
+  /** Whether any running pod has such rules. */
   readonly antiAffinity: boolean
   readonly preferences: boolean
   readonly namespaceLabels: NamespaceLabels
   /** The nominated node of the pod, which is preferred if the pod fits. */
   readonly nominated?: NodeState | undefined
-  /** Why the pod's volumes keep it from a node. @default it has none */
+  /** Returns why the pod's volumes are unavailable on a node. @default the pod has no volumes */
   readonly volumes?: ((node: Node) => string | undefined) | undefined
-  /** A number in [0, 1), for a choice among equals. */
+  /** A number in [0, 1), for breaking ties. */
   random(): number
 }
 
@@ -79,7 +79,7 @@ export function problemsOf(facts: PodInfo, state: NodeState, view: TopologyView)
   return problem === undefined ? [] : [problem]
 }
 
-/** Why a pod cannot go to a node whatever else runs there. */
+/** Returns why a pod cannot run on a node, regardless of the other pods there. */
 export function unsuitable(facts: PodInfo, state: NodeState): string | undefined {
   const { spec } = facts.pod
   const node = state.node!
@@ -104,7 +104,7 @@ function insufficient(facts: PodInfo, state: NodeState): string[] {
 
 const WEIGHTS = { taints: 3, nodeAffinity: 2, podAffinity: 2, spread: 2, owner: 2, resources: 1, balance: 1 } as const
 
-/** The node with the highest weighted sum of scores from 0 to 100; equals are drawn. */
+/** The node with the highest weighted sum of scores from 0 to 100. Ties are broken at random. */
 function best(facts: PodInfo, states: readonly NodeState[], view: TopologyView, around: SchedulingContext): NodeState {
   if (states.length === 1) return states[0]!
   const { spec } = facts.pod

@@ -1,4 +1,4 @@
-/** A node and what is on it, kept up to date pod by pod. */
+/** A node and its pods, updated incrementally. */
 import type { Node } from '../objects.ts'
 import { type Amounts, amountsOf } from './amounts.ts'
 import { ownResourcesOf } from './tenant-resources.ts'
@@ -8,16 +8,16 @@ const UNTOLD = ['pods', 'cpu', 'memory', 'ephemeral-storage']
 
 export class NodeState {
   readonly name: string
-  /** Absent: pods name this node, which is not (yet) there. */
+  /** Absent if pods name a node that does not exist yet. */
   node: Node | undefined
   allocatable: Amounts = new Map()
   readonly pods = new Map<string, PodInfo>()
   readonly requested = new Map<string, number>()
   scoredCpu = 0
   scoredMemory = 0
-  /** Pods that keep others away. */
+  /** Pods with required anti-affinity. */
   readonly withAntiAffinity = new Map<string, PodInfo>()
-  /** Pods that prefer company or solitude. */
+  /** Pods whose affinity or anti-affinity affects scoring. */
   readonly withPreferences = new Map<string, PodInfo>()
   readonly withHostPorts = new Map<string, PodInfo>()
   /** Pods that are nominated for this node. Lower-priority pods may not use their resources. */
@@ -33,7 +33,7 @@ export class NodeState {
   setNode(node: Node | undefined): void {
     this.node = node
     const allocatable = amountsOf(node?.status?.allocatable ?? node?.status?.capacity)
-    // On some hosts a virtual cluster knows only the names of nodes, and the host decides what fits.
+    // On some hosts a virtual cluster knows only the names of nodes, and the host decides whether a pod fits.
     if (node !== undefined && !allocatable.has('pods') && ownResourcesOf(node).length > 0)
       for (const name of UNTOLD) allocatable.set(name, Infinity)
     this.allocatable = allocatable

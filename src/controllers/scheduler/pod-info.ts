@@ -5,7 +5,7 @@ import { controllerOf } from '../meta.ts'
 import type { LabelSelectorObject, Pod, PodAffinityTerm, TopologySpreadConstraint } from '../objects.ts'
 import { type Amounts, requestsOf } from './amounts.ts'
 
-/** Requests that a pod without any is scored with, so that such pods spread too. */
+/** Default requests for scoring a pod that has none, so that such pods are spread too. */
 const LEAST_CPU = 100
 const LEAST_MEMORY = 200 * 1024 * 1024
 
@@ -13,7 +13,7 @@ const LEAST_MEMORY = 200 * 1024 * 1024
 export interface PodTerm {
   readonly selector: LabelSelector
   readonly namespaces: ReadonlySet<string>
-  /** Absent: only the names. */
+  /** If absent, only the listed namespaces match. */
   readonly namespaceSelector: LabelSelector | undefined
   readonly topologyKey: string
   readonly weight: number
@@ -103,7 +103,7 @@ function termOf(pod: Pod, term: PodAffinityTerm, weight: number): PodTerm {
   }
 }
 
-/** No selector selects nothing; keys to match take their values from the pod's own labels. */
+/** An absent selector selects nothing. matchLabelKeys take their values from the pod's own labels. */
 function selectorOf(
   pod: Pod,
   selector: LabelSelectorObject | undefined,
@@ -141,12 +141,12 @@ export function hostPortsOf(pod: Pod): HostPort[] {
   )
 }
 
-/** The same port and protocol on the same address, or one of them on all. */
+/** Ports conflict if number and protocol match, and their addresses are equal or one is the wildcard. */
 export function conflict(a: HostPort, b: HostPort): boolean {
   return a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === '0.0.0.0' || b.ip === '0.0.0.0')
 }
 
-/** Whether a term is about this pod. `labelsOf` gives a namespace's labels. */
+/** Whether a term matches this pod. `labelsOf` returns a namespace's labels. */
 export function termMatches(
   term: PodTerm,
   facts: PodInfo,

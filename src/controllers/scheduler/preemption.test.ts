@@ -11,7 +11,7 @@ import { type Guard, planPreemption, mayPreempt } from './preemption.ts'
 interface Shape {
   readonly priority?: number
   readonly cpu?: string
-  /** Minute of its start. */
+  /** The minute in which the pod started. */
   readonly since?: number
   readonly spec?: Partial<PodSpec>
   readonly labels?: Record<string, string>

@@ -20,7 +20,7 @@ export interface Guard {
   readonly selector: LabelSelector
   /** Pods that may still be disrupted. */
   readonly allowed: number
-  /** Whether the budget has counted the pod of that name already. */
+  /** Whether the budget has already counted the named pod. */
   disrupted(name: string): boolean
 }
 
@@ -32,18 +32,18 @@ export interface Nomination {
 
 export interface Preemption {
   readonly node: NodeState
-  /** The most important first. */
+  /** Ordered by importance, highest first. */
   readonly victims: readonly PodInfo[]
-  /** How many of them break a budget. */
+  /** The number of victims that violate a budget. */
   readonly violations: number
 }
 
-/** Nodes that are compared at most, beginning anywhere. */
+/** Maximum number of nodes that are compared, starting at a random one. */
 const CANDIDATES = 100
 /** Maximum pods examined for affinities in one decision. */
 const EFFORT = 1_000_000
 
-/** Whether a pod may push others out: not while those that it pushed out are still going. */
+/** Whether a pod may preempt others. It may not while its earlier victims are still terminating. */
 export function mayPreempt(facts: PodInfo, nomination: Nomination | undefined): boolean {
   if (facts.pod.spec.preemptionPolicy === 'Never') return false
   if (nomination === undefined || nomination.node.node === undefined) return true
@@ -62,9 +62,9 @@ function isGoing({ pod }: PodInfo): boolean {
 }
 
 /**
- * The node on which the least is lost: the fewest broken budgets, then the lowest priority of the most important
- * victim, the lowest sum of priorities, the fewest victims, the youngest ones. `undefined`: no node would do.
- *
+ * Selects the node with the cheapest preemption: the fewest budget violations, then the lowest priority of the most
+ * important victim, the lowest sum of priorities, the fewest victims, the youngest victims. Returns `undefined` if
+ * preemption helps on no node.
  * @param guards called only when some node has pods of lower priority
  */
 export function planPreemption(
@@ -132,7 +132,7 @@ function victimsOn(
   }
 }
 
-/** Pods whose going would break a budget, when they go in this order. */
+/** The pods whose eviction, in this order, would violate a budget. */
 function brokenBy(pods: readonly PodInfo[], guards: readonly Guard[]): ReadonlySet<PodInfo> {
   const out = new Set<PodInfo>()
   if (guards.length === 0) return out
@@ -151,7 +151,7 @@ function startOf({ pod }: PodInfo): number {
   return pod.status?.startTime === undefined ? Infinity : parseTime(pod.status.startTime)
 }
 
-/** Higher priority first, then what runs longer. */
+/** Orders by priority, highest first, and then by start time. */
 function byImportance(a: PodInfo, b: PodInfo): number {
   if (a.priority !== b.priority) return b.priority - a.priority
   const [first, second] = [startOf(a), startOf(b)]
@@ -168,6 +168,6 @@ function isBetter(a: Preemption, b: Preemption): boolean {
     victims.reduce((total, { priority }) => total + priority + PRIORITY_OFFSET, 0)
   if (sum(a) !== sum(b)) return sum(a) < sum(b)
   if (a.victims.length !== b.victims.length) return a.victims.length < b.victims.length
-  // Victims are sorted: the first has run the longest of those of the highest priority.
+  // Victims are sorted, so the first is the oldest of those with the highest priority.
   return startOf(a.victims[0]!) > startOf(b.victims[0]!)
 }

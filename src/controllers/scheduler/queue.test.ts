@@ -11,7 +11,7 @@ const pod = (uid: string, priority = 0, second = 0): Pod =>
 
 const order = (line: SchedulingQueue): string[] => line.inOrder().map((one) => one.pod.metadata.uid!)
 
-/** Takes a pod out of the line and finds no place for it. */
+/** Takes a pod from the queue and marks it unschedulable. */
 function tryInVain(line: SchedulingQueue, uid: string, now: number): void {
   const waiting = line.ready(uid)!
   line.leave(uid)

@@ -2,14 +2,14 @@
 import { parseTime } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 
-/** Milliseconds before a pod that did not fit is tried again, when something has changed. */
+/** Milliseconds of backoff before an unschedulable pod is retried after a cluster change. */
 const FIRST_RETRY = 100
 const LAST_RETRY = 10_000
 
 export interface QueuedPod {
   readonly pod: Pod
   attempts: number
-  /** Not before, in milliseconds of the steady clock. */
+  /** The earliest retry, in milliseconds of the monotonic clock. */
   notBefore: number
 }
 
@@ -23,7 +23,7 @@ export function failed(waiting: QueuedPod): number {
 export class SchedulingQueue {
   readonly #ready = new Map<string, QueuedPod>()
   readonly #unfit = new Map<string, QueuedPod>()
-  /** Whether those that did not fit may fit now. */
+  /** Whether a cluster change may have made unschedulable pods schedulable. */
   #changed = false
 
   /** Whether any pod waits for a cluster change. */
@@ -60,13 +60,13 @@ export class SchedulingQueue {
     this.#unfit.delete(uid)
   }
 
-  /** A pod that has left the line fits nowhere. */
+  /** Marks a dequeued pod as unschedulable. */
   park(waiting: QueuedPod, now: number): void {
     waiting.notBefore = now + failed(waiting)
     this.#unfit.set(waiting.pod.metadata.uid!, waiting)
   }
 
-  /** Something has changed for those that did not fit. */
+  /** Records a cluster change that may make pods schedulable. */
   change(): void {
     this.#changed = true
   }

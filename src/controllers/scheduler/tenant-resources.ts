@@ -5,8 +5,8 @@
 import type { KubeObject } from '../../machinery/object.ts'
 
 /**
- * Names with commas between them. On a Node: those that the tenant has declared there. On a pod: those that it got when it was
- * placed in its virtual cluster.
+ * A comma-separated list of resource names. On a Node, the resources that the tenant declared there. On a pod, those
+ * that it was assigned when the virtual cluster scheduled it.
  */
 export const OWN_RESOURCES = 'tenantry.dev/own-resources'
 

@@ -15,7 +15,7 @@ export function domainOf(state: NodeState, key: string): string | undefined {
 
 /** The constraints that existing pods place on one incoming pod. Computed once per pod and queried once per node. */
 export interface TopologyView {
-  /** The first rule that a node breaks. */
+  /** The first rule that a node violates. */
   problem(state: NodeState): string | undefined
   /** Higher is better; any range. */
   affinityScore(state: NodeState): number
@@ -69,7 +69,7 @@ export function topologyView(
       }
       for (const [i, term] of facts.affinity.entries()) {
         const domain = domainOf(state, term.topologyKey)
-        // The first of a group that wants to be together may go anywhere in a domain.
+        // The first pod of a group with affinity to itself may be placed in any domain.
         const fits = domain !== undefined && (first || wanted[i]!.counts.has(domain))
         if (!fits) return "node(s) didn't match pod affinity rules"
       }
@@ -114,7 +114,7 @@ function domainsWith(term: PodTerm, states: readonly NodeState[], labelsOf: Name
   return { counts, total }
 }
 
-/** Domains from which pods that are there keep the incoming one away. */
+/** Domains that the anti-affinity of existing pods forbids for the incoming pod. */
 function forbiddenDomains(facts: PodInfo, states: readonly NodeState[], labelsOf: NamespaceLabels) {
   const out: [key: string, domain: string][] = []
   for (const state of states) {
@@ -134,7 +134,7 @@ interface Pull {
   readonly weight: number
 }
 
-/** Preferences of the incoming pod about others, and of others about it; a required affinity pulls a little too. */
+/** The incoming pod's preferences, and those of existing pods about it. A required affinity adds a small weight too. */
 function pullsOf(
   facts: PodInfo,
   states: readonly NodeState[],

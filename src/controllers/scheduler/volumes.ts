@@ -18,11 +18,11 @@ import {
 
 const quoted = (text: string | undefined): string => JSON.stringify(text ?? '')
 
-/** Claims of one pod at one moment. Reasons are worded as upstream's. */
+/** The claims of one pod at one moment. Reasons use upstream's messages. */
 export interface PodVolumes {
-  /** Why the pod can go nowhere for now. */
+  /** Why the pod currently fits no node. */
   readonly refusal: string | undefined
-  /** Why it cannot go to a node. */
+  /** Why the pod does not fit a given node. */
   problem(node: Node): string | undefined
 }
 
@@ -50,7 +50,7 @@ export class Volumes {
     for (const informer of [this.#claims, this.#volumes, this.#classes]) informer.onEvent(handler)
   }
 
-  /** @param isPlaced whether another pod has a node. @returns undefined: the pod has no claims */
+  /** @param isPlaced whether another pod has a node @returns undefined if the pod has no claims */
   of(pod: Pod, isPlaced: (uid: string) => boolean): PodVolumes | undefined {
     const names = claimsOf(pod)
     if (names.length === 0) return undefined
@@ -119,7 +119,7 @@ export class Volumes {
     const taken = new Set<string>()
     for (const claim of claims) {
       const selected = annotation(claim, VOLUME_ANNOTATIONS.node)
-      // It is being provisioned for another node.
+      // The volume is being provisioned for another node.
       if (selected !== undefined && selected !== node.metadata.name) return undefined
       const volume = findVolume(claim, candidates(this.#volumes, claim), { node, taken })
       if (volume === undefined && !this.#canBeProvisioned(claim, node)) return undefined

@@ -1,6 +1,6 @@
 /** Addresses of simulated nodes and their pods. Pure. */
 
-/** Nodes with a large range; the others have a small one. The two kinds lie apart. */
+/** The number of nodes with a large pod CIDR. The others get a small one, from a separate range. */
 const LARGE = 512
 
 /** The address ranges for nodes and for pods. */
@@ -17,7 +17,7 @@ export function podCidr(index: number): string {
   return `${text(((10 << 24) | (192 << 16)) + (index - LARGE) * 256)}/24`
 }
 
-/** Gives addresses of one range to pods, each to one at a time. */
+/** Allocates the addresses of one range to pods. */
 export class AddressPool {
   readonly #first: number
   readonly #size: number
@@ -36,7 +36,7 @@ export class AddressPool {
     this.#size = 2 ** bits - 2
   }
 
-  /** The pod's address, the same as before if it has one; `undefined` when all are taken. */
+  /** Returns the pod's address, allocating one if needed; `undefined` if the range is exhausted. */
   take(uid: string): string | undefined {
     const known = this.#addresses.get(uid)
     if (known !== undefined) return text(this.#first + known)
@@ -50,7 +50,7 @@ export class AddressPool {
     return undefined
   }
 
-  /** Notes an address that a pod has already. One that is not of this range, or taken, is left alone. */
+  /** Records an address that a pod already has. An address that is outside the range or taken is ignored. */
   reserve(uid: string, address: string): void {
     const offset =
       address

@@ -24,7 +24,7 @@ export const RANGE = `${PREFIX}pod-range`
 export const BY = `${PREFIX}by`
 
 export interface Simulator {
-  /** The cluster that has the nodes, or `tenantry nodes`, which has joined it. */
+  /** The owner of simulated nodes: the cluster itself, or a `tenantry nodes` process that has joined it. */
   readonly by: 'cluster' | 'joined'
   /**
    * Whether its nodes publish their pod range in `podCIDR`. A kube-controller-manager that allocates node CIDRs exits
@@ -48,7 +48,7 @@ export function isSimulatedBy({ by, claimsRange }: Simulator, node: Node): boole
   return named === undefined ? claimsRange === (annotation(node, RANGE) === undefined) : named === by
 }
 
-/** The range that a simulated node takes the addresses of its pods from. */
+/** The CIDR from which a simulated node allocates pod IPs. */
 export function podRangeOf(node: Node): string | undefined {
   return annotation(node, RANGE) ?? node.spec?.podCIDR
 }

@@ -4,18 +4,18 @@ import { flagAnnotation, numberAnnotation } from './annotations.ts'
 
 export type Behaviour =
   | { readonly type: 'runs' }
-  /** Exits with a code after so many milliseconds. */
+  /** Exits with a code after this many milliseconds. */
   | { readonly type: 'exits'; readonly after: number; readonly code: number }
   | { readonly type: 'unpullable' }
 
-/** Tags that no registry has. */
+/** Image tags that are treated as nonexistent. */
 const MISSING_TAGS: ReadonlySet<string> = new Set(['404', 'invalid', 'non-existent', 'nonexistent', 'does-not-exist'])
 const SHELLS: ReadonlySet<string> = new Set(['sh', 'bash', 'ash', 'dash', '/bin/sh', '/bin/bash'])
 
 /**
- * `true`, `false`, `exit N`, `sleep N` and `echo …` do what they do, alone or as a shell's script of such steps;
- * everything else keeps running, but a busybox that is given nothing to do. Init containers that would keep running finish at once instead, because pods wait
- * for them. A sidecar is no such init container.
+ * `true`, `false`, `exit N`, `sleep N` and `echo …` behave like the real commands, alone or in a shell script. Any
+ * other command keeps running, except busybox without a command. An init container that would keep running finishes
+ * immediately instead, because its pod waits for it. Sidecars are exempt from that rule.
  */
 export function behaviourOf(pod: Pod, container: Container, init: boolean): Behaviour {
   if (flagAnnotation(pod, 'image-pull-error') === true || MISSING_TAGS.has(tagOf(container.image ?? ''))) {
@@ -35,12 +35,12 @@ export function behaviourOf(pod: Pod, container: Container, init: boolean): Beha
   return init && container.restartPolicy !== 'Always' ? { type: 'exits', after: 0, code: 0 } : { type: 'runs' }
 }
 
-/** An image whose program is a shell: without a script and without input it ends at once. */
+/** An image whose entrypoint is a shell, which exits immediately without a script or input. */
 function isIdleShell({ image = '', command = [], args = [], stdin }: Container): boolean {
   return command.length + args.length === 0 && stdin !== true && /(?:^|\/)busybox(?:[:@]|$)/.test(image)
 }
 
-/** The tag of an image reference, '' without one. A registry's port is no tag. */
+/** The tag of an image reference, or '' if it has none. A registry's port is not a tag. */
 export function tagOf(image: string): string {
   const name = image.split('@', 1)[0]!
   const colon = name.lastIndexOf(':')

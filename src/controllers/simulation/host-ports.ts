@@ -1,8 +1,6 @@
 /**
- * Ports of simulated nodes that pods hold, from their admission to their end.
- *
- * A simulated kubelet rejects what wants a port that another pod of the node holds, at most about once a second for a
- * pod that is made again and again.
+ * Tracks the host ports that pods hold on simulated nodes, from admission to termination. A simulated kubelet rejects a
+ * pod whose port is in use, at most about once a second for a pod that is recreated repeatedly.
  */
 import { conflict, type HostPort } from '../scheduler/pod-info.ts'
 
@@ -10,7 +8,7 @@ export class HostPorts {
   /** By node, then by uid of the pod; only nodes and pods with such ports. */
   readonly #held = new Map<string, Map<string, readonly HostPort[]>>()
 
-  /** `false`: another pod of the node holds one of the ports, and nothing is taken. */
+  /** Returns `false`, and reserves nothing, if another pod on the node holds one of the ports. */
   take(node: string, uid: string, ports: readonly HostPort[]): boolean {
     if (ports.length === 0) return true
     const pods = this.#held.get(node)

@@ -20,7 +20,7 @@ const REJECTION = 1000
 /** A pod and its ConfigMaps or Secrets are often created together, so a new pod waits this long before it reports an error. */
 const CONFIG_GRACE_MS = 1000
 
-/** Keys are pods. Runs those of the simulator's nodes. */
+/** Runs the pods on this simulator's nodes. Keys are pods. */
 export function simulatedKubelet(simulator: Simulator): ControllerFactory {
   return (context) => new SimulatedKubelet(context, simulator)
 }
@@ -132,7 +132,7 @@ class SimulatedKubelet implements Controller {
     if (next !== Infinity) this.#context.enqueue(key, Math.max(1, next - this.#context.now()))
   }
 
-  /** Whether the node takes the pod. */
+  /** Whether the node admits the pod. */
   async #admit(key: string, pod: Pod): Promise<boolean> {
     const { uid, creationTimestamp } = pod.metadata
     if (this.#started.has(uid!) || pod.status?.podIP !== undefined) return true
@@ -158,7 +158,7 @@ class SimulatedKubelet implements Controller {
       this.#started.set(uid, started)
     }
     const hostIP = this.#hostAddress(pod.spec.nodeName!)
-    // A pod on the node's network takes no address.
+    // A hostNetwork pod needs no pod IP.
     const podIP = pod.spec.hostNetwork === true ? hostIP : (pod.status?.podIP ?? pool.take(uid))
     return podIP === undefined ? undefined : { podIP, hostIP, started }
   }
@@ -185,7 +185,7 @@ class SimulatedKubelet implements Controller {
       const place = this.#placementOf(pod, pool)
       if (place !== undefined) await this.#write(pod, stopped(pod, place, now))
     }
-    // Already as good as deleted: only its finalizers keep it.
+    // The pod is already deleted, and only its finalizers keep it.
     if (pod.metadata.deletionGracePeriodSeconds === 0 && (pod.metadata.finalizers ?? []).length > 0) return
     try {
       const preconditions = { uid: uid! }

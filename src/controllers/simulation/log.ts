@@ -58,7 +58,7 @@ function runOf(pod: Pod, container: Container, status: ContainerStatus | undefin
     throw errors.badRequest(`previous terminated ${where} not found`)
   }
   if (status?.state?.running !== undefined || status?.state?.terminated !== undefined) return status.state
-  // One that waits to be restarted has the log of its last run.
+  // A container that waits for a restart has the log of its last run.
   if (status?.lastState?.terminated !== undefined) return status.lastState
   const reason = status?.state?.waiting?.reason ?? 'ContainerCreating'
   const failing = reason === 'ErrImagePull' || reason === 'ImagePullBackOff'

@@ -11,7 +11,7 @@ import { isSimulated, podRangeOf } from './annotations.ts'
 /** Whether a simulated node could have the address. This cheap check avoids a node lookup for most addresses. */
 export const mayBeSimulated = (address: string): boolean => SPACES.some((space) => isInRange(address, space))
 
-/** Whether it is the address of this node, or of a pod that is or was on it. */
+/** Whether the address belongs to this node, or to a pod that is or was on it. */
 export function isSimulatedAt(object: KubeObject, address: string): boolean {
   if (!isSimulated(object)) return false
   const { status } = object as Node

@@ -1,4 +1,4 @@
-/** Simulated nodes: Node objects that look alive, with leases. Their pods are the simulated kubelet's. */
+/** Simulated nodes: Node objects with heartbeats and Leases. The simulated kubelet runs their pods. */
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -13,21 +13,21 @@ import { BY, isSimulated, isSimulatedBy, NODE, RANGE, type Simulator } from './a
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface SimulatedNodesOptions {
-  /** How many. The same simulator's nodes beyond this number are removed. */
+  /** The number of nodes. This simulator's nodes beyond that number are removed. */
   readonly count: number
-  /** Names that are left out, because others have nodes of these names. @default none */
+  /** Names to skip, because other nodes have them. @default none */
   readonly taken?: ReadonlySet<string>
-  /** Names are this and a number from 1. @default 'node-' */
+  /** The name prefix, followed by a number from 1. @default 'node-' */
   readonly prefix?: string
   /** The capacity of each node. @default 256 CPUs, 2 TiB of memory, 8000 pods */
   readonly capacity?: StringMap
   /** More labels for every node. @default none */
   readonly labels?: StringMap
-  /** Zones, given to the nodes in turn. @default none */
+  /** Zones, assigned to the nodes round-robin. @default none */
   readonly zones?: readonly string[]
   /** Seconds between two renewals of the leases; all are renewed together. @default 15 */
   readonly leaseInterval?: number
-  /** Version of the kubelet that nodes show. @default 'v1.37.1' */
+  /** The kubelet version that nodes report. @default 'v1.37.1' */
   readonly version?: string
 }
 
@@ -145,7 +145,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
   }
 }
 
-/** With the place in the row, which their addresses follow from. */
+/** Maps each node name to its index, from which its addresses are derived. */
 function namesOf({ count, prefix = 'node-', taken }: SimulatedNodesOptions): ReadonlyMap<string, number> {
   const names = new Map<string, number>()
   for (let index = 0; names.size < count; index++) {

@@ -1,4 +1,4 @@
-/** The status of a simulated pod at a moment. Pure. */
+/** Computes the status of a simulated pod at a point in time. Pure. */
 import { findCondition } from '../conditions.ts'
 import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../objects.ts'
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
@@ -10,7 +10,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 export interface Placement {
   readonly podIP: string
   readonly hostIP: string
-  /** When the node began with the pod: milliseconds since the epoch. */
+  /** When the node started the pod, in milliseconds since the epoch. */
   readonly started: number
   /** Absent if the pod has never waited for a ConfigMap or Secret. */
   readonly config?: ConfigState | undefined
@@ -18,7 +18,7 @@ export interface Placement {
 
 export interface Simulated {
   readonly status: PodStatus
-  /** When it changes by itself; `Infinity`: never. */
+  /** The time of the next status change, or `Infinity` if there is none. */
   readonly next: number
 }
 
@@ -211,7 +211,7 @@ function duration(seconds: number): string {
   return minutes === 0 ? `${rest}s` : `${minutes}m${rest}s`
 }
 
-/** As the kubelet sums up its containers. */
+/** Derives the pod phase from its containers, as the kubelet does. */
 function phaseOf(main: readonly One[], restart: Restart, initialized: boolean): string {
   if (!initialized) return 'Pending'
   let [never, running, failed, stopped] = [0, 0, 0, 0]
@@ -280,7 +280,7 @@ function conditionsOf(pod: Pod, summary: Summary, now: number): Condition[] {
         status,
         lastProbeTime: null,
         lastTransitionTime: same ? old.lastTransitionTime! : timestamp(now),
-        // A finished pod was initialized, and says why it is not ready.
+        // A finished pod is Initialized, and its Ready condition gives the reason.
         ...(ok ? (type === 'Initialized' && phase === 'Succeeded' ? { reason: 'PodCompleted' } : {}) : reason),
       }
     }),
@@ -299,10 +299,10 @@ function afterDeadline(pod: Pod, place: Placement, now: number): Simulated {
   }
 }
 
-/** Milliseconds that running containers take to stop, counted from the second in which they were asked to. */
+/** Milliseconds that running containers take to stop, counted from the second of the deletion request. */
 const TERMINATION = 1300
 
-/** How many milliseconds stopping takes, given the grace period: containers that run take about as long as real ones. */
+/** Milliseconds that termination takes within the grace period. Running containers take about as long as real ones. */
 export function terminationTime(pod: Pod, grace: number): number {
   const annotated = numberAnnotation(pod, 'termination-seconds')
   if (annotated !== undefined) return Math.min(grace, annotated * 1000)
@@ -310,7 +310,7 @@ export function terminationTime(pod: Pod, grace: number): number {
   return running ? Math.min(grace, TERMINATION) : 0
 }
 
-/** The status of a pod whose host ports another pod of the node has: it never runs. */
+/** The status of a pod that is rejected because its host ports are in use. */
 export function rejected(pod: Pod, now: number): PodStatus {
   const { generation } = pod.metadata
   const why = "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports"
@@ -324,7 +324,7 @@ export function rejected(pod: Pod, now: number): PodStatus {
   }
 }
 
-/** The status after everything has been stopped from outside (137: killed). */
+/** The status after all containers were killed (exit code 137). */
 export function stopped(
   pod: Pod,
   place: Placement,

@@ -9,7 +9,7 @@ import type { Behaviour } from './behaviour.ts'
 /** Milliseconds before the first restart; doubled for each further one. */
 const FIRST_BACK_OFF = 10_000
 const LAST_BACK_OFF = 300_000
-/** A run of so many milliseconds starts the back-off over. */
+/** A run of this many milliseconds resets the back-off. */
 const STABLE = 600_000
 /** Milliseconds that a failing pull shows as an error before it shows as backing off. */
 const PULL = 1000
@@ -75,7 +75,7 @@ export function containerStateAt(
     startAt = end + pause
     restarts++
     if (backOff === LAST_BACK_OFF || after >= STABLE) {
-      // From here on all rounds are alike.
+      // From here on, every restart cycle has the same length.
       const round = after + (after >= STABLE ? FIRST_BACK_OFF : LAST_BACK_OFF)
       const rounds = Math.floor((now - startAt) / round)
       if (rounds > 0) {

@@ -18,7 +18,7 @@ function policyOf(set: StatefulSet): Policy {
 const names = (reference: OwnerReference, kind: string, apiVersion: string, name: string): boolean =>
   reference.kind === kind && reference.apiVersion === apiVersion && reference.name === name
 
-/** Owned by a pod or set of the same name that is no more: the claim is about to go. */
+/** Whether the claim is owned by a deleted pod or StatefulSet of the same name, and will therefore be deleted. */
 export function isStale(claim: Claim, set: StatefulSet, pod: Pod): boolean {
   return owners(claim).some(
     (reference) =>
@@ -27,13 +27,13 @@ export function isStale(claim: Claim, set: StatefulSet, pod: Pod): boolean {
   )
 }
 
-/** Whether a new pod has to wait until the claim of the one before is gone. */
+/** Whether a new pod must wait until its predecessor's claim is deleted. */
 export function mustWaitFor(claim: Claim, set: StatefulSet, pod: Pod): boolean {
   const stale = owners(claim).some((reference) => ofPod(reference, pod) && reference.uid !== pod.metadata.uid)
   return policyOf(set).whenScaled && stale
 }
 
-/** The owners that the claim should have; undefined when it has them or they are not to be touched. */
+/** The desired owners of the claim; undefined if they are up to date or must not be changed. */
 export function claimOwners(claim: Claim, set: StatefulSet, pod: Pod): OwnerReference[] | undefined {
   if (isStale(claim, set, pod)) return undefined
   const policy = policyOf(set)

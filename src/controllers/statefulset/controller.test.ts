@@ -30,7 +30,7 @@ const claims = async (cluster: LoopCluster): Promise<string[]> =>
     ({ metadata }) => metadata.name!,
   )
 
-/** As `kubectl rollout status` sees it. */
+/** Uses the same criteria as `kubectl rollout status`. */
 const rolledOut = (cluster: LoopCluster, name: string): Promise<StatefulSet> =>
   cluster.until(`${name} rolled out`, async () => {
     const found = await find(cluster, name)

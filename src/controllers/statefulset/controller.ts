@@ -1,4 +1,4 @@
-/** The StatefulSet controller: pods with names, order and storage of their own. */
+/** The StatefulSet controller: manages pods with stable names, ordering and per-pod storage. */
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -96,7 +96,7 @@ class StatefulSetController implements Controller {
       failure = error
     }
     const now = this.#context.now()
-    // A revision that got another number is the newest now; its place in the list does not matter.
+    // A renumbered revision is now the newest, regardless of its position in the list.
     await this.#write(set, completed(set, statusOf(set, pass.pods(), names, now)))
     if (failure !== undefined) throw failure
     const inUse = new Set([names.current, names.update, ...pods.map(revisionOf)])
@@ -143,7 +143,7 @@ function versionOf(revision: Revision): Version {
   return { name: revision.metadata.name!, template: templateOf(revision) }
 }
 
-/** One step of a set towards what it should be. */
+/** One reconcile of one StatefulSet. */
 class ReconcilePass {
   readonly #context: ControllerContext
   readonly #recorder: EventRecorder
@@ -166,7 +166,7 @@ class ReconcilePass {
     this.#layout = layoutOf(set, pods, current, update)
   }
 
-  /** All pods that there are now. */
+  /** The current pods. */
   pods(): Pod[] {
     return [...this.#layout.replicas, ...this.#layout.condemned]
   }
@@ -193,7 +193,7 @@ class ReconcilePass {
     return false
   }
 
-  /** Brings one replica a step on; whether the ones after it have to wait. */
+  /** Advances one replica by a step. Returns whether the following replicas must wait. */
   async #replica(pod: Pod, index: number, ordered: boolean, now: number): Promise<boolean> {
     if (isTerminal(pod)) {
       if (!isTerminating(pod)) await this.#delete(pod)
@@ -250,7 +250,7 @@ class ReconcilePass {
     this.#recordEvent('Delete', name!)
   }
 
-  /** An adopted pod may lack the labels of its place. */
+  /** An adopted pod may lack its identity labels. */
   async #identify(pod: Pod): Promise<void> {
     const { name, namespace, uid } = pod.metadata
     if (label(pod, POD_NAME) === name) return

@@ -13,7 +13,7 @@ interface SpecWithVolumes extends PodSpec {
   volumes?: { name: string; persistentVolumeClaim?: { claimName: string } }[]
 }
 
-/** The number in the pod's name, if the rest is the set's; undefined for other names. */
+/** The ordinal in the pod's name; undefined if the name does not belong to the StatefulSet. */
 export function ordinalOf(pod: Pod, set: StatefulSet): number | undefined {
   const prefix = `${set.metadata.name!}-`
   const name = pod.metadata.name!
@@ -63,7 +63,7 @@ export interface Version {
 export interface Layout {
   /** By ordinal from the start. Missing pods are placeholders without a phase. */
   readonly replicas: Pod[]
-  /** Beyond the wanted ordinals, highest first. */
+  /** Pods outside the desired ordinals, highest first. */
   readonly condemned: Pod[]
 }
 

@@ -1,4 +1,4 @@
-/** The status of a StatefulSet, and which pods a roll-out takes next. Pure. */
+/** Computes the status of a StatefulSet and the pods that a rollout replaces next. Pure. */
 import { scaledValue } from '../deployment/replica-math.ts'
 import type { Pod } from '../objects.ts'
 import { isAvailable, isReady } from '../pods.ts'
@@ -38,7 +38,7 @@ export function statusOf(set: StatefulSet, pods: readonly Pod[], revisions: Revi
   }
 }
 
-/** As the API has it: a roll-out that is complete makes the new revision the current one; zeros are left out. */
+/** Builds the API status: a completed rollout makes the update revision current, and zeros are omitted. */
 export function completed(set: StatefulSet, status: StatefulSetStatus): StatefulSetStatus {
   const wanted = replicasOf(set)
   const done = status.updatedReplicas === wanted && status.readyReplicas === wanted && status.replicas === wanted
@@ -53,7 +53,7 @@ export function completed(set: StatefulSet, status: StatefulSetStatus): Stateful
   return next
 }
 
-/** Pods of the old revision that may go now, so that not more than `maxUnavailable` are missing. Highest first. */
+/** The pods of the old revision that may be deleted now without exceeding `maxUnavailable`, highest ordinal first. */
 export function outdated(set: StatefulSet, replicas: readonly Pod[], update: string, now: number): Pod[] {
   const { type = 'RollingUpdate', rollingUpdate } = set.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return []

@@ -8,7 +8,7 @@ import type { Controller, ControllerContext } from '../contract.ts'
 const NAMESPACE = 'kube-system'
 const TYPE = 'bootstrap.kubernetes.io/token'
 
-/** Nothing waits while there are none. Keys are names of Secrets. */
+/** Keys are Secret names. A cluster without bootstrap tokens has no queue entry. */
 export function bootstrapTokenCleaner(context: ControllerContext): Controller {
   const { client } = context
   const secrets = client.informer(resources.secrets)

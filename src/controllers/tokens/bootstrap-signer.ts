@@ -51,7 +51,7 @@ export function bootstrapSigner(context: ControllerContext): Controller {
   }
 }
 
-/** The data with the signatures of now. */
+/** Returns the data with up-to-date signatures. */
 function signed(data: Data, content: string, secrets: readonly KubeObject[], now: number): Data {
   const wanted = Object.fromEntries(Object.entries(data).filter(([key]) => !key.startsWith(SIGNATURE)))
   for (const secret of secrets) {
@@ -61,7 +61,7 @@ function signed(data: Data, content: string, secrets: readonly KubeObject[], now
   return wanted
 }
 
-/** Undefined: the Secret is no token that signs. */
+/** Returns undefined if the Secret is not a signing token. */
 function signingToken(secret: KubeObject, now: number): { readonly id: string; readonly secret: string } | undefined {
   if (secret['type'] !== TYPE) return undefined
   const value = (key: string): string => {
@@ -75,7 +75,7 @@ function signingToken(secret: KubeObject, now: number): { readonly id: string; r
   return { id, secret: text }
 }
 
-/** A JWS by HS256 without its content: RFC 7515, appendix F. */
+/** A detached JWS signed with HS256: RFC 7515, appendix F. */
 export function detachedSignature(content: string, id: string, secret: string): string {
   const encoded = (text: string): string => Buffer.from(text).toString('base64url')
   const head = encoded(JSON.stringify({ alg: 'HS256', kid: id }))

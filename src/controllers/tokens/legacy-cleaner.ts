@@ -16,13 +16,13 @@ const UID = 'kubernetes.io/service-account.uid'
 const DAY = 86_400_000
 
 export interface LegacyCleanerOptions {
-  /** Milliseconds without a use after which a token is marked, and marked after which it goes. @default a year */
+  /** Milliseconds without use after which a token is marked invalid, and again until it is deleted. @default a year */
   readonly period?: number
-  /** Milliseconds between two looks. @default a day */
+  /** Milliseconds between checks. @default a day */
   readonly interval?: number
 }
 
-/** Nothing waits while there are no such Secrets. There is one key. */
+/** There is one key. A cluster without such Secrets has no queue entry. */
 export function legacyTokenCleaner({
   period = 365 * DAY,
   interval = DAY,

@@ -136,7 +136,7 @@ describe('tokens', () => {
     const since = async () =>
       (await cluster.find(resources.configmaps, 'kube-system', TRACKING))?.['data']?.since as string | undefined
     const today = () => new Date().toISOString().slice(0, 10)
-    // A day may end meanwhile.
+    // The date may change during the test.
     const startDay = today()
     const isToday = async () => [startDay, today()].includes((await since()) ?? '')
     const where = { namespace: 'kube-system' }

@@ -10,7 +10,7 @@ export const TRACKING = 'kube-apiserver-legacy-service-account-token-tracking'
 /** Milliseconds between two creations. */
 const PAUSE = 30 * 60_000
 
-/** Whether it is a day such as `2026-01-31`. */
+/** Whether the string is a date such as `2026-01-31`. */
 export function isDay(text: unknown): text is string {
   if (typeof text !== 'string' || !/^\d{4}-\d\d-\d\d$/.test(text)) return false
   const at = Date.parse(text)

@@ -21,7 +21,7 @@ import {
   type Volume,
 } from './objects.ts'
 
-/** Index of claims that wait. */
+/** The index of unbound claims. */
 const WAITING = 'waiting'
 
 const quoted = (text: string | undefined): string => JSON.stringify(text ?? '')
@@ -39,7 +39,7 @@ export function ownVolumeBinder(context: ControllerContext): Controller {
   return new Binder(context, true)
 }
 
-/** Whether it shows something of the host. */
+/** Whether the object is mirrored from the host. */
 const isView = (object: KubeObject | undefined): boolean =>
   object !== undefined && annotation(object, VIEW_ANNOTATION) !== undefined
 
@@ -184,7 +184,7 @@ class Binder implements Controller {
     await this.#writeClaim(claim, 'Pending')
   }
 
-  /** A claim from before there was a default class gets it. */
+  /** A claim that predates the default class gets that class. */
   async #chooseClass(claim: Claim): Promise<boolean> {
     if (claim.spec.storageClassName !== undefined || classNameOf(claim) !== '') return false
     const storageClassName = findNewestDefault(this.#classes.list(), IS_DEFAULT_CLASS_ANNOTATION)
@@ -240,7 +240,7 @@ class Binder implements Controller {
     this.#recordEvent(claim, 'Normal', 'ExternalProvisioning', message)
   }
 
-  /** Both sides know each other; each write is left out where it has been done. */
+  /** Binds the claim and the volume to each other, skipping any write that is already done. */
   async #bind(volume: Volume, claim: Claim): Promise<void> {
     const { metadata } = claim
     if (volume.spec.claimRef?.uid !== metadata.uid) {
@@ -253,7 +253,7 @@ class Binder implements Controller {
         resourceVersion: metadata.resourceVersion!,
       }
       const annotations = isReservedFor(volume, claim) ? {} : { [VOLUME_ANNOTATIONS.chosen]: 'yes' }
-      // Over the state that was read: another claim may be faster.
+      // Send the resourceVersion, because another claim may bind the volume first.
       volume = await this.#context.client.update<Volume>(resources.persistentvolumes, {
         ...volume,
         metadata: { ...volume.metadata, annotations: { ...volume.metadata.annotations, ...annotations } },
@@ -279,7 +279,7 @@ class Binder implements Controller {
     const { volumeName = '' } = claim.spec
     if (volumeName === volume.metadata.name) return this.#writeVolume(volume, 'Bound')
     if (volumeName === '') return this.#reconcileClaim(keyOf(claim))
-    // The claim has got another one.
+    // The claim is bound to another volume.
     if (annotation(volume, VOLUME_ANNOTATIONS.maker) !== undefined && policy === 'Delete') return this.#release(volume)
     const { claimRef: _, ...spec } = volume.spec
     const { [VOLUME_ANNOTATIONS.chosen]: chosen, ...annotations } = volume.metadata.annotations ?? {}
@@ -335,7 +335,7 @@ class Binder implements Controller {
         : {
             phase,
             accessModes: volume.spec.accessModes,
-            // Later it grows with what its file system has.
+            // After that, the capacity follows file system resizes.
             ...(status.phase !== phase && { capacity: { storage: volume.spec.capacity?.['storage'] } }),
           }
     const isThere = Object.entries(wanted).every(([field, value]) =>

@@ -64,7 +64,7 @@ export function ephemeralVolumes(context: ControllerContext): Controller {
     try {
       await client.create(resources.persistentvolumeclaims, claim, { namespace })
     } catch (error) {
-      // This cache is behind.
+      // The cache is stale.
       if (isReason(error, 'AlreadyExists')) context.enqueue(keyOf(pod), 1000)
       else throw error
     }

@@ -19,7 +19,7 @@ export function indexByClaim(volumes: Informer<Volume>, pods: Informer<Pod>): vo
 export const ofClaim = <T extends Volume | Pod>(objects: Informer<T>, key: string): readonly T[] =>
   objects.byIndex(BY_CLAIM, key)
 
-/** Volumes that are meant for a claim, and free ones of its class. */
+/** The volumes that are pre-bound to a claim, and the available volumes of its class. */
 export const candidates = (volumes: Informer<Volume>, claim: Claim): readonly Volume[] => [
   ...ofClaim(volumes, keyOf(claim)),
   ...volumes.byIndex(FREE, `=${classNameOf(claim)}`),

@@ -5,7 +5,7 @@ import { amountOf } from '../scheduler/amounts.ts'
 import { matchesTerm } from '../scheduler/node-affinity.ts'
 import { classNameOf, type Claim, type Volume } from './objects.ts'
 
-/** Whether a volume is bound to a claim, or meant for it. */
+/** Whether a volume is bound or pre-bound to a claim. */
 export function isReservedFor({ spec: { claimRef } }: Volume, { metadata }: Claim): boolean {
   return (
     claimRef !== undefined &&
@@ -24,13 +24,13 @@ const attributesOf = ({ spec }: Volume | Claim): string => spec.volumeAttributes
 const hasModes = (volume: Volume, claim: Claim): boolean =>
   (claim.spec.accessModes ?? []).every((mode) => volume.spec.accessModes?.includes(mode) === true)
 
-/** Whether a volume can be reached from a node. */
+/** Whether a volume is accessible from a node. */
 export function isAccessibleFrom({ spec }: Volume, node: Node): boolean {
   const required = spec.nodeAffinity?.required
   return required === undefined || required.nodeSelectorTerms.some((term) => matchesTerm(term, node))
 }
 
-/** Why a claim cannot have the volume that it names, in upstream's words. */
+/** Returns upstream's message if a claim cannot bind the volume that it names. */
 export function findMismatch(volume: Volume, claim: Claim): string | undefined {
   if (volume.metadata.deletionTimestamp !== undefined)
     return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`
@@ -42,15 +42,15 @@ export function findMismatch(volume: Volume, claim: Claim): string | undefined {
 }
 
 export interface Choice {
-  /** The volume has to be reached from there. @default from anywhere */
+  /** The node from which the volume must be accessible. @default any node */
   readonly node?: Node
-  /** Only one that is meant for the claim. @default false */
+  /** Whether only a volume that is pre-bound to the claim matches. @default false */
   readonly meant?: boolean
-  /** Names of volumes that others get. */
+  /** Names of volumes that are assigned to other claims. */
   readonly taken?: ReadonlySet<string>
 }
 
-/** The volume that is meant for a claim, else the smallest one that is fit for it. */
+/** Returns the volume that is pre-bound to a claim, or else the smallest matching one. */
 export function findVolume(
   claim: Claim,
   volumes: Iterable<Volume>,

@@ -1,4 +1,4 @@
-/** Claims, volumes and their classes, as far as control loops read them. */
+/** The fields of claims, volumes and their classes that controllers read. */
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { LabelSelectorObject } from '../../machinery/selector/labels.ts'
 import { annotation } from '../meta.ts'
@@ -58,9 +58,9 @@ export interface StorageClass extends KubeObject {
   }[]
 }
 
-/** By which binders, schedulers and provisioners talk to each other. */
+/** The annotations through which binders, schedulers and provisioners coordinate. */
 export const VOLUME_ANNOTATIONS = {
-  /** A claim whose binding is complete: without its volume it is lost. */
+  /** Marks a claim whose binding is complete. Such a claim is Lost without its volume. */
   bound: 'pv.kubernetes.io/bind-completed',
   /** The binder chose the other side; it was not requested by name. */
   chosen: 'pv.kubernetes.io/bound-by-controller',
@@ -73,7 +73,7 @@ export const VOLUME_ANNOTATIONS = {
   formerProvisioner: 'volume.beta.kubernetes.io/storage-provisioner',
 } as const
 
-/** Annotations of the class that claims get which name none. */
+/** The annotations that mark the default StorageClass. */
 export const IS_DEFAULT_CLASS_ANNOTATION = [
   'storageclass.kubernetes.io/is-default-class',
   'storageclass.beta.kubernetes.io/is-default-class',

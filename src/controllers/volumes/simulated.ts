@@ -127,7 +127,7 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
         }),
       },
     }
-    // Where several simulate nodes, one of them is first.
+    // If several processes simulate nodes, another one may have created the class first.
     if ((await client.create(resources.persistentvolumes, volume).catch(ignore('AlreadyExists'))) === undefined) return
     recorder.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`)
   }

@@ -148,7 +148,7 @@ test('a volume that belongs to its pod', async () => {
     'thief',
     '1 node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
   )
-  // It would run, and keep what it uses, if it were faster than what deletes the claim.
+  // The pod would run and keep its claim in use if it started before the claim was deleted.
   await cluster.client.delete(resources.pods, 'thief', { namespace: 'default', gracePeriodSeconds: 0 })
   await cluster.client.delete(resources.pods, 'job', { namespace: 'default', gracePeriodSeconds: 0 })
   await see.volume(`pvc-${own.metadata.uid!}`, undefined)

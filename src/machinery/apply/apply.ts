@@ -1,4 +1,4 @@
-/** Server-side apply: merges what a manager wants into the live object, and records what it manages. */
+/** Server-side apply: merges a manager's configuration into the live object, and records the fields that it owns. */
 import { equalJson } from '../equality.ts'
 import type { KubeObject } from '../object.ts'
 import { errors } from '../status.ts'
@@ -18,7 +18,7 @@ import type { Typed } from './versions.ts'
 import { TypedError } from './walk.ts'
 
 export interface ApplyOptions extends Tracking {
-  /** Take what others manage. */
+  /** Whether to take ownership of fields that other managers own. */
   readonly force: boolean
 }
 
@@ -32,11 +32,11 @@ export interface ApplyResult {
 const BEFORE = 'before-first-apply'
 
 /**
- * Applies `config` to `live`. For a create, `live` is the empty object of the kind and `empty` the same. `config` is
- * checked against the schema; both are in the requested version.
- * @throws StatusError 409 with a cause for each field that another manager owns; 500, as upstream has it, when the
+ * Applies `config` to `live`. For a create, both `live` and `empty` are the empty object of the kind. `config` is
+ * checked against the schema, and both objects are in the requested version.
+ * @throws StatusError 409 with a cause for each field that another manager owns; 500, as upstream, when the
  * configuration does not fit the schema
- * @throws TypedError when the live object does not
+ * @throws TypedError when the live object does not fit the schema
  */
 export function applyConfig(
   live: Typed,

@@ -37,7 +37,7 @@ function build(type: TypeInfo): Schema {
 }
 
 function struct(type: TypeInfo): MapSchema {
-  // An object of which nothing is declared may hold anything.
+  // An object without declared fields may hold anything.
   if (type.fields.length === 0) return mapSchema(DEDUCED, type.atomic)
   const lookup = (name: string): FieldSchema | undefined => {
     const info = type.byName.get(name)
@@ -49,7 +49,7 @@ function struct(type: TypeInfo): MapSchema {
   return structSchema(lookup, { atomic: type.atomic })
 }
 
-/** A marker's default, or the zero value of what Go always writes. */
+/** The default from a marker, or the zero value of a field that Go always writes. */
 function defaultOf(info: FieldInfo): unknown {
   if (info.default !== undefined) return info.default
   if (info.container !== 'none' || info.pointer || info.omit !== 'never') return undefined

@@ -1,4 +1,4 @@
-/** Whether a value fits its schema, in upstream's words. */
+/** Checks that a value fits its schema, with upstream's messages. */
 import { elementText, indexElement } from './element.ts'
 import { goPlain, goSyntax, goTypeName, isMap } from './go-format.ts'
 import type { ListSchema, MapSchema, Scalar, Schema } from './schema.ts'
@@ -34,7 +34,7 @@ function visit(value: unknown, schema: Schema, path: string, out: TypedProblem[]
   }
 }
 
-/** A value as upstream's library prints the box it keeps it in. */
+/** Formats a value as upstream's library prints its internal wrapper. */
 function boxed(value: unknown): string {
   return `&{${goPlain(value)}}`
 }
@@ -60,7 +60,7 @@ function members(value: { readonly [key: string]: unknown }, map: MapSchema, pat
     const at = path + elementText(elementOf(map, key))
     if (schema !== undefined) visit(value[key], schema, at, out)
     else {
-      // Upstream's library gives up on an object at the first field that it does not know.
+      // Upstream's library stops checking an object at its first unknown field.
       out.push({ path: at, text: 'field not declared in schema' })
       return
     }

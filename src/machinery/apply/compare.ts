@@ -1,4 +1,4 @@
-/** How two values of one type differ, as sets of fields. */
+/** Computes the differences between two values of one type, as field sets. */
 import { equalJson } from '../equality.ts'
 import { fieldElement } from './element.ts'
 import type { PathElement } from './element.ts'
@@ -37,18 +37,18 @@ const ROOT: PathElement = fieldElement('')
 
 type Change = 'added' | 'modified' | 'removed'
 
-/** The nodes of one level while they are found. All of one element is found before anything of the next. */
+/** Collects the nodes of one level. All differences of one element are added before those of the next. */
 class Level {
   added: FieldNode[] | undefined = undefined
   modified: FieldNode[] | undefined = undefined
   removed: FieldNode[] | undefined = undefined
 
-  /** Adds a member, with what is below it. */
+  /** Adds a member with its descendants. */
   insert(change: Change, element: PathElement, children?: FieldSet): void {
     this[change] = withNode(this[change], { element, member: true, children })
   }
 
-  /** Puts what was found below an element into this level. */
+  /** Adds the differences below an element to this level. */
   attach(element: PathElement, { added, modified, removed }: Level): void {
     if (added !== undefined) this.added = withNode(this.added, above(element, added))
     if (modified !== undefined) this.modified = withNode(this.modified, above(element, modified))
@@ -83,7 +83,7 @@ function visit(level: Level, element: PathElement, old: unknown, now: unknown, s
   handle(level, element, old, now, schema, formOf(schema, now))
 }
 
-/** Whether two values settle on different forms; null settles on none. */
+/** Whether two values resolve to different forms of their schema. Null resolves to no form. */
 function differ(schema: Schema, old: unknown, now: unknown): boolean {
   if ((old === null) !== (now === null)) return true
   return formOf(schema, old) !== formOf(schema, now)
@@ -192,7 +192,7 @@ function group(values: readonly unknown[], list: ListSchema): Map<string, { elem
   return out
 }
 
-/** Compares lists whose items are in the same order without repeats, as they do mostly; false for others. */
+/** Fast path for lists whose items are unique and in the same order. Returns false for other lists. */
 function aligned(below: Level, a: readonly unknown[], b: readonly unknown[], list: ListSchema): boolean {
   if (a.length !== b.length || a.length > MAX_ALIGNED) return false
   const elements: PathElement[] = []

@@ -9,13 +9,13 @@ import type { Manager } from './managed.ts'
 
 /** The fields of one manager that an apply would change. */
 export interface Conflict {
-  /** Its id. */
+  /** The manager's ID. */
   readonly id: string
   readonly manager: Manager
   readonly fields: FieldSet
 }
 
-/** Thrown within an apply; the outside gets {@link conflictStatus}. */
+/** Thrown within an apply. Callers receive {@link conflictStatus}. */
 export class ApplyConflictError extends Error {
   readonly conflicts: readonly Conflict[]
 
@@ -29,7 +29,7 @@ export class ApplyConflictError extends Error {
 /** More fields than this are counted but not listed. */
 const MAX_LISTED = 1000
 
-/** 409 with a cause for each field, in the words that kubectl shows. */
+/** Builds the 409 error with a cause for each field, with the messages that kubectl shows. */
 export function conflictStatus(conflicts: readonly Conflict[]): StatusError {
   let count = 0
   const causes: StatusCause[] = []
@@ -50,7 +50,7 @@ export function conflictStatus(conflicts: readonly Conflict[]): StatusError {
   return errors.applyConflict(`Apply failed with ${message}`, causes)
 }
 
-/** Upstream never has a time here: ids have none. */
+/** Upstream never prints a time here, because manager IDs have none. */
 function managerText({ manager, operation, apiVersion, subresource }: Manager): string {
   const name = goQuote(manager) + (subresource === '' ? '' : ` with subresource ${goQuote(subresource)}`)
   return operation === 'Update' ? `${name} using ${apiVersion}` : name

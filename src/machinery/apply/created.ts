@@ -27,13 +27,13 @@ interface Known extends Own {
 
 type Managed = readonly ManagedFieldsEntry[] | undefined
 
-/** By schema, the one used last first. */
+/** Keyed by schema, most recently used first. */
 const known = new WeakMap<Schema, Known[]>()
 const MAX_KNOWN = 8
 const MAX_OWNERS = 128
 
 /**
- * metadata.managedFields of a creation; `empty` is the object of the kind that holds nothing.
+ * Computes metadata.managedFields for a create. `empty` is the empty object of the kind.
  * @throws TypedError when the object does not fit its schema
  */
 export function createdManagers(empty: Typed, now: Typed, tracking: Tracking): Managed {
@@ -53,7 +53,7 @@ export function createdManagers(empty: Typed, now: Typed, tracking: Tracking): M
   return remembered(own, now, tracking)
 }
 
-/** The uid of the one owner that an object has: objects of one template differ in it, and fields are named by it. */
+/** The uid of an object's only owner. Objects of one template differ in it, and it is part of field paths. */
 function soleOwner({ metadata }: KubeObject): string | undefined {
   const { ownerReferences: owners } = metadata
   return owners?.length === 1 ? owners[0]!.uid : undefined

@@ -7,7 +7,7 @@ import { parseJson } from '../codec/json.ts'
 export type Keys = readonly (readonly [name: string, value: unknown])[]
 
 interface Base {
-  /** How FieldsV1 names it: `f:spec`, `k:{"name":"x"}`, `v:"x"`, `i:0`. Equal strings are equal elements. */
+  /** The element's FieldsV1 key: `f:spec`, `k:{"name":"x"}`, `v:"x"`, `i:0`. Equal strings are equal elements. */
   readonly text: string
   /** See {@link keyText}. */
   key: string | undefined
@@ -36,7 +36,7 @@ export function fieldElement(name: string): FieldElement {
   return { kind: 'f', text: `f:${name}`, key: undefined, name }
 }
 
-/** Names of containers, types of conditions and the like come up again and again. Bounded: they are tenants' words. */
+/** Container names, condition types and similar keys recur often. The cache is bounded, because tenants choose them. */
 const interned = new Map<string, KeyElement>()
 const MAX_INTERNED = 4096
 const MAX_INTERNED_LENGTH = 64
@@ -70,7 +70,7 @@ export function indexElement(index: number): IndexElement {
   return { kind: 'i', text: `i:${index}`, key: undefined, index }
 }
 
-/** How a member of FieldsV1 starts in JSON: `"f:spec":`. Most elements are shared, and keep it. */
+/** The JSON prefix of a FieldsV1 member: `"f:spec":`. Most elements are shared, so it is cached on the element. */
 export function keyText(element: PathElement): string {
   return (element.key ??= `${JSON.stringify(element.text)}:`)
 }
@@ -179,7 +179,7 @@ function valueText(value: unknown): string {
   return JSON.stringify(value)
 }
 
-/** A path as messages have it: `.spec.containers[name="x"].image` */
+/** Formats a path for messages: `.spec.containers[name="x"].image` */
 export function pathText(path: readonly PathElement[]): string {
   return path.map(elementText).join('')
 }

@@ -1,9 +1,9 @@
-/** Filters over sets: the fields that a write through an endpoint cannot change are not tracked there. */
+/** Field set filters: fields that a write through an endpoint cannot change are not tracked for that endpoint. */
 import type { FieldSet } from './fieldset/fieldset.ts'
 
 export type FieldFilter = (set: FieldSet) => FieldSet
 
-/** Takes away these fields and everything below them. */
+/** Removes these fields and their descendants. */
 export function without(excluded: FieldSet): FieldFilter {
   return (set) => set.recursiveDifference(excluded)
 }

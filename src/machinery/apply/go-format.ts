@@ -8,7 +8,7 @@ export function compareText(a: string, b: string): number {
   for (let i = 0; i < length; i++) {
     const x = a.charCodeAt(i)
     const y = b.charCodeAt(i)
-    // Surrogates stand for code points above all others of 16 bits.
+    // Surrogates encode code points above all other 16-bit code points.
     if (x !== y) return rank(x) - rank(y)
   }
   return a.length - b.length
@@ -89,7 +89,7 @@ export function goTypeName(value: unknown): string {
   return /^-?\d+$/.test(JSON.stringify(value)) ? 'int64' : 'float64'
 }
 
-/** A boolean, or a number as `%v` of an int64 or float64 has it. */
+/** Formats a boolean, or a number like `%v` of an int64 or float64. */
 function numberOr(value: unknown): string {
   const text = JSON.stringify(value)
   if (typeof value !== 'number' || Number.isSafeInteger(value)) return text

@@ -10,10 +10,10 @@ import type { Typed } from './versions.ts'
 import { parseJson } from '../codec/json.ts'
 
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
-/** All annotations together may have so many bytes. */
+/** The maximum total size of an object's annotations in bytes. */
 const MAX_ANNOTATIONS = 256 * 1024
 
-/** The manager whose conflicts with its own former self are none. */
+/** The manager that may overwrite the fields of its own earlier client-side applies without a conflict. */
 export const KUBECTL = 'kubectl'
 
 function annotationOf(object: KubeObject): string {
@@ -39,7 +39,7 @@ export function lastAppliedFields(live: Typed): FieldSet | undefined {
   }
 }
 
-/** The object with its annotation, if it has one, brought up to date with what was applied. */
+/** Updates the object's last-applied annotation, if it has one, to the applied configuration. */
 export function withLastApplied(object: KubeObject, config: KubeObject): KubeObject {
   if (annotationOf(object) === '') return object
   const annotations = { ...object.metadata.annotations, [LAST_APPLIED]: lastAppliedText(config) }

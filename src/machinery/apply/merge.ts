@@ -46,8 +46,8 @@ function members(a: Members | undefined, b: Members | undefined, map: MapSchema)
 }
 
 /**
- * Items of both in one order: those of the applied list in its order, and those only in the live list where they
- * stood between their neighbours.
+ * Merges the order of both lists. Applied items follow the applied order, and live-only items keep their position
+ * relative to their neighbours.
  */
 function items(a: readonly unknown[], b: readonly unknown[], list: ListSchema): unknown[] {
   const bElements = b.map((_, i) => elementAt(list, b, i))
@@ -80,7 +80,7 @@ function items(a: readonly unknown[], b: readonly unknown[], list: ListSchema): 
         continue
       }
       if (applied.has(text) && next < shared.length && shared[next] !== text) {
-        // It is applied too, but at a later position.
+        // This item is also applied, but at a later position.
         i++
         continue
       }

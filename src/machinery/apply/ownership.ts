@@ -1,4 +1,4 @@
-/** How a change of an object moves fields between managers. */
+/** Computes how a change of an object moves fields between managers. */
 import { compare } from './compare.ts'
 import type { Difference } from './compare.ts'
 import type { Conflict } from './conflict.ts'
@@ -11,7 +11,7 @@ import type { Typed, Versions } from './versions.ts'
 /** Fields that an endpoint does not track, by API version. */
 export type Ignored = (apiVersion: string) => FieldFilter | undefined
 
-/** The difference of two objects in one version, without what is not tracked. */
+/** The difference between two objects in one version, excluding untracked fields. */
 export function tracked(old: Typed, now: Typed, ignored: Ignored): Difference {
   const difference = compare(old.object, now.object, now.schema)
   const filter = ignored(now.apiVersion)
@@ -20,12 +20,12 @@ export function tracked(old: Typed, now: Typed, ignored: Ignored): Difference {
   return { added: filter(added), modified: filter(modified), removed: filter(removed) }
 }
 
-/** Every manager's fields as the present schemas have them; managers of versions that are gone are left out. */
+/** Fits every manager's fields to the current schemas. Managers of removed versions are dropped. */
 export function reconciled(managers: Managers, live: Typed, versions: Versions): Managers {
   let out: Map<string, Manager> | undefined
   for (const [id, manager] of managers) {
     const typed = manager.apiVersion === live.apiVersion ? live : versions.convert(live, manager.apiVersion)
-    // Entries of versions that are gone are not kept.
+    // Entries of removed versions are dropped.
     const fields = typed === undefined ? undefined : reconcile(manager.fields, typed.schema)
     if (fields === manager.fields) continue
     out ??= new Map(managers)

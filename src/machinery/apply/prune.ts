@@ -11,8 +11,8 @@ import type { Typed, Versions } from './versions.ts'
 import { TypedError } from './walk.ts'
 
 /**
- * `merged` without the fields of `last` (what the applier managed before) that no manager of `managers` (the applier
- * with its new fields among them) manages.
+ * Removes from `merged` the fields of `last` (the applier's previous fields) that no manager in `managers` owns.
+ * `managers` includes the applier with its new fields.
  */
 export function prune(merged: Typed, managers: Managers, last: Manager | undefined, versions: Versions): Typed {
   if (last === undefined || last.fields.isEmpty) return merged
@@ -30,8 +30,8 @@ export function prune(merged: Typed, managers: Managers, last: Manager | undefin
 }
 
 /**
- * A version that does not know all fields of the object would lose them.
- * @throws StatusError 500, as upstream has it
+ * Converting to a version that lacks some of the object's fields would lose them.
+ * @throws StatusError 500, as upstream
  */
 function versionOf(typed: Typed, apiVersion: string, versions: Versions, what = ''): Typed | undefined {
   if (typed.apiVersion === apiVersion) return typed
@@ -54,13 +54,13 @@ function without(typed: Typed, fields: FieldSet): Typed {
 const owned = (which: string, apiVersion: string): string =>
   `failed add back owned items: failed to convert ${which} object at version ${apiVersion}: `
 
-/** Puts back what a manager manages. */
+/** Restores the fields that a manager owns. */
 function withOwned(start: Typed, removed: Typed, first: string, managers: Managers, versions: Versions): Typed {
   const byVersion = new Map<string, FieldSet>()
   for (const { apiVersion, fields } of managers.values()) {
     byVersion.set(apiVersion, fields.union(byVersion.get(apiVersion) ?? EMPTY))
   }
-  // The version that was pruned comes first: conversion may need what others manage in it.
+  // Start with the pruned version, because conversion may need the fields that other managers own in it.
   const order = [...byVersion.keys()].sort((a, b) => Number(b === first) - Number(a === first))
   let merged = start
   let pruned = removed

@@ -1,4 +1,4 @@
-/** Takes fields out of a value, or all but some. */
+/** Removes fields from a value, or extracts them. */
 import { setOwn } from '../codec/exact.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
 import { isMap } from './go-format.ts'
@@ -72,7 +72,7 @@ function extractMembers(value: Members, fields: FieldSet, map: MapSchema): Membe
     const node = fields.node(elementOf(map, key))
     if (node === undefined) continue
     const below = fieldSchema(map, key) ?? UNTYPED
-    // A member that names nothing below itself brings only what is a leaf.
+    // A member without descendants selects only leaf values.
     setOwn(out, key, extractFields(value[key], node.member ? fields : node.children!, below))
     left = true
   }

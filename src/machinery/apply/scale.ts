@@ -1,4 +1,4 @@
-/** The scale subresource shows one field of its parent under another name; so do its managers. */
+/** Converts managed fields between a Scale and its parent, which has the replicas field under another path. */
 import type { PathElement } from './element.ts'
 import { fieldElement } from './element.ts'
 import { fieldSetOf } from './fieldset/fieldset.ts'
@@ -8,7 +8,10 @@ import { managerId } from './managed.ts'
 const SCALE = 'autoscaling/v1'
 const SCALE_REPLICAS: readonly PathElement[] = ['spec', 'replicas'].map(fieldElement)
 
-/** Where a version of the parent has its replicas; undefined: the version has no scale, null: it does not exist. */
+/**
+ * The path of the replicas in a version of the parent; undefined if the version has no scale, null if it does not
+ * exist.
+ */
 export type ReplicasPaths = (apiVersion: string) => readonly string[] | null | undefined
 
 const elements = (path: readonly string[]): readonly PathElement[] => path.map(fieldElement)
@@ -25,7 +28,7 @@ export function scaleManagers(parent: Managers, paths: ReplicasPaths): Managers 
   return out
 }
 
-/** The parent's managers after a write of its Scale left `scale` as the Scale's. */
+/** Computes the parent's managers after a write to its Scale. `scale` holds the Scale's resulting managers. */
 export function parentManagers(parent: Managers, scale: Managers, apiVersion: string, paths: ReplicasPaths): Managers {
   const out = new Map<string, Manager>()
   const left = new Map(scale)
@@ -47,7 +50,7 @@ export function parentManagers(parent: Managers, scale: Managers, apiVersion: st
     if (!manager.fields.has(SCALE_REPLICAS) || path === undefined || path === null) continue
     const own = { ...manager, apiVersion, fields: fieldSetOf(path) }
     const known = out.get(managerId(own))
-    // Upstream keeps no time of updates here: a Scale's managers have other ids than its parent's.
+    // Upstream keeps no update time here, because a Scale's managers have different IDs than its parent's.
     const time = parent.get(id)?.time
     out.set(
       managerId(own),

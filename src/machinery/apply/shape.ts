@@ -16,7 +16,7 @@ import { hasForms, listOf, mapOf, member } from './walk.ts'
 
 /** The shape of a value that is compared with `old`, the zero value of its kind. */
 export type Shape =
-  /** Nothing below; `free` when its schema has nothing below for any value. */
+  /** A leaf. `free` means that its schema allows no descendants for any value. */
   | { readonly kind: 'leaf'; readonly free: boolean; readonly schema: Schema }
   /** As a leaf, compared with a value that it may equal. */
   | { readonly kind: 'exact'; readonly value: unknown }
@@ -31,7 +31,7 @@ export type Shape =
       readonly items: readonly Shape[]
     }
 
-/** Larger values are not worth remembering. */
+/** The shapes of larger values are not cached. */
 const MAX_PARTS = 2000
 
 /** The shape of a value; undefined if a shape would be ambiguous. */

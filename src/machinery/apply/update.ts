@@ -40,23 +40,23 @@ export interface Tracking {
   readonly versions: Versions
   /** The fields that a write through this endpoint cannot change. */
   readonly ignored: Ignored
-  /** The present time as metadata has it; undefined for writes whose time is not kept. */
+  /** The current timestamp; undefined for writes whose time is not recorded. */
   readonly now: string | undefined
 }
 
-/** How many updating managers an object keeps apart. */
+/** Maximum number of separate Update managers per object. */
 export const MAX_UPDATERS = 10
 const ANCIENT = 'ancient-changes'
 
-/** Whose a write is. */
+/** The manager that a write is attributed to. */
 export function nameOf(tracking: Tracking, operation: 'Apply' | 'Update', apiVersion: string): ManagerName {
   const { manager, subresource = '' } = tracking
   return { manager: manager === '' ? 'unknown' : manager, operation, apiVersion, subresource }
 }
 
 /**
- * The managers after a write that changed `old` to `now`. For a create, `old` is the empty object of the kind. The same
- * managers come back when the write changed nothing that is tracked.
+ * Computes the managers after a write that changed `old` to `now`. For a create, `old` is the empty object of the kind.
+ * Returns the same managers if no tracked field changed.
  * @throws TypedError when an object does not fit its schema
  */
 export function updateManagers(managers: Managers, old: Typed, now: Typed, tracking: Tracking): Managers {
@@ -94,7 +94,7 @@ function steady(managers: Managers, old: Typed, now: Typed, tracking: Tracking):
   return new Map(managers).set(id, { ...self, time: tracking.now })
 }
 
-/** Keeps the newest updating managers apart and puts the older ones of each version together. */
+/** Keeps the newest Update managers, and merges the older ones of each version into one. */
 function capped(managers: Map<string, Manager>): Managers {
   const updaters: [string, Manager][] = []
   for (const entry of managers) if (entry[1].operation === 'Update') updaters.push(entry)

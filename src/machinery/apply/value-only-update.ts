@@ -18,14 +18,13 @@ interface Place {
   readonly others: readonly FieldSet[]
 }
 
-/** Longer lists are not worth the comparison of their keys with each other. */
+/** Longer lists skip the fast path, because their keys would be compared pairwise. */
 const MAX_ITEMS = 16
 
 /**
- * Whether `now` has the same parts as `old`, and differs only in values that `mine` has and none of `others`: `same`
- * when nothing differs at all. Undefined when that is not so, or not clear.
- *
- * @param ignored names of members of metadata that are not tracked
+ * Checks that `now` has the same structure as `old`, and differs only in values that `mine` owns and `others` do not.
+ * Returns `same` if nothing differs, and undefined if the check fails or is inconclusive.
+ * @param ignored names of metadata members that are not tracked
  */
 export function detectValueOnlyUpdate(
   old: Members,
@@ -128,7 +127,7 @@ class Walk {
   }
 }
 
-/** Whether two items of a list have the same strings as keys. Others may have equal ones too. */
+/** Whether two list items have identical string keys. Items that fail this check may still have equal keys. */
 function hasSameKeys({ keys }: ListSchema, old: unknown, now: unknown): boolean {
   const a = mapOf(old)
   const b = mapOf(now)

@@ -2,14 +2,14 @@
 import type { KubeObject } from '../object.ts'
 import type { Schema } from './schema.ts'
 
-/** An object with the type it is walked by. */
+/** An object with its schema. */
 export interface Typed {
   readonly object: KubeObject
   readonly schema: Schema
   readonly apiVersion: string
 }
 
-/** How objects of one kind come into another version. */
+/** Converts objects of one kind between versions. */
 export interface Versions {
   /** Returns undefined if the version no longer exists, in which case its managed fields are dropped. */
   convert(typed: Typed, apiVersion: string): Typed | undefined

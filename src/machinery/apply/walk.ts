@@ -48,7 +48,7 @@ export function hasForms(schema: Schema): boolean {
   )
 }
 
-/** The path element of an item of a set or a map list; a text when it has none. */
+/** The path element of an item of a set or map list, or an error message if it has none. */
 export function itemElement(list: ListSchema, item: unknown): PathElement | string {
   if (list.keys.length === 0) {
     if (isScalar(item)) return valueElement(item)
@@ -77,7 +77,7 @@ export function elementAt(list: ListSchema, items: readonly unknown[], index: nu
   throw new TypedError([{ path: '', text: `element ${index}: ${element}` }])
 }
 
-/** An absent or empty list counts as a leaf, so that null, [] and absent stay apart. */
+/** An absent or empty list counts as a leaf, so that null, [] and absent remain distinct. */
 export function listOf(value: unknown): readonly unknown[] | undefined {
   return Array.isArray(value) && value.length > 0 ? value : undefined
 }

@@ -130,7 +130,7 @@ export function typeOfBuiltin(table: TypeTable, name: string): CelType {
   return type
 }
 
-/** Undefined for quantities: OpenAPI gives them no type of their own, and what has none is not seen. */
+/** Undefined for quantities: OpenAPI gives them no single type, and untyped fields are invisible to CEL. */
 function fieldType(table: TypeTable, info: FieldInfo): CelType | undefined {
   if (info.kind === 'object' && table.type(info.type!).special === 'Quantity') return undefined
   const item = info.kind === 'object' ? typeOfBuiltin(table, info.type!) : SCALARS[info.kind]!

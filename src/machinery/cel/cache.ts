@@ -1,12 +1,12 @@
 /** Compiled expressions, shared by all clusters of a process. */
 import type { CelType, CompileOptions, Compiled } from './contract.ts'
 
-/** Characters of expressions that are kept; a program takes about 70 bytes for each. */
+/** Total characters of the cached expressions. A program takes about 70 bytes per character. */
 const MAX_CHARACTERS = 500_000
 /** Longer expressions are not cached: they are rare, and tenants could fill the memory with them. */
 const MAX_KEPT = 20_000
 
-/** Types have no names that tell them apart: they are known by their identity. */
+/** Type names are not unique, so types are keyed by identity. */
 const ids = new WeakMap<CelType, number>()
 let last = 0
 
@@ -39,7 +39,7 @@ function simpleKind(type: CelType): string | undefined {
 const kept = new Map<string, Compiled>()
 let characters = 0
 
-/** The compiled expression, if it is kept. */
+/** Returns the compiled expression if it is cached. */
 export function getCached(text: string, options: CompileOptions): Compiled | undefined {
   if (text.length > MAX_KEPT) return undefined
   const key = keyOf(text, options)
@@ -51,7 +51,7 @@ export function getCached(text: string, options: CompileOptions): Compiled | und
   return found
 }
 
-/** Keeps it, unless it is too long. The least recently used are forgotten. */
+/** Caches an expression unless it is too long. The least recently used are evicted. */
 export function putCached(text: string, options: CompileOptions, compiled: Compiled): void {
   if (text.length > MAX_KEPT) return
   const key = keyOf(text, options)

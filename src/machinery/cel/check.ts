@@ -1,4 +1,4 @@
-/** Types of an expression: cel-go's rules and words. */
+/** Type-checks an expression with cel-go's rules and messages. */
 import type { Steps } from '../schema/steps.ts'
 import type { Call, Comprehension, Expr, ListExpr, MapExpr, Select, Struct } from './syntax/ast.ts'
 import type { Issue } from './issues.ts'
@@ -41,7 +41,7 @@ export function* checkInSteps(
   return { type, issues: checker.issues }
 }
 
-/** Nodes of one step. */
+/** The number of nodes processed per step. */
 const STEP = 2000
 
 function isOptional(t: Type): boolean {

@@ -108,7 +108,7 @@ test('long expressions are compiled in short steps', () => {
   ]) {
     let longest = Infinity
     const limit = 50 * slowness()
-    // The first time may be the compiler's of JavaScript.
+    // The first run may include JIT compilation.
     for (let i = 0; i < 4 && longest >= limit; i++) longest = Math.min(longest, longestStep(text))
     assert.ok(longest < limit, `${text.slice(0, 40)}: ${longest} ms`)
   }

@@ -1,4 +1,4 @@
-/** Expressions to programs. */
+/** Compiles expressions to programs. */
 import { getCached, putCached } from './cache.ts'
 import { checkInSteps } from './check.ts'
 import { Context, LimitReachedError } from './context.ts'
@@ -36,7 +36,7 @@ export function compile(expression: string, options: CompileOptions): Compiled {
   return getCached(expression, options) ?? finish(compileInSteps(expression, options))
 }
 
-/** The same in steps: a text of 100,000 characters takes a fifth of a second. */
+/** Compiles in steps, because an expression of 100,000 characters takes a fifth of a second. */
 export function* compileInSteps(expression: string, options: CompileOptions): Steps<Compiled> {
   const found = getCached(expression, options)
   if (found !== undefined) return found
@@ -54,7 +54,7 @@ function* compileNow(expression: string, options: CompileOptions): Steps<Compile
   if (issues.length > 0) return { ok: false, issues: formatIssues(issues, source) }
   const { issues: invalid, patterns } = yield* validateInSteps(expr)
   if (invalid.length > 0) return { ok: false, issues: formatIssues(invalid, source) }
-  // Only schemas and devices have limits that bound anything.
+  // Only schemas and devices declare limits from which a cost can be bounded.
   const limits = profile === 'schema' || profile === 'devices' ? variables : NO_LIMITS
   const cost = yield* worstCostInSteps(expr, limits)
   const uses = variablesOf(expr)

@@ -1,12 +1,12 @@
 /** The state of one evaluation: its remaining budget and its variables. */
 
-/** Thrown, never seen by expressions: nothing absorbs the end of the budget. */
+/** Thrown when the budget is exhausted. Expressions cannot absorb it. */
 export class LimitReachedError {}
 const LIMIT_REACHED = new LimitReachedError()
 
 /**
- * Upstream's cost units are coarse: comparing two lists costs a tenth of their length whatever is in them. Work is
- * charged besides them, roughly ten nanoseconds a unit, so that no evaluation can take long.
+ * Upstream's cost units are coarse: comparing two lists costs a tenth of their length, whatever they contain. Work is
+ * charged in addition, at roughly ten nanoseconds per unit, so that no evaluation can take long.
  */
 const WORK_LIMIT = 1_000_000
 
@@ -34,7 +34,7 @@ export class Context {
     if (this.cost > this.limit) throw LIMIT_REACHED
   }
 
-  /** Charged besides the cost, for what the cost does not see. */
+  /** Charges work that upstream's cost does not account for. */
   labour(units: number): void {
     this.work += units
     if (this.work > WORK_LIMIT) throw LIMIT_REACHED

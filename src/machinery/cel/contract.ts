@@ -62,7 +62,7 @@ export type CelType =
   /** A type of a library: `kubernetes.authorization.Authorizer`, `kubernetes.Quantity`, `net.IP` … */
   | { readonly kind: 'opaque'; readonly name: string }
 
-/** Which of Kubernetes' environments: they differ in the libraries that they offer. */
+/** Selects one of Kubernetes' CEL environments, which differ in their libraries. */
 export type CelProfile = 'schema' | 'admission' | 'mutation' | 'authentication' | 'devices'
 
 export interface CompileOptions {

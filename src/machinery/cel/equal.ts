@@ -70,7 +70,7 @@ function equalLists(c: Context, a: List, b: unknown): boolean | Failure {
   return true
 }
 
-/** A text that is the same for the same JSON of scalars. */
+/** A canonical string, which is equal for equal JSON scalars. */
 function scalarKey(value: unknown): string {
   return typeof value === 'string' ? `s${value}` : `${typeof value}${String(value)}`
 }
@@ -87,7 +87,7 @@ function equalSets(c: Context, a: List, b: List): boolean | Failure {
   return found.size === seen.size
 }
 
-/** Elements of sets are scalars mostly; others go by their JSON. */
+/** Set elements are usually scalars. Others are compared by their JSON. */
 export function setKey(c: Context, value: unknown): unknown {
   c.labour(5)
   if (value instanceof CelMap || value instanceof List) {

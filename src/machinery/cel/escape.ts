@@ -22,7 +22,7 @@ export function escapeField(name: string): string | undefined {
   return name.replaceAll(/__|[-./]/g, (found) => WORDS[found]!)
 }
 
-/** The property that a CEL name stands for. */
+/** The property name that a CEL name encodes. */
 export function unescapeField(name: string): string {
   if (!name.includes('__')) return name
   return name.replaceAll(/__[^_]+__/g, (found) => {

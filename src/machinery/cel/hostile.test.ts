@@ -73,7 +73,7 @@ for (const body of SLOW) {
     const compiled = compile(`o.numbers.map(x, ${body}).size() >= 0`, options)
     assert.ok(compiled.ok)
     const least = leastTime(100, () => compiled.program.evaluate({ o }, { left: Number.MAX_SAFE_INTEGER }))
-    // 20 ms is what it takes; the rest is for slow machines and the collector.
+    // These take 20 ms. The margin is for slow machines and garbage collection.
     assert.ok(least < 100, `${least} ms`)
   })
 }
@@ -86,7 +86,7 @@ test('strings cannot be doubled without end', () => {
   assert.equal(result.ok, false)
 })
 
-/** As long as an expression may be. */
+/** The maximum length of an expression. */
 function filled(part: string): string {
   return part.repeat(Math.floor(99_000 / part.length))
 }

@@ -1,4 +1,4 @@
-/** JSON as values of declared types. Containers are wrapped, not copied. */
+/** Presents JSON as values of declared types. Containers are wrapped, not copied. */
 import type { CelType } from './contract.ts'
 import { escapeField, unescapeField } from './escape.ts'
 import { fromDateTime, parseDuration } from './time.ts'
@@ -69,7 +69,7 @@ export class JsonObject extends CelMap {
     if (!Object.hasOwn(this.raw, name)) return undefined
     const type = this.type.field(key)
     const raw = this.raw[name]
-    // A null is as good as absent.
+    // A null field counts as absent.
     return type === undefined || raw === null ? undefined : adapt(raw, type)
   }
   has(key: unknown): boolean {

@@ -1,4 +1,4 @@
-/** Loops over lists and maps, and the usual macros without the detour of their accumulators. */
+/** Comprehensions over lists and maps, with fast paths that evaluate the standard macros without an accumulator. */
 import type { Comprehension, Expr } from './syntax/ast.ts'
 import { ACCU } from './syntax/ast.ts'
 import type { Context } from './context.ts'
@@ -111,7 +111,7 @@ export function quickLoop(kind: Shape, over: Eval, slot: number, body: Eval): Ev
   }
 }
 
-/** @param decides the value that ends the loop; `iteration`: what an iteration costs besides the body */
+/** @param decides the value that ends the loop @param iteration the cost of an iteration in addition to its body */
 function quantifier(over: Eval, slot: number, body: Eval, decides: boolean, iteration: number): Eval {
   return (c) => {
     const items = over(c)
@@ -136,7 +136,7 @@ function quantifier(over: Eval, slot: number, body: Eval, decides: boolean, iter
   }
 }
 
-/** Every element is counted, also when there is a second already. */
+/** Every element is evaluated, even after a second match. */
 function counter(over: Eval, slot: number, body: Eval): Eval {
   return (c) => {
     const items = over(c)

@@ -1,4 +1,4 @@
-/** Every expression has the problems, the type, the costs and the value that Kubernetes' own CEL gives it. */
+/** Checks that every expression has the same issues, type, costs and value as in Kubernetes' own CEL. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

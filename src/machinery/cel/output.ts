@@ -5,7 +5,7 @@ import { QuantityValue } from './library/quantity.ts'
 import { formatDuration, formatTimestamp } from './time.ts'
 import { Bytes, CelMap, Double, Duration, List, Optional, Timestamp, Uint } from './values.ts'
 
-/** Deeper values are cut: nothing that is written into an object nests that deep. */
+/** Deeper values are truncated. No value that is written into an object nests that deep. */
 const MAX_DEPTH = 200
 
 /**

@@ -1,4 +1,4 @@
-/** Functions as libraries declare them: one line a signature. */
+/** Function declarations for libraries, with one line per signature. */
 import type { Type } from './types.ts'
 import { libraryType, listOf, mapOf, optionalOf, param, simpleType, typeOf } from './types.ts'
 import { Bytes, CelMap, Double, Duration, List, Opaque, Optional, Timestamp, TypeValue, Uint, isInt } from './values.ts'
@@ -17,7 +17,7 @@ export interface Overload {
   readonly result: Type
   readonly params: readonly string[]
   readonly run: Implementation
-  /** Takes what it gets, whatever its type: it looks for itself. */
+  /** Whether the function accepts arguments of any type and checks them itself. */
   readonly unguarded: boolean
 }
 

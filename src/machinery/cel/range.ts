@@ -21,7 +21,7 @@ export function fixed(value: number): Range {
 
 export const ZERO = fixed(0)
 export const ONE = fixed(1)
-/** Nothing is known. */
+/** The unknown range. */
 export const ANY = range(0, LIMIT)
 
 export function plus(...parts: readonly Range[]): Range {

@@ -6,7 +6,7 @@ import { boundOf, type SchemaProps } from '../schema/props.ts'
 import type { CelType } from './contract.ts'
 import { isNameOf, unescapeField } from './escape.ts'
 
-/** Bytes of a request, which bound everything that a schema does not. */
+/** The maximum request size in bytes, which bounds everything that a schema does not. */
 const MAX_REQUEST = 3 * 1024 * 1024
 const EMBEDDED = 'x-kubernetes-embedded-resource'
 const INT_OR_STRING = 'x-kubernetes-int-or-string'
@@ -33,7 +33,7 @@ function own<T>(record: Readonly<Record<string, T>> | undefined, name: string): 
 
 const sizes = new WeakMap<SchemaProps, { readonly size: number | undefined }>()
 
-/** The least bytes that a value takes in JSON; undefined for what rules cannot see. */
+/** The minimum JSON size of a value in bytes; undefined for values that are invisible to rules. */
 function minSize(schema: SchemaProps, resource: boolean): number | undefined {
   const known = resource ? undefined : sizes.get(schema)
   if (known !== undefined) return known.size
@@ -116,7 +116,7 @@ class SchemaObject {
     const plain = unescapeField(name)
     const property = isNameOf(name, plain) ? propertyOf(this.#schema, plain, this.#resource) : undefined
     const type = property === undefined ? undefined : child(property, `${this.name}.${name}`)
-    // Names that are no fields come from expressions and data: they are not kept.
+    // Unknown field names come from expressions and data, so they are not cached.
     if (type !== undefined) this.#fields.set(name, type)
     return type
   }
@@ -184,7 +184,7 @@ export function typeOfSchema(schema: SchemaProps, resource = schema[EMBEDDED] ==
   return known.get(resource)
 }
 
-/** How many values of a schema a request can hold at most. Infinity for what rules cannot see. */
+/** The maximum number of values of a schema in one request. Infinity for values that are invisible to rules. */
 export function maxCardinality(schema: SchemaProps, resource = schema[EMBEDDED] === true): number {
   const size = minSize(schema, resource)
   return size === undefined ? Number.POSITIVE_INFINITY : Math.floor(MAX_REQUEST / (size + 1))

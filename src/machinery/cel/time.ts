@@ -211,7 +211,7 @@ function goInt(text: string): number | Failure {
     : new Failure(`strconv.Atoi: parsing ${JSON.stringify(text)}: value out of range`)
 }
 
-/** Formatters by zone: making one takes 0.1 ms. */
+/** Formatters cached by zone, because creating one takes 0.1 ms. */
 const zones = new Map<string, Intl.DateTimeFormat | null>()
 const MAX_ZONES = 600
 const ZONE_NAME = /^[A-Za-z][A-Za-z0-9_+-]*(?:\/[A-Za-z0-9_+-]+){0,2}$/

@@ -127,7 +127,7 @@ function convert(declared: CelType): Type {
   }
 }
 
-/** A checked type as the contract has it. */
+/** Converts a checked type to the contract's representation. */
 export function toDeclared(type: Type): CelType {
   if (type.source !== undefined) return type.source
   const declared = declaration(type)
@@ -162,7 +162,7 @@ export function typeText(declared: CelType): string {
   return text(fromDeclared(declared))
 }
 
-/** A type as problems show it. */
+/** Formats a type for issue messages. */
 export function formatType(type: Type): string {
   switch (type.kind) {
     case 'timestamp':

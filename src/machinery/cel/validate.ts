@@ -24,11 +24,11 @@ export function* validateInSteps(expr: Expr): Steps<Validated> {
   return { issues, patterns }
 }
 
-/** Work of one step: a node is one; a pattern at least so much, and more for its length. */
+/** The work per step. A node counts as one; a pattern has a minimum, plus an amount for its length. */
 const STEP = 4000
 const PATTERN = 50
 
-/** Each node before its parts, in the order of the text. */
+/** Visits each node before its children, in source order. */
 function* walk(expr: Expr, issues: Issue[], patterns: Map<string, Regex | Failure>): Steps<void> {
   const pending: Expr[] = [expr]
   // Within a call of `format`, whose lists may mix types.

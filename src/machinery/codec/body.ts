@@ -106,7 +106,7 @@ class BodyDecoder {
     return emptied === undefined ? decoded : { ...decoded, emptied }
   }
 
-  /** As {@link fromText}, where the spec may have come before. */
+  /** Like {@link fromText}, but takes the spec from the cache if possible. */
   private fromJson(type: TypeInfo): DecodedBody {
     const text = this.bytes.length > MOST_KNOWN ? '' : this.bytes.toString('utf8')
     const spec = specIn(text)
@@ -179,7 +179,7 @@ class BodyDecoder {
     return { apiVersion: metaText(apiVersion, 'apiVersion'), kind: metaText(kind, 'kind') }
   }
 
-  /** @throws StatusError when the kind is another than the expected one. */
+  /** @throws StatusError when the kind is not the expected one */
   private accept(declared: { apiVersion: string; kind: string }): void {
     const kind = declared.kind === '' ? this.expected.kind : declared.kind
     const apiVersion = declared.apiVersion === '' ? this.expected.apiVersion : declared.apiVersion

@@ -217,7 +217,9 @@ export class ExactParser {
     }
   }
 
-  /** Within a literal, a number or an escape. Go reads a blank behind the end, which ends none of them well. */
+  /**
+   * The input ended within a literal, number or escape. Go reads a space after the end, which is invalid in all three.
+   */
   private broken(where: string): DecodeError {
     if (this.at < this.text.length) return this.unexpected(where)
     return new DecodeError(`invalid character ' ' ${where}`)

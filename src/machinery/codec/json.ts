@@ -66,7 +66,7 @@ export function decodeJsonBytes(bytes: Buffer): Decoded {
   try {
     return decodeJson(bytes.toString('utf8'))
   } catch (error) {
-    // The first byte of U+FFFD, which stands for any byte.
+    // The first byte of U+FFFD, which replaces any invalid byte.
     if (error instanceof DecodeError && error.message.startsWith("invalid character 'ï'")) {
       new ExactParser(bytes.toString('latin1'), MAX_DEPTH, new Set(), true).parse()
     }

@@ -136,7 +136,7 @@ test('int64 beyond 2^53 is kept', () => {
 
 const MAX_NESTING = 4
 
-/** Objects of a type, also such that are not normal. */
+/** Generates objects of a type, including ones that are not normalized. */
 function objects(type: TypeInfo, depth = 0): fc.Arbitrary<unknown> {
   const shape: Record<string, fc.Arbitrary<unknown>> = {}
   for (const field of type.fields) {

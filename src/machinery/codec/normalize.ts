@@ -27,7 +27,7 @@ export interface Normalized {
   readonly emptied?: readonly Emptied[]
 }
 
-/** A field that was empty: its path, and what was there. */
+/** A field that was empty: its path and its empty value. */
 export interface Emptied {
   readonly path: readonly (string | number)[]
   readonly empty: readonly never[] | Readonly<Record<string, never>>
@@ -151,7 +151,7 @@ class Run {
     let found = 0
     for (let i = 0; i < slots.length; i++) {
       const slot = slots[i]!
-      // No field of the table is called like a member of Object.prototype.
+      // No field in the table has the name of an Object.prototype member.
       const value = input[slot.name]
       if (value === undefined || value === null) {
         if (value === null) found++

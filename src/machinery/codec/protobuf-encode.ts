@@ -14,7 +14,7 @@ import { parseMoment } from './times.ts'
 import { WireType } from './wire.ts'
 import { type WirePlan, wirePlanOf } from './wire-plan.ts'
 
-/** Used again for each message: nothing is encoded while another one is. */
+/** Reused for each message, because encoding is never reentrant. */
 const writer = new ReverseWriter()
 
 /** A request body: envelope and message of a normalised object. */
@@ -149,7 +149,7 @@ function writeObject(out: ReverseWriter, value: unknown, plan: Plan): void {
 }
 
 function writeTime(out: ReverseWriter, text: string, micro: boolean): void {
-  // Canonical ones, which most are, JavaScript reads as well, and sooner.
+  // Most values are canonical, and JavaScript parses those faster.
   const time = text.length === CANONICAL ? Date.parse(text) / 1000 : Number.NaN
   const { seconds, nanos } = Number.isNaN(time) ? parseMoment(text) : { seconds: time, nanos: 0 }
   writeInteger(out, 2, micro ? nanos : 0)

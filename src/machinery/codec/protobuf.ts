@@ -1,6 +1,6 @@
 /**
- * Decoding of protobuf request bodies by the type table: the result is what Go's decoding and JSON encoding make of
- * the message, as in normalize.ts. Unknown fields are skipped, as upstream does.
+ * Decodes protobuf request bodies by the type table. The result equals that of Go's decoding followed by its JSON
+ * encoding, as in normalize.ts. Unknown fields are skipped, as upstream does.
  */
 import { typeTable } from '../types/index.ts'
 import type { TypeInfo } from '../types/table.ts'
@@ -58,7 +58,7 @@ export function decodeMessage(raw: Buffer, type: TypeInfo): JsonObject {
   return readStruct(new WireReader(raw), wirePlanOf(type))
 }
 
-/** Where in a message that of its one field `spec` lies; undefined also where it is not right. */
+/** Locates the single `spec` field in a message. Returns undefined if there is none or the message is invalid. */
 export function specOf(raw: Buffer, type: TypeInfo): { from: number; to: number } | undefined {
   const { fields } = wirePlanOf(type)
   const reader = new WireReader(raw)

@@ -5,7 +5,7 @@
 import { WireType } from './wire.ts'
 
 const START = 1 << 16
-/** Bytes of memory that a writer keeps for what it writes next. */
+/** Maximum buffer size in bytes that a writer retains for reuse. */
 const KEPT = 1 << 20
 /** Strings up to this length are copied character by character, because a call into Node costs as much. */
 const SHORT = 24
@@ -19,7 +19,7 @@ export class ReverseWriter {
     return this.#bytes.length - this.#at
   }
 
-  /** A copy of what was written, in memory of its own. */
+  /** Returns a copy of the written bytes. */
   finish(): Buffer {
     const copy = Buffer.allocUnsafeSlow(this.size)
     this.#bytes.copy(copy, 0, this.#at)
@@ -77,13 +77,13 @@ export class ReverseWriter {
     this.#bytes.set(value, at)
   }
 
-  /** The tag of a message of all that was written since it had `before` bytes. */
+  /** Writes the tag and length of a message that consists of everything written since the writer had `before` bytes. */
   message(number: number, before: number): void {
     this.varint(this.size - before)
     this.tag(number, WireType.bytes)
   }
 
-  /** Writes a text that has nothing but ASCII; false: nothing was written. */
+  /** Writes a string if it is pure ASCII. Returns false, and writes nothing, otherwise. */
   #ascii(value: string, length: number): boolean {
     const at = this.#reserve(length)
     const bytes = this.#bytes

@@ -87,7 +87,7 @@ test('a message that looks like a text is not taken for it', () => {
     try {
       decode(Buffer.concat([Buffer.from(head), object]), PROTOBUF)
     } catch {
-      // It need not be right.
+      // The document need not be valid.
     }
   }
   for (let i = 0; i < 3; i++) assert.match(textOf(`{"spec":${spec}}`), /"nodeName":"a"/)

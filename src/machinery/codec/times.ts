@@ -9,7 +9,7 @@ const MICRO_LAYOUT = '2006-01-02T15:04:05.000000Z07:00'
 /** Go's zero time, which JSON has as null. */
 const ZERO_SECONDS = -62_135_596_800
 
-/** A moment: whole seconds since 1970, and nanoseconds within the second. */
+/** A point in time: whole seconds since 1970, and nanoseconds within the second. */
 export interface Moment {
   readonly seconds: number
   readonly nanos: number
@@ -35,7 +35,7 @@ export function canonicalMicroTime(text: string): string | null {
   return moment.seconds === ZERO_SECONDS && moment.nanos === 0 ? null : formatMicroTime(moment)
 }
 
-/** The one that was written last: those of one object are mostly alike. */
+/** The most recently formatted time, because the times of one object are usually equal. */
 let [last, lastText] = [0, '1970-01-01T00:00:00Z']
 
 /** `2006-01-02T15:04:05Z` */
@@ -47,7 +47,7 @@ export function formatTime(seconds: number): string {
   return lastText
 }
 
-/** A time as metadata has it, of milliseconds since the epoch. */
+/** Formats milliseconds since the epoch as a metadata timestamp. */
 export const timestamp = (milliseconds: number): string => formatTime(Math.floor(milliseconds / 1000))
 
 /** `2006-01-02T15:04:05.000000Z` */

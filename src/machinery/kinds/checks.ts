@@ -59,7 +59,7 @@ export function requiredOneOf(value: Json, values: readonly string[], path: stri
   else oneOf(value, values, path, out)
 }
 
-/** Remembers names and reports the second use of one. */
+/** Records names and reports duplicates. */
 export function unique(seen: Set<string>, value: string, path: string, out: Errors): void {
   if (seen.has(value)) out.push(duplicate(path, value))
   else seen.add(value)

@@ -5,9 +5,9 @@ import { entriesOf, entry, isSet, listOf, same } from './json.ts'
 import type { Json } from './json.ts'
 
 /**
- * Whether two values of a type (`io.k8s.api.core.v1.PodSpec`) are equal as upstream's semantic equality has it: an absent
- * list or map equals an empty one, and a field that is absent equals its zero value; but where Go has a pointer, a struct
- * without anything in it differs from none.
+ * Whether two values of a type (`io.k8s.api.core.v1.PodSpec`) are equal by upstream's semantic equality: an absent list
+ * or map equals an empty one, and an absent field equals its zero value. Where Go has a pointer, an empty struct
+ * differs from an absent one.
  */
 export function sameAs(type: string, a: Json, b: Json): boolean {
   if (a === b) return true

@@ -1,6 +1,6 @@
 /**
- * Values inside objects. Their shape is the type table's business: input is type-normalised before it comes here,
- * so these functions read fields by name and treat an absent field as Go treats the zero value.
+ * Accessors for values inside objects. Input is normalized by the type table first, so these functions read fields by
+ * name and treat an absent field as Go treats the zero value.
  */
 
 // oxlint-disable-next-line typescript/no-explicit-any -- see above

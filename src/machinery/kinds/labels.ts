@@ -9,7 +9,7 @@ import type { Json } from './json.ts'
 
 /** How strictly a selector is read. */
 export interface SelectorRules {
-  /** Lets values that are no label values through: for updates of objects that hold such values. @default false */
+  /** Accepts invalid label values, for updates of objects that already have them. @default false */
   readonly allowInvalidValues?: boolean
 }
 
@@ -58,14 +58,14 @@ export function validateLabelSelector(selector: Json, path: string, rules: Selec
   return out
 }
 
-/** Whether a selector holds a value that is no label value: then updates may keep it. */
+/** Whether a selector has an invalid label value, which updates may then keep. */
 export function hasInvalidValue(selector: Json): boolean {
   return listOf(selector?.matchExpressions).some((r) =>
     listOf(r.values).some((v) => isLabelValue(String(v)).length > 0),
   )
 }
 
-/** Whether nothing is selected by: an absent or empty selector. */
+/** Whether a selector is absent or empty. */
 export function isEmptySelector(selector: Json): boolean {
   return entriesOf(selector?.matchLabels).length === 0 && listOf(selector?.matchExpressions).length === 0
 }

@@ -46,7 +46,7 @@ const NAME_CHECKS: Readonly<Record<NameRule, (name: string) => string[]>> = {
   path: isPathSegmentName,
 }
 
-/** A generateName is checked as a name whose last dash stands for the suffix to come. */
+/** A generateName is validated as a name whose trailing dash is a placeholder for the suffix. */
 function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name
 }
@@ -114,7 +114,7 @@ export function validateMetadataUpdate(
 
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
-/** Everything wrong with the metadata of an object inside another one, which may be of any shape. */
+/** Returns all errors in the metadata of an embedded object, which may have any shape. */
 export function validateEmbeddedMetadata(value: unknown, path: string): FieldError[] {
   let meta: ObjectMeta
   try {
@@ -128,14 +128,14 @@ export function validateEmbeddedMetadata(value: unknown, path: string): FieldErr
   return found.map((error) => ({ ...error, field: path + error.field.slice('metadata'.length) }))
 }
 
-/** Everything wrong with a map of labels. */
+/** Returns all errors in a map of labels. */
 export function validateLabelMap(map: Readonly<Record<string, string>>, path: string): FieldError[] {
   const out: Errors = []
   labels(map, path, out)
   return out
 }
 
-/** Everything wrong with a map of annotations. */
+/** Returns all errors in a map of annotations. */
 export function validateAnnotationMap(map: Readonly<Record<string, string>>, path: string): FieldError[] {
   const out: Errors = []
   annotations(map, path, out)
@@ -202,7 +202,7 @@ function kubeFinalizers(list: readonly string[], out: Errors): void {
   list.forEach((finalizer, i) => kubeFinalizer(finalizer, index('metadata.finalizers', i), out))
 }
 
-/** Takes what a write of the `status` subresource may not change of metadata from the stored object. */
+/** Restores the metadata that a write of the `status` subresource may not change from the stored object. */
 export function keepMetadata(object: KubeObject, old: KubeObject): void {
   for (const field of ['labels', 'annotations', 'finalizers', 'ownerReferences'] as const) {
     delete object.metadata[field]

@@ -1,4 +1,4 @@
-/** The path under which a Service is called for the API server: of a webhook, of a conversion. */
+/** Validates the URL path of a Service reference in a webhook or conversion configuration. */
 import { invalid } from '../field.ts'
 import { isDns1123Subdomain } from '../names.ts'
 import type { Errors } from './checks.ts'

@@ -8,7 +8,7 @@ import { WireType } from '../codec/wire.ts'
 
 type Value = Readonly<Record<string, unknown>>
 type Scalar = 'string' | 'bool' | 'int' | 'double' | 'yaml'
-/** A field of a message: its number and what it is; `[]` in front: a list of these. */
+/** A message field: its number and its type. The prefix `[]` denotes a repeated field. */
 type Field = readonly [number: number, type: string]
 /** One of several fields, by the value itself. */
 type Choice = (value: unknown) => Field | undefined
@@ -190,7 +190,7 @@ export function encodeV3(document: object): Buffer {
   return encoded(V3, 'Document', document)
 }
 
-/** Members of `paths` or `definitions` of version 2: pieces that can be put one behind the other. */
+/** Encodes members of a v2 `paths` or `definitions` as chunks that can be concatenated. */
 export function encodeMembersV2(of: 'Paths' | 'Definitions', members: object): Buffer {
   return encoded(V2, of, members)
 }
@@ -218,7 +218,7 @@ function encoded(messages: Messages, type: string, value: unknown): Buffer {
   return writer.finish()
 }
 
-/** Everything is written from its end: last members, last items first. */
+/** Messages are written back to front: last members and last items first. */
 function encode(w: ReverseWriter, messages: Messages, type: string, value: unknown): void {
   const message = messages[type]!
   if (value === null) return
@@ -271,7 +271,7 @@ function writeField(
   w.message(number, before)
 }
 
-/** Zero values are left out, as proto3 does, but where one of several was chosen. */
+/** Zero values are omitted as in proto3, except for the selected field of a oneof. */
 function writeScalar(w: ReverseWriter, number: number, type: Scalar, value: unknown, chosen: boolean): void {
   switch (type) {
     case 'yaml': {

@@ -2,7 +2,7 @@
 import type { ResourceInfo, SubresourceInfo } from '../types/table.ts'
 import type { Dialect, Schema } from './schemas.ts'
 
-/** The names of the schemas that a path speaks of. */
+/** The names of the schemas that a path refers to. */
 export interface SchemaNames {
   readonly object: string | undefined
   readonly list: string | undefined

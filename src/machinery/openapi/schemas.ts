@@ -96,7 +96,7 @@ function fieldSchema(owner: string, field: FieldInfo, dialect: Dialect): Schema 
   return { ...value, ...more }
 }
 
-/** The schema of one type. `kinds` are the group version kinds it stands for. */
+/** The schema of one type. `kinds` are the group version kinds that it describes. */
 export function schemaOf(type: TypeInfo, kinds: readonly GroupVersionKind[], dialect: Dialect): Schema {
   const out: Schema = {}
   const description = typeDescription(type.name)

@@ -18,7 +18,7 @@ function whole(document: Json, most = MOST): unknown {
   return { ...headV3(document), paths: Object.fromEntries(paths), components: Object.fromEntries(sections) }
 }
 
-/** Without empty sections, which are left out here and not there. */
+/** Removes empty sections, which this converter omits and upstream's does not. */
 const bare = (document: unknown) => {
   const { paths = {}, components, ...rest } = document as { paths?: object; components: Record<string, object> }
   const some = Object.entries(components).filter(([, members]) => Object.keys(members).length > 0)

@@ -1,4 +1,4 @@
-/** JSON patch, RFC 6902, with the limits and liberties of upstream's library. */
+/** JSON patch, RFC 6902, with the limits and deviations of upstream's library. */
 import { equalJson } from '../equality.ts'
 import { PatchError } from './error.ts'
 import { isObject, own, put } from './value.ts'
@@ -140,7 +140,7 @@ function remove(container: Container, key: string): void {
   }
 }
 
-/** Runs `step`, putting words before what it throws. */
+/** Runs `step` and prefixes the message of any error that it throws. */
 function within<T>(words: string, step: () => T): T {
   try {
     return step()
@@ -159,7 +159,7 @@ function text(operation: Operation, name: 'path' | 'from', verb: string): string
 }
 
 const missing = (verb: string, what: string, path: string): PatchError => {
-  // As upstream's library has it, quoted here and not there.
+  // Upstream's library quotes the path for some operations only.
   const formatted = verb === 'add' || verb === 'remove' ? quoted(path) : path
   return invalid(
     `${verb} operation does not apply: ${verb === 'test' ? '' : 'doc '}is missing ${what}: ${formatted}: missing value`,

@@ -43,10 +43,9 @@ function merge(current: JsonObject, patch: JsonObject): JsonObject {
 }
 
 /**
- * Applies a merge patch: members of objects are merged, null removes one, everything else replaces.
- * Gives the document itself when nothing changes; never changes its arguments.
- *
- * @throws PatchError BadRequest when the patch is no object
+ * Applies a merge patch: object members are merged, null removes a member, and anything else replaces it. Returns the
+ * document itself if nothing changes, and never mutates its arguments.
+ * @throws PatchError BadRequest when the patch is not an object
  */
 export function applyMergePatch(document: unknown, patch: unknown): unknown {
   if (patch === null || patch === undefined) throw new PatchError('BadRequest', 'Invalid JSON Patch')

@@ -10,7 +10,7 @@ export function identity(item: unknown, mergeKey: string): unknown {
 
 const scalar = (value: unknown): unknown => (JSON.isRawJSON(value) ? JSON.stringify(value) : value)
 
-/** The first place of each identity. */
+/** The first index of each identity. */
 function places(list: readonly unknown[], mergeKey: string): Map<unknown, number> {
   const out = new Map<unknown, number>()
   for (const [i, item] of list.entries()) {

@@ -103,7 +103,7 @@ test('JSON patch: random operations end as in fast-json-patch', () => {
       } catch {
         return
       }
-      // A pointer through a missing member, and one into `-`, are errors here and not always there.
+      // A pointer through a missing member or into `-` is always an error here, but not always upstream.
       try {
         assert.deepEqual(applyJsonPatch(frozen(start), frozen(operations)), theirs)
       } catch (error) {

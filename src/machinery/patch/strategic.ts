@@ -83,7 +83,7 @@ class Merger {
     return out
   }
 
-  /** `$setElementOrder/LIST` with the patch of the same list. Takes both out of `members`. */
+  /** Applies `$setElementOrder/LIST` together with the patch of the same list, and removes both from `members`. */
   #orderedList(out: JsonObject, members: Map<string, unknown>, key: string, type: TypeInfo | undefined): void {
     const order = asList(members.get(key))
     members.delete(key)

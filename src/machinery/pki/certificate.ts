@@ -145,7 +145,7 @@ function signLeaf(ca: Ca, leaf: Leaf, spki: Buffer): Buffer {
   return signed(ca.signer, { issuer: ca.name, subject: nameOf(leaf), spki, ...periodOf(leaf), extensions })
 }
 
-/** What is signed, as DER. */
+/** The to-be-signed certificate as DER. */
 export interface Tbs {
   readonly issuer: Buffer
   readonly subject: Buffer

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { newKeyPair } from './key-pair.ts'
 
 test('keys are written as OpenSSL writes them', () => {
-  // Numbers with zeros in front are rare: each run sees some.
+  // Numbers with leading zeros are rare, so generate enough keys that each run includes some.
   for (let i = 0; i < 600; i++) {
     const { privateKey, spki, key } = newKeyPair()
     assert.equal(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))

@@ -24,7 +24,7 @@ const ECDSA = {
 const RSA = signing('1.2.840.113549.1.1.11', 'sha256', NULL)
 const ED25519 = signing('1.3.101.112', null)
 
-/** Aside, for it may take a second. */
+/** Asynchronous, because generating a key may take a second. */
 const generate = generateKeyPair as (
   type: string,
   options: object,

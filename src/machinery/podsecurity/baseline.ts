@@ -143,7 +143,7 @@ export function seLinux(types: readonly string[]): Check {
   }
 }
 
-/** Before there was a field. */
+/** The legacy annotations that predate the field. */
 export const seccompAnnotations: Check = ({ annotations, containers }) => {
   const keys = ['pod', ...containers.map(({ name }) => `container.seccomp.security.alpha.kubernetes.io/${name}`)]
   keys[0] = 'seccomp.security.alpha.kubernetes.io/pod'

@@ -29,7 +29,7 @@ const sysctlsOf = (minor: number): Check =>
 
 interface Entry {
   readonly id: string
-  /** By the minor version since when. */
+  /** Keyed by the minor version from which each check applies. */
   readonly versions: readonly (readonly [since: number, check: Check])[]
   /** Restricted checks that supersede a baseline check, which is then skipped. */
   readonly replaces?: string

@@ -36,7 +36,7 @@ interface CheckOptions {
   readonly errors: readonly FieldError[]
 }
 
-/** A level that cannot be read is the strictest for `enforce`, and none for the others. */
+/** An invalid level counts as the strictest for `enforce`, and as none for the other modes. */
 export function policyOf(labels: StringMap | undefined): CheckOptions {
   if (labels === undefined || !Object.keys(labels).some((label) => label.startsWith(PREFIX))) return SILENT
   const errors: FieldError[] = []

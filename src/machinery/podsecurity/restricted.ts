@@ -1,9 +1,9 @@
-/** The checks that the Pod Security Standard "restricted" adds to "baseline", or has in the place of one of it. */
+/** The checks that the Pod Security Standard "restricted" adds to "baseline" or replaces in it. */
 import type { KubeObject } from '../object.ts'
 import { hasGoodSeccomp, seccomp, type Check } from './baseline.ts'
 import { names, offenders, plural, quoted, sorted, these } from './containers.ts'
 
-/** Windows has none of what these are about. */
+/** These checks do not apply to Windows pods. */
 export function unlessWindows(check: Check): Check {
   return (pod) => (pod.spec.os?.name === 'windows' ? undefined : check(pod))
 }

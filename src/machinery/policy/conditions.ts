@@ -19,7 +19,7 @@ export function* compileConditions(conditions: readonly MatchCondition[], scope:
   return out
 }
 
-/** `failed`: some failed, none was false. `error`: and the failure policy is Fail. */
+/** `failed`: a condition failed and none was false. `error`: the same under the failure policy Fail. */
 export type Matched =
   | { readonly matches: boolean }
   | { readonly matches: false; readonly failed: true }
@@ -38,7 +38,7 @@ export function* meetsConditions(
   for (const condition of conditions) {
     try {
       const outcome = evaluate(condition, values, budget)
-      // Upstream evaluates the rest as well, for nothing but the budget.
+      // Upstream also evaluates the remaining conditions, which only consumes budget.
       if (outcome.ok && outcome.value === false) return { matches: false }
       if (!outcome.ok) failed.push(outcome.error)
     } catch (error) {

@@ -1,4 +1,4 @@
-/** Evaluation of an admission expression under the budget of its group, with upstream's words for what fails. */
+/** Evaluates an admission expression under the budget of its group, with upstream's error messages. */
 import type { CelBudget } from '../cel/contract.ts'
 import type { Expression } from './expression.ts'
 

@@ -1,4 +1,4 @@
-/** Expressions of policies and match conditions: compiled with upstream's types of results and its words for what is wrong. */
+/** Compiles the expressions of policies and match conditions, with upstream's result types and error messages. */
 import { compileInSteps } from '../cel/compile.ts'
 import type { CelProgram, CelType } from '../cel/contract.ts'
 import type { Steps } from '../schema/steps.ts'
@@ -62,7 +62,7 @@ function typeText(type: CelType): string {
   }
 }
 
-/** The type that others see of a composed variable: messages lose theirs. */
+/** The type of a composed variable as other expressions see it. Message types are erased. */
 export function composedType(type: CelType): CelType {
   switch (type.kind) {
     case 'list':

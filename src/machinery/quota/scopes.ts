@@ -1,4 +1,4 @@
-/** Scopes of a ResourceQuota: which objects it is about. Pure. */
+/** ResourceQuota scopes, which select the objects that a quota applies to. Pure. */
 import { qosClass } from '../kinds/pod/qos.ts'
 import type { KubeObject } from '../object.ts'
 
@@ -46,7 +46,7 @@ export function claimFits(scope: Scope, claim: KubeObject): boolean {
   return named(scope, [...new Set(names.filter(Boolean) as string[])])
 }
 
-/** The annotation of old goes before the field. */
+/** The legacy annotation takes precedence over the field. */
 export function claimClass(claim: KubeObject): string {
   const annotations = claim.metadata.annotations ?? {}
   const old = 'volume.beta.kubernetes.io/storage-class'

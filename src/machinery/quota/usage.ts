@@ -7,7 +7,7 @@ import { claimFits, claimClass, podFits, type Scope } from './scopes.ts'
 
 /** How the objects of one resource are counted. */
 export interface Evaluator {
-  /** The names, of those given, that this resource has to do with. */
+  /** The subset of the given names that this resource is charged to. */
   covers(name: string): boolean
   usage(object: KubeObject, now: number): Quantities
   /** Whether every object has the same usage, so that objects need not be decoded. @default false */
@@ -23,12 +23,12 @@ const ONE = quantityOf(1)
 const ZERO = quantityOf(0)
 const no = (): boolean => false
 
-/** Names of before `count/<resource>`. */
+/** The legacy names that predate `count/<resource>`. */
 const ALIASES = new Set(['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'])
 /** Resources that are never counted. */
 const UNCOUNTED = new Set(['/events', 'events.k8s.io/events'])
 
-/** undefined for what no quota counts. `group` is '' for core. */
+/** Returns undefined for a resource that no quota counts. `group` is '' for core. */
 export function evaluatorFor(group: string, resource: string): Evaluator | undefined {
   const id = `${group}/${resource}`
   if (id === '/pods') return PODS
@@ -38,7 +38,7 @@ export function evaluatorFor(group: string, resource: string): Evaluator | undef
   return UNCOUNTED.has(id) ? undefined : counter(group, resource)
 }
 
-/** Resources that are counted otherwise than by their number alone. */
+/** Resources whose usage is more than their object count. */
 export const MEASURED = [
   { group: '', resource: 'pods' },
   { group: '', resource: 'services' },
@@ -137,7 +137,7 @@ function hasAmounts(resources: { requests?: object; limits?: object } | undefine
   return Object.keys({ ...resources?.requests, ...resources?.limits }).length > 0
 }
 
-/** A pod that has ended, or should have, uses nothing but its place in the store. */
+/** A pod that has terminated, or is past its deletion deadline, counts only as an object. */
 function isCharged(pod: KubeObject, now: number): boolean {
   const phase = pod['status']?.phase
   if (phase === 'Succeeded' || phase === 'Failed') return false

@@ -1,14 +1,14 @@
 /** Local time in the zones of the IANA data base. */
 
 const FORMATS = new Map<string, Intl.DateTimeFormat | undefined>()
-/** Zones are tenants' text: only so many are remembered. */
+/** Tenants choose zone names, so the cache is bounded. */
 const REMEMBERED = 256
 
 function formatOf(zone: string): Intl.DateTimeFormat | undefined {
   if (FORMATS.has(zone)) return FORMATS.get(zone)
   let format: Intl.DateTimeFormat | undefined
   try {
-    // Offsets such as `+01` are no names.
+    // Offsets such as `+01` are not zone names.
     if (/^[A-Za-z]/.test(zone)) format = new Intl.DateTimeFormat('en-US', { ...FIELDS, timeZone: zone })
   } catch (error) {
     if (!(error instanceof RangeError)) throw error

@@ -24,7 +24,7 @@ export interface CompiledSchema {
    * can be slow, so they run in steps; a schema without rules takes one step.
    */
   validate(object: Data, options?: ValidateOptions): Steps<FieldError[]>
-  /** Whether the schema has rules: all else is done in one step. */
+  /** Whether the schema has CEL rules. Without them, validation takes one step. */
   readonly hasRules: boolean
   /** Paths of unknown fields: `spec.foo`, `spec.list[0].bar`. */
   unknownFields(object: Data): string[]

@@ -42,10 +42,9 @@ export function correlation(schema: SchemaProps): ((old: readonly unknown[]) => 
 }
 
 /**
- * Whether a value is what it was. Members that the schema does not know cannot be correlated, so that an object with
- * such members never is.
- *
- * @param known results of this validation
+ * Whether a value is unchanged. Members that the schema does not know cannot be correlated, so an object with such
+ * members always counts as changed.
+ * @param known cached results of this validation
  */
 export function unchanged(schema: SchemaProps, value: unknown, old: unknown, known: Map<object, boolean>): boolean {
   if (value === null || old === null || typeof value !== 'object' || typeof old !== 'object') return value === old

@@ -1,4 +1,4 @@
-/** String formats that a schema may ask for. Unknown formats are ignored, as Kubernetes ignores them. */
+/** The string formats that a schema may specify. Unknown formats are ignored, as in Kubernetes. */
 import { isCidr } from '../ip.ts'
 import { isDns1123Label, isDns1123Subdomain } from '../names.ts'
 import type { SchemaProps } from './props.ts'

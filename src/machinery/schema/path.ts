@@ -10,10 +10,10 @@ type Step = (value: unknown) => unknown[]
 /** A compiled path: everything it finds, in order. */
 export type Path = (value: unknown) => unknown[]
 
-/** At most so many results go from one step to the next. */
+/** Maximum number of results that pass from one step to the next. */
 const MAX_RESULTS = 10_000
 
-/** The text is no path that is understood here. */
+/** The string is not a supported JSONPath. */
 export class PathError extends Error {
   constructor(path: string, why: string) {
     super(`invalid path ${JSON.stringify(path)}: ${why}`)

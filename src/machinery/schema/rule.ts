@@ -10,11 +10,11 @@ export interface CompiledRule {
   readonly source: ValidationRule
   /** Absent when the rule is empty or has an error. */
   readonly program?: CelProgram
-  /** Upstream's text of what is wrong. */
+  /** Upstream's compilation error message. */
   readonly error?: string
   readonly message?: CelProgram
   readonly messageError?: string
-  /** It is about a change. */
+  /** Whether this is a transition rule. */
   readonly usesOldSelf: boolean
   /** Where errors are reported, below the place of the rule; '' for that place. */
   readonly fieldPath: string

@@ -8,7 +8,7 @@
  */
 export type Steps<T> = Generator<undefined, T, undefined>
 
-/** All steps at once. */
+/** Runs all steps synchronously. */
 export function finish<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next()

@@ -1,4 +1,4 @@
-/** Whether the defaults of a structural schema fit it, in upstream's words. */
+/** Checks that the defaults of a structural schema are valid under it, with upstream's messages. */
 import { equalJson } from '../equality.ts'
 import type { FieldError } from '../field.ts'
 import { child, invalid, key } from '../field.ts'

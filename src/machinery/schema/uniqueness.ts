@@ -42,7 +42,7 @@ export function compileUnique(schema: SchemaProps): Unique | undefined {
   }
 }
 
-/** Items of one step. */
+/** The number of items checked per step. */
 const STRIDE = 128
 const isContainer = (value: unknown): boolean => typeof value === 'object' && value !== null
 

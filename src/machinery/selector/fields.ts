@@ -54,9 +54,8 @@ export function escapeFieldValue(value: string): string {
 }
 
 /**
- * The requirements, all of which must hold, in the sorted order of their strings. `==` is read as `=`. Which fields
- * exist is the caller's business.
- *
+ * Parses the requirements, all of which must hold, in the sorted order of their strings. `==` is read as `=`. The
+ * caller checks which fields exist.
  * @throws SelectorError
  */
 export function parseFieldSelector(text: string): readonly FieldRequirement[] {

@@ -286,7 +286,7 @@ function formatRequirement({ key, operator, values }: LabelRequirement): string 
   }
 }
 
-/** The canonical text; `<none>`-like words are the caller's business. */
+/** The canonical string. The caller substitutes placeholders such as `<none>`. */
 export function formatLabelSelector(selector: LabelSelector): string {
   return selector.requirements.map(formatRequirement).join(',')
 }

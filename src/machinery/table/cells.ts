@@ -1,4 +1,4 @@
-/** Cells that many kinds have. Reading an object here never fails, whatever is missing in it. */
+/** Table cells that many kinds share. They never throw, whichever fields an object lacks. */
 import { ageOf } from '../duration.ts'
 import type { KubeObject, StringMap } from '../object.ts'
 import { formatLabelSelector, labelSelectorOf, SelectorError } from '../selector/labels.ts'

@@ -1,4 +1,4 @@
-/** Tables of what governs a cluster: networking, RBAC, certificates, admission, coordination, scheduling. */
+/** Tables of cluster configuration kinds: networking, RBAC, certificates, admission, coordination and scheduling. */
 import { humanDuration } from '../duration.ts'
 import type { KubeObject } from '../object.ts'
 import { age, hasEntry, int, list, nameOf, orNone, selectorAsGo, selectorText, simple, text } from './cells.ts'
@@ -207,7 +207,7 @@ export const policyBindingTable: TableDefinition = {
 }
 
 export const flowSchemaTable: TableDefinition = {
-  // As requests meet them.
+  // Sorted in the order in which requests are matched.
   compare: (a, b) =>
     int(a['spec']?.matchingPrecedence as number | undefined) -
       int(b['spec']?.matchingPrecedence as number | undefined) || (nameOf(a) < nameOf(b) ? -1 : 1),

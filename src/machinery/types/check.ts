@@ -9,7 +9,7 @@ import type { FieldInfo, TypeInfo } from './table.ts'
 
 type JsonObject = { readonly [key: string]: unknown }
 
-/** Fields that the published schema calls required, but whose empty value upstream takes. */
+/** Fields that the published schema marks as required, but whose empty value upstream accepts. */
 const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
   'io.k8s.api.certificates.v1.PodCertificateRequestSpec.stubPKCS10Request',
   'io.k8s.api.core.v1.HTTPHeader.value',

@@ -51,7 +51,7 @@ function readHeader(c: Cursor): { readonly chomping: string; readonly increment:
   return { chomping, increment }
 }
 
-/** Passes indentation and empty lines; an indentation of 0 is found out from them. */
+/** Skips indentation and empty lines. If the indentation is 0, it is detected from them. */
 function readBreaks(c: Cursor, indent: number, parent: number): { readonly breaks: string; readonly indent: number } {
   let breaks = ''
   let deepest = 0

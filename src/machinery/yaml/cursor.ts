@@ -64,7 +64,7 @@ export class Cursor {
     return this.column === 0 && this.text.startsWith(three, this.at) && this.isGap(3)
   }
 
-  /** Passes one character. */
+  /** Skips one character. */
   skip(): void {
     const c = this.code()
     this.at += c >= 0xd800 && c <= 0xdbff ? 2 : 1
@@ -79,7 +79,7 @@ export class Cursor {
     this.at = end
   }
 
-  /** Passes a line break and gives what it means in a scalar. */
+  /** Skips a line break and returns its value in a scalar. */
   readBreak(): string {
     const c = this.code()
     this.at += c === CR && this.code(1) === LF ? 2 : 1
@@ -88,12 +88,12 @@ export class Cursor {
     return c === 0x2028 || c === 0x2029 ? String.fromCharCode(c) : '\n'
   }
 
-  /** Passes spaces and tabs. */
+  /** Skips spaces and tabs. */
   skipBlanks(): void {
     while (this.isBlank()) this.skip()
   }
 
-  /** Passes a comment up to its end, if there is one. */
+  /** Skips a comment, if there is one. */
   skipComment(): void {
     if (this.is('#')) while (!this.isBreakOrEnd()) this.skip()
   }
@@ -114,7 +114,7 @@ export class Cursor {
 
 const WORD = /[0-9A-Za-z_-]*/y
 
-/** Passes letters, digits, `_` and `-`. */
+/** Skips letters, digits, `_` and `-`. */
 export function readWord(c: Cursor): string {
   WORD.lastIndex = c.at
   const [word] = WORD.exec(c.text)!

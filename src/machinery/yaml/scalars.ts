@@ -116,7 +116,7 @@ export function readQuoted(c: Cursor): string {
   c.skip()
   return text
 
-  /** After an escaped break: blanks go, further breaks stay. */
+  /** After an escaped line break, blanks are dropped and further breaks are kept. */
   function skipJoined(at: Cursor): void {
     for (;;) {
       if (at.isBlank()) at.skip()

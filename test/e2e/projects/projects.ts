@@ -40,7 +40,7 @@ export class ProjectRunner implements Disposable {
   readonly #manifests = import.meta.dirname
   /** The same manifests of the next version. */
   readonly #upgraded = mkdtempSync(join(tmpdir(), 'tenantry-projects-'))
-  /** Lines that kubectl wrote, by step. */
+  /** kubectl's output lines, by step. */
   readonly outputs = new Map<string, readonly string[]>()
 
   constructor(kubectl: Kubectl) {

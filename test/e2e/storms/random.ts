@@ -24,7 +24,7 @@ export class Random {
     return list[this.below(list.length)]!
   }
 
-  /** So many different ones. */
+  /** Picks this many distinct items. */
   some<T>(list: readonly T[], count: number): T[] {
     const left = [...list]
     return Array.from({ length: Math.min(count, left.length) }, () => left.splice(this.below(left.length), 1)[0]!)

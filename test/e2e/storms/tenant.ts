@@ -16,7 +16,7 @@ export class Tenant {
   readonly name: string
   /** Detects an unavailable control plane quickly. */
   readonly client: Client
-  /** Waits for one that is slow. */
+  /** The timeout for a slow control plane. */
   readonly patient: Client
 
   constructor(name: string, kubeconfig: string) {
@@ -32,7 +32,7 @@ export class Tenant {
         for (const kind of KINDS) await this.patient.create(resources[kind], objectOf(kind, name, 0), { namespace })
   }
 
-  /** Acts as fast as it can, some times at least. */
+  /** Acts as fast as possible, at least a minimum number of times. */
   async hurry(random: Random, until: AbortSignal): Promise<void> {
     for (let count = 0; count < 10 || !until.aborted; count++) await this.#act(random)
   }
@@ -56,7 +56,7 @@ export class Tenant {
     }
   }
 
-  /** Everything that it has, by kind. */
+  /** All of the tenant's objects, by kind. */
   async all(): Promise<ReadonlyMap<string, readonly KubeObject[]>> {
     const lists = KINDS.map(async (kind) => {
       const { items } = await this.client.list(resources[kind])

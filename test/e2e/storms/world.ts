@@ -46,7 +46,7 @@ export class World implements AsyncDisposable {
     return world
   }
 
-  /** One that ends is started again. */
+  /** A manager that exits is restarted. */
   #run(): void {
     const log = openSync(this.#log, 'a')
     const words = [script, 'manager', join(this.#dir, 'kubeconfig'), join(this.#dir, 'state'), '30']

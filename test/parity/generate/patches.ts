@@ -137,7 +137,7 @@ export function patches(seed: Seed, fixture: string, name: string): Case[] {
   return out
 }
 
-/** Stories with objects of their own: created by apply, changed by others, taken over, let go. */
+/** Multi-step cases on their own objects: created by apply, changed by other managers, taken over and released. */
 export function applies(seed: Seed): Case[] {
   const id = `${seed.kind} apply story`
   const own = ownName(id)

@@ -183,7 +183,7 @@ export function options(seed: Seed, fixture: string, name: string): Case[] {
   return out
 }
 
-/** The whole life of an object. */
+/** The full lifecycle of an object. */
 export function lifecycleCases(seed: Seed): Case[] {
   const id = `${seed.kind} life`
   const own = ownName(id)

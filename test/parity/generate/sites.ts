@@ -26,7 +26,7 @@ export interface Mutation {
   readonly always: boolean
 }
 
-/** Places of an object in the order of the type table; `metadata`, `kind` and `apiVersion` of the object are left out. */
+/** The field locations of an object in the order of the type table, except `metadata`, `kind` and `apiVersion`. */
 export function sitesOf(object: JsonObject, type: TypeInfo): Site[] {
   const out: Site[] = []
   struct(object, type, [], out)
@@ -68,7 +68,7 @@ export function textOf(path: Path): string {
     .join('')
 }
 
-/** A copy with one place changed. */
+/** Returns a copy with one location changed. */
 export function mutate(object: JsonObject, path: Path, value: Json | undefined): JsonObject {
   const copy = structuredClone(object)
   let at: Json = copy
@@ -84,7 +84,7 @@ export function mutationsOf(sites: readonly Site[]): Mutation[] {
   return sites.flatMap((site) => (site.value === undefined ? additions(site) : changes(site)))
 }
 
-/** A field that the seed does not have, with something in it. */
+/** Adds a populated field that the seed lacks. */
 function additions(site: Site): Mutation[] {
   const { field, path, text } = site
   const good = sample(field, 0)
@@ -135,7 +135,7 @@ function wrap(field: FieldInfo, value: Json): Json {
   return field.container === 'list' ? [value] : field.container === 'map' ? { k: value } : value
 }
 
-/** Values that are wrong, or on the edge, for one value of the field. */
+/** Invalid and boundary values for one value of the field. */
 function bad(field: FieldInfo): [string, Json][] {
   switch (field.kind) {
     case 'string':

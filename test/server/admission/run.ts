@@ -106,7 +106,7 @@ async function heeded(sendRaw: SendRaw): Promise<void> {
     if (!JSON.stringify(body).includes('zz-marker')) throw new Error(JSON.stringify(body))
     return true
   })
-  // Mutating ones are read by another loop.
+  // A different controller loads mutating policies.
   await must(sendRaw, '/api/v1/namespaces', { metadata: { name: 'marked' } })
   await new Promise((resolve) => setTimeout(resolve, 2000))
 }

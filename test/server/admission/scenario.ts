@@ -23,7 +23,7 @@ export interface Request {
 }
 
 export interface Policy {
-  /** Behind the scenario's name. @default none */
+  /** A suffix of the scenario's name. @default none */
   readonly suffix?: string
   readonly spec: Json
   /** Specs beyond the policy's name, which is set. @default one that denies */
@@ -34,9 +34,9 @@ export interface Scenario {
   readonly name: string
   readonly validating: readonly Policy[]
   readonly mutating: readonly Policy[]
-  /** Bindings of policies that are not there. */
+  /** Bindings of policies that do not exist. */
   readonly loose: readonly Json[]
-  /** Before any policy is there. */
+  /** Requests that are sent before any policy exists. */
   readonly setup: readonly Request[]
   readonly requests: readonly Request[]
 }

@@ -34,7 +34,7 @@ const configMap = (name: string, data: object = {}, labels: object = {}) => ({
   data,
 })
 
-/** As long as an expression may be. */
+/** The maximum length of an expression. */
 function filled(unit: string, join: string, length = 99_900): string {
   return times(Math.floor((length + join.length) / (unit.length + join.length)), () => unit).join(join)
 }

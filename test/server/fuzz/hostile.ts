@@ -199,7 +199,7 @@ const hugeMap = (name: string, data: object, more: object = {}) => ({
   ...more,
 })
 const big = (name: string, fields: object) => ({ apiVersion: 'huge.example.com/v1', kind: 'Big', metadata: { name }, ...fields }) // prettier-ignore
-/** Fields of a Big, each of the most members that a body holds or nearly so. */
+/** The fields of a Big, each with nearly as many members as fit into a body. */
 const FIELDS: readonly (() => object)[] = [
   () => ({ texts: times(300_000, () => 'a') }), () => ({ objects: times(200_000, () => ({})) }), () => ({ set: times(80_000, (n) => `s${n}`) }), () => ({ keyed: times(60_000, (n) => ({ a: `s${n}` })) }), () => ({ keyed: times(60_000, () => ({ a: 's' })) }), () => ({ map: members(120_000) }),
   () => ({ free: { a: times(500_000, () => ({})) } }), () => ({ free: { a: times(300, () => JSON.parse(nested('{"a":', '}', 900, '{}'))) } }), () => ({ texts: times(200_000, () => 1) }), () => members(120_000), () => ({ metadata: { name: 'b', labels: members(60_000), annotations: members(60_000) } }), () => ({ free: Object.fromEntries(times(60_000, (n) => [`f${n}`, { [`g${n}`]: {} }])) }),

@@ -38,7 +38,7 @@ new PerformanceObserver((list) => {
   for (const { startTime, duration } of list.getEntries())
     collections.push({ from: startTime, until: startTime + duration })
 }).observe({ entryTypes: ['gc'] })
-/** The longest of what counts. */
+/** The longest stall that counts. */
 function longest(): number {
   let out = 0
   for (const { from, until, spent, slowness } of steps) {
@@ -76,7 +76,7 @@ async function report(): Promise<void> {
   const response = { longest: found, memory: (heapUsed + external) / 2 ** 20, failures: failures.splice(0) }
   steps = []
   collections = []
-  // The collection above is not the clients' doing.
+  // The collection above was not caused by the clients.
   before = process.threadCpuUsage()
   at = performance.now()
   process.send!(response)

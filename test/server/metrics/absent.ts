@@ -25,12 +25,12 @@ const ABSENT: readonly (readonly [start: RegExp, reason: string])[] = [
   [/^apiserver_request_terminations_total|^apiserver_request_post_timeout_total/, 'the scenario terminates no request; metrics/registry.test.ts covers these counters'],
 ] // prettier-ignore
 
-/** Why a metric is not shown. */
+/** Returns why a metric is not exposed. */
 export function absent(name: string): string | undefined {
   return ABSENT.find(([start]) => start.test(name))?.[1]
 }
 
-/** Own metrics under upstream's names that its server does not show in the story. */
+/** Metrics under upstream's names that this server exposes, but kube-apiserver does not in this scenario. */
 export const unseen: ReadonlySet<string> = new Set<string>(['apiserver_flowcontrol_rejected_requests_total'])
 
 /** Series that differ, with the reason; a request of '' is any. */

@@ -199,7 +199,7 @@ function configurations(hooks: WebhookServer): object[] {
   }))
 }
 
-/** A request whose certificate is not shown when it has a token. */
+/** Sends a request. The client certificate is not presented if the request has a token. */
 interface Request {
   readonly line: string
   readonly body?: unknown
@@ -297,7 +297,7 @@ const REQUESTS: readonly Request[] = [
 export interface StoryOptions {
   readonly kubeconfig: string
   readonly hooks: WebhookServer
-  /** Milliseconds until a server that follows its configurations by watches knows them. */
+  /** Milliseconds until a server that watches its configurations has observed them. */
   readonly settle: number
 }
 

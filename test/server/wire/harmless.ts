@@ -38,7 +38,7 @@ const LIST: readonly Harmless[] = [
   { about: /DELETE .*dryRun=All&limit=2/, reason: 'the response lists the deleted objects, without a continue token' },
 ]
 
-/** Why a difference of this request is harmless; undefined: it is not. */
+/** Returns why a difference in this request is harmless, or undefined if it is not. */
 export function harmless(what: string): string | undefined {
   const watched = what.includes('watch=true')
   return LIST.find(({ about, reason }) => about.test(what) && (watched || !reason.startsWith('a watch')))?.reason

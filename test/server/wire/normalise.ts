@@ -15,7 +15,7 @@ const COMPARED = [
   'www-authenticate',
   'x-content-type-options',
 ]
-/** Headers of which it only counts that they are there. */
+/** Headers of which only the presence is compared. */
 const PRESENT = ['audit-id', 'etag']
 
 const UUID = /\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g

@@ -8,7 +8,7 @@ export interface WireRequest {
   readonly body?: string
   /** Variable names and the paths of their values in the response, such as `metadata.continue`. */
   readonly keep?: Readonly<Record<string, string>>
-  /** The history is forgotten before this one. */
+  /** Whether to compact the history before this request. */
   readonly compacted?: true
   /** Only status and headers are compared: the body is of the server itself. */
   readonly head?: true
@@ -376,7 +376,7 @@ const watches: WireRequest[] = [
   { path: `${MAPS}?watch&timeoutSeconds=${SECONDS}&fieldSelector=metadata.name%3Dmap-00` },
 ]
 
-/** After the history is gone. */
+/** Requests after compaction. */
 const compacted: WireRequest[] = [
   { path: `${MAPS}?limit=5`, keep: { LATE: 'metadata.continue' } },
   { method: 'DELETE', path: `${MAPS}/map-10`, setup: true },
@@ -389,7 +389,7 @@ const compacted: WireRequest[] = [
 
 /** Tables of every resource that can be listed. */
 export function tableRequests(resources: readonly { path: string; namespaced: boolean }[]): WireRequest[] {
-  // Upstream keeps the date of a migration in a ConfigMap, which comes when it comes.
+  // Upstream records the date of a migration in a ConfigMap, which is created at an unpredictable time.
   const steady = resources.filter(({ path }) => path !== '/api/v1/configmaps')
   // Its controllers may have recorded events during startup.
   const events: WireRequest = { method: 'DELETE', path: '/api/v1/namespaces/default/events', setup: true }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { tarPieces, writeTar, type Entry } from '../../../scripts/image/tar.ts'
 
 export interface Image {
-  /** Every name that it has, with tag. */
+  /** All of the image's names, with tags. */
   readonly names: readonly string[]
   /** Lowest first. Layers that images share are stored once. */
   readonly layers: readonly Layer[]

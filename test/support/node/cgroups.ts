@@ -7,7 +7,7 @@ import { join } from 'node:path'
 
 export interface Hierarchies {
   readonly version: 1 | 2
-  /** Where they are mounted. */
+  /** The mount points. */
   readonly dirs: readonly string[]
   /** A v2 hierarchy mounted alongside v1. It has no controllers, but runc creates cgroups in it too. */
   readonly others: readonly string[]
@@ -45,7 +45,7 @@ export function makeCgroups(name: string): void {
   }
 }
 
-/** Gives all controllers of a group to the groups in it. */
+/** Enables all controllers of a cgroup for its children. */
 function delegate(dir: string): void {
   const words = (file: string) => readFileSync(join(dir, file), 'utf8').trim().split(/\s+/).filter(Boolean)
   const given = new Set(words('cgroup.subtree_control'))
@@ -72,7 +72,7 @@ async function remove(dir: string): Promise<void> {
   if (!existsSync(dir)) return
   for (const entry of readdirSync(dir, { withFileTypes: true }))
     if (entry.isDirectory()) await remove(join(dir, entry.name))
-  // The kernel lets go of a group a moment after its last process.
+  // The kernel releases a cgroup shortly after its last process exits.
   for (let tries = 100; ; tries--) {
     try {
       rmdirSync(dir)

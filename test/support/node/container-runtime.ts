@@ -13,9 +13,9 @@ export interface RuntimeOptions {
   readonly processes: Processes
   /** Directory of containerd, runc and the plug-ins. */
   readonly programs: string
-  /** Addresses of this node's pods, one range or one of each family. Without: a network plug-in comes as an add-on. */
+  /** The node's pod CIDR, or one per IP family. If absent, a network plug-in is installed as an add-on. */
   readonly pods?: readonly string[]
-  /** More names of runc. */
+  /** Additional runtime handler names for runc. */
   readonly handlers: readonly string[]
 }
 
@@ -45,7 +45,7 @@ export class ContainerRuntime {
     const sandbox = findTool('runsc') === undefined ? '' : runtimeClass('runsc', sandboxProgram(dir))
     const more = options.handlers.map((handler) => runtimeClass(handler, join(programs, 'runc')))
     writeFileSync(config, [configuration(dir, network, runtime.socket, programs), sandbox, ...more].join(''))
-    // It finds its shim on PATH.
+    // containerd finds its shim on PATH.
     const path = `PATH=${programs}:${process.env['PATH']}`
     processes.start(
       'containerd',
@@ -62,19 +62,19 @@ export class ContainerRuntime {
     return runtime
   }
 
-  /** Takes the images of an archive (of OCI or Docker). */
+  /** Imports the images of an OCI or Docker archive. */
   async importImage(file: string): Promise<void> {
     const [ctr, ...args] = this.importer
     await this.#machine.run(ctr!, [...args, file])
   }
 
-  /** Gives an image one more name. */
+  /** Tags an image with another name. */
   async tag(image: string, name: string): Promise<void> {
     const [ctr, ...args] = this.#words
     await this.#machine.run(ctr!, [...args, 'images', 'tag', image, name])
   }
 
-  /** Kills what runs in containers of this name in a namespace of Kubernetes, at once. @returns how many there were */
+  /** Kills the processes in containers of this name in a Kubernetes namespace. @returns the number of containers */
   async kill(namespace: string, container: string): Promise<number> {
     const labels = { 'io.kubernetes.pod.namespace': namespace, 'io.kubernetes.container.name': container }
     const filter = Object.entries(labels).map(([name, value]) => `labels."${name}"==${value}`)
@@ -93,7 +93,7 @@ export class ContainerRuntime {
     writeFileSync(join(dir, 'hosts.toml'), `server = 'http://${address}'\n`)
   }
 
-  /** The command that takes an archive, whose name follows it. */
+  /** The command that imports an archive, whose name is appended. */
   get importer(): readonly string[] {
     return [...this.#words, 'images', 'import', '--local']
   }

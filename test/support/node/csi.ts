@@ -16,7 +16,7 @@ const module = join(import.meta.dirname, '../../../tools/csi')
 const SIDECARS = ['csi-provisioner', 'csi-resizer', 'csi-snapshotter'] as const
 const PROGRAMS = ['csi-driver', 'snapshot-controller', ...SIDECARS] as const
 
-/** Whether its programs can be had. */
+/** Whether the driver's programs are available. */
 export const hasCsi = (): boolean => PROGRAMS.every((name) => goProgram(name) !== undefined)
 
 const objects = [
@@ -47,7 +47,7 @@ export async function startCsi(node: RealNode): Promise<string> {
   await installDefinitions(node)
   const dir = join(node.logs, 'csi')
   const socket = join(dir, 'socket')
-  // The kubelet hears of drivers there.
+  // The kubelet discovers drivers in this directory.
   const registry = '/var/lib/kubelet/plugins_registry'
   mkdirSync(dir)
   await node.run('mkdir', ['-p', registry])
@@ -65,7 +65,7 @@ export async function startCsi(node: RealNode): Promise<string> {
   return dir
 }
 
-/** The kinds of snapshots, as their authors define them. */
+/** The upstream volume snapshot CRDs. */
 async function installDefinitions(node: RealNode): Promise<void> {
   const sources = goModule(DEFINITIONS, module)
   const files = ['volumesnapshotclasses', 'volumesnapshotcontents', 'volumesnapshots'].map((plural) =>

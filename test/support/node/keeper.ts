@@ -10,7 +10,7 @@ import { makeCgroups, removeCgroups } from './cgroups.ts'
 import { childOf, programOf } from './proc.ts'
 
 const [name, dir] = process.argv.slice(2) as [string, string]
-// A terminal's interruption is for the test; the end of input follows.
+// Ignore the terminal's SIGINT, which is meant for the test. Standard input closes afterwards.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {})
 
 makeCgroups(name)
@@ -29,7 +29,7 @@ const ended = new Promise<void>((resolve) => {
   outer.once('exit', () => resolve())
 })
 
-// Its mounts are as they should be once it is what it will be.
+// The mounts are complete once the first process has executed its final program.
 let first: number | undefined
 while ((first === undefined || programOf(first) !== 'sleep') && outer.exitCode === null && outer.pid !== undefined) {
   await new Promise((resolve) => setTimeout(resolve, 5))
@@ -38,7 +38,7 @@ while ((first === undefined || programOf(first) !== 'sleep') && outer.exitCode =
 if (first !== undefined) process.stdout.write(`${first}\n`)
 
 await Promise.race([ended, new Promise((resolve) => process.stdin.resume().once('close', resolve))])
-// With the first process of its namespace every other one ends, and `unshare` after them all.
+// When the namespace's first process exits, all others are killed, and `unshare` exits last.
 if (first !== undefined && outer.exitCode === null) process.kill(first, 'SIGKILL')
 await ended
 await removeCgroups(name)

@@ -35,7 +35,7 @@ export function kubeletConfiguration(files: KubeletFiles): object {
     clusterDomain: 'cluster.local',
     resolvConf: files.resolvConf,
     podLogsDir: files.podLogs,
-    // The disk is this machine's, whatever is on it; and what is collected cannot be pulled again.
+    // The disk belongs to the test's host, however full it is, and garbage-collected images cannot be pulled again.
     evictionHard: { 'memory.available': '100Mi', 'nodefs.available': '1%', 'imagefs.available': '1%' },
     imageGCHighThresholdPercent: 100,
     imageGCLowThresholdPercent: 99,
@@ -54,7 +54,7 @@ export function proxyConfiguration(kubeconfig: string, node: string, pods: strin
     clientConnection: { kubeconfig },
     hostnameOverride: node,
     oomScoreAdj: 0,
-    // The size of the table is the kernel's, not this network's.
+    // The conntrack table size is a kernel-wide setting, not one of this network namespace.
     conntrack: { maxPerCore: 0 },
   }
 }

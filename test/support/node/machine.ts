@@ -85,13 +85,13 @@ export class Machine implements Launcher, AsyncDisposable {
   /** A signal for a program that `spawn` started. */
   signal(child: ChildProcess, signal: NodeJS.Signals): void {
     if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
-    // The child is nsenter, which waits for the program and ends as it does.
+    // The child is nsenter, which waits for the program and exits with its status.
     const inner = childOf(child.pid)
     if (inner === undefined) child.kill(signal)
     else process.kill(inner, signal)
   }
 
-  /** Runs a program to its end and gives what it wrote. @throws Error when it fails */
+  /** Runs a program to completion and returns its output. @throws Error when it fails */
   async run(program: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
     const child = this.spawn(program, args, { stdio: 'pipe', env: options.env ?? process.env })
     let [output, errors] = ['', '']
@@ -107,14 +107,14 @@ export class Machine implements Launcher, AsyncDisposable {
     return output
   }
 
-  /** Gives one end of a link to another machine: the two are connected by it. */
+  /** Moves one end of a link to another machine, which connects the two. */
   async giveLink(link: string, other: Machine): Promise<void> {
-    // From here both are seen: on a machine the other's processes have no numbers.
+    // Both machines are visible from here. On one machine, the other's processes have no PIDs.
     const words = ['--target', `${this.#first}`, '--net', 'ip', 'link', 'set', link, 'netns', `${other.#first}`]
     await promisify(execFile)('nsenter', words)
   }
 
-  /** Gives it `/etc` and `/opt` of its own, for network plug-ins, which programs of nodes look for there. */
+  /** Gives the machine its own `/etc` and `/opt`, where node components look for network plug-ins. */
   async ownFolders(): Promise<void> {
     const commands = [
       'mkdir -p /run/own/etc /run/own/work /run/own/opt',

@@ -9,7 +9,7 @@ import { Processes } from '../processes.ts'
 import { bin } from '../tenantry.ts'
 import type { RealNode } from './node.ts'
 
-/** Starts one; it ends with the node. */
+/** Starts a manager, which stops with the node. */
 export async function startManager(node: RealNode, options: readonly string[] = []): Promise<void> {
   const log = join(node.logs, 'manager.log')
   const words = ['manager', '--address', node.address, '--data-dir', join(node.logs, 'manager'), ...options]
@@ -23,12 +23,12 @@ export async function startManager(node: RealNode, options: readonly string[] = 
 
 /** Runs `tenantry` on the node's machine. */
 export function tenantryOn(node: RealNode, ...words: readonly string[]): Promise<string> {
-  // A busy machine takes longer than people wait.
+  // A busy machine needs longer than the default timeout.
   const patience = words[0] === 'create' ? ['--timeout', '600'] : []
   return node.run(process.execPath, [bin, ...words, ...patience])
 }
 
-/** For this machine: the kubeconfig of a virtual cluster's admin that is handed out. */
+/** Returns a virtual cluster's admin kubeconfig for use on this machine. */
 export async function adminKubeconfig(node: RealNode, name: string): Promise<string> {
   const get = (kind: string, path: string) =>
     node.run('kubectl', ['--namespace=tenantry', 'get', kind, `--output=jsonpath=${path}`])

@@ -6,12 +6,12 @@ import type { Machine } from './machine.ts'
 
 export type Family = 'IPv4' | 'IPv6'
 
-/** Which of its cluster's nodes; the control plane is on the first. */
+/** The node's index in its cluster. The control plane runs on the first. */
 export type Position = 0 | 1
 
 interface Place {
   readonly address: string
-  /** The range that controllers give to nodes in the order of their coming. */
+  /** The pod CIDR that controllers allocate to the node, in the order in which nodes join. */
   readonly pods: string
 }
 
@@ -25,13 +25,13 @@ interface Plan {
   /** The pod CIDR that covers all nodes. */
   readonly pods: string
   readonly services: string
-  /** Services that have a place of their own: the API server's and DNS. */
+  /** Services with a fixed cluster IP: the API server and DNS. */
   readonly kubernetes: string
   readonly dns: string
   readonly everything: string
 }
 
-/** Which addresses things have, by family. */
+/** The addresses of a cluster, by IP family. */
 export const NETWORK: Readonly<Record<Family, Plan>> = {
   IPv4: {
     nodes: [
@@ -71,8 +71,8 @@ export async function bringUp(machine: Machine, families: readonly Family[]): Pr
 }
 
 /**
- * Brings up the network of a second node's machine, as the other end of the first one's link.
- * @param routed whether pods of one node find those of the other; else a network plug-in sees to it
+ * Sets up the network of a second node's machine, as the other end of the first one's link.
+ * @param routed whether to add routes between the pods of both nodes; otherwise a network plug-in does that
  */
 export async function connect(
   first: Machine,
@@ -120,6 +120,6 @@ async function addresses(
   if (families.includes('IPv6')) settings.push('net.ipv6.conf.all.forwarding=1', 'net.ipv6.conf.default.accept_dad=0')
   await machine.run('sysctl', ['-qw', ...settings])
   await machine.run('ip', ['-batch', '-'], { input: commands.join('\n') })
-  // Without the module, which belongs to the kernel, traffic between pods of one node passes no rules; few Services need it.
+  // Without the kernel module, traffic between pods of one node bypasses the rules. Few Services need it.
   await machine.run('sysctl', ['-qew', 'net.bridge.bridge-nf-call-iptables=1', 'net.bridge.bridge-nf-call-ip6tables=1'])
 }

@@ -72,7 +72,7 @@ interface Parts {
   readonly machine: Machine
   readonly processes: Processes
   readonly runtime: ContainerRuntime
-  /** Both nodes have these of the first. */
+  /** The parts that both nodes share with the first. */
   readonly plane: Plane
   readonly forwarder: PortForwarder
   readonly position: Position
@@ -86,7 +86,7 @@ export class RealNode implements AsyncDisposable {
   readonly kubeconfig: string
   /** The same for programs on the node's machine and in pods. */
   readonly podKubeconfig: string
-  /** Directory with a log of every program; also otherwise the node's files. */
+  /** The directory with every program's log and the node's other files. */
   readonly logs: string
   /** Name of the control groups of its pods. */
   readonly cgroup: string
@@ -194,7 +194,7 @@ export class RealNode implements AsyncDisposable {
         settings,
       })
     }
-    // A kube-proxy that starts before there is the node ends when it comes.
+    // kube-proxy exits when its Node appears after it has started.
     await this.#wait('--for=create', `node/${this.name}`)
     if (this.#options.addOns === true) return
     const words = ['--config', join(this.logs, 'kube-proxy.json')]
@@ -270,7 +270,7 @@ export class RealNode implements AsyncDisposable {
     this.#kubelet = undefined
   }
 
-  /** Kills what runs in containers of this name in a namespace, at once; the kubelet starts them again. */
+  /** Kills the processes in containers of this name in a namespace. The kubelet restarts them. */
   async killContainers(namespace: string, container: string): Promise<void> {
     if ((await this.#parts.runtime.kill(namespace, container)) === 0)
       throw new Error(`no container ${container} runs in namespace ${namespace}`)
@@ -282,8 +282,8 @@ export class RealNode implements AsyncDisposable {
   }
 
   /**
-   * Runs a program on the node's machine to its end and gives what it wrote. The real Kubernetes programs are on its PATH,
-   * the admin kubeconfig is its KUBECONFIG.
+   * Runs a program on the node's machine to completion and returns its output. The real Kubernetes programs are on its
+   * PATH, and its KUBECONFIG is the admin's.
    * @throws Error when it fails
    */
   run(program: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
@@ -310,17 +310,17 @@ export class RealNode implements AsyncDisposable {
     return this.#parts.forwarder.open(host, port)
   }
 
-  /** Takes the images of an archive (of OCI or Docker). */
+  /** Imports the images of an OCI or Docker archive. */
   importImage(file: string): Promise<void> {
     return this.#parts.runtime.importImage(file)
   }
 
-  /** Gives an image one more name; both are whole, with registry and tag. */
+  /** Tags an image with another name. Both names include the registry and the tag. */
   tagImage(image: string, name: string): Promise<void> {
     return this.#parts.runtime.tag(image, name)
   }
 
-  /** Takes the images of an archive of `archiveOf`; those of registry.k8s.io can also be pulled. */
+  /** Imports the images of an archive from `archiveOf`. Those of registry.k8s.io can also be pulled. */
   async serveImages(file: string): Promise<void> {
     const port = 5000
     const words = [join(import.meta.dirname, 'registry.ts'), file, this.address, `${port}`]
@@ -329,7 +329,7 @@ export class RealNode implements AsyncDisposable {
     await this.importImage(file)
   }
 
-  /** The command on the node's machine that does it, without the archive's name. */
+  /** The import command on the node's machine, without the archive's name. */
   get importer(): readonly string[] {
     return this.#parts.runtime.importer
   }

@@ -13,11 +13,11 @@ import { NETWORK } from './network.ts'
 import type { Plane } from './node.ts'
 
 export interface OwnPlane extends Plane {
-  /** Runs `tenantry` for its host and gives what it wrote. */
+  /** Runs `tenantry` against the host cluster and returns its output. */
   tenantry(...words: readonly string[]): Promise<string>
 }
 
-/** As on every machine within another one: the size of the table of connections is not the node's to set. */
+/** As on any nested machine, the node cannot set the size of the conntrack table. */
 export const proxySettings = {
   apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
   kind: 'KubeProxyConfiguration',
@@ -49,7 +49,7 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
   const tenantry = (...words: readonly string[]) => runWith(process.execPath, bin, ...words)
   await run('cluster', '--nodes', '0', '--data-dir', join(site.dir, 'host'), '--write-kubeconfig', host)
   const { address } = site
-  // The node is on the manager's own machine, which tenants do not reach else.
+  // The node is on the manager's own machine, which tenants cannot otherwise reach.
   const egressFlags = ['--address', address, '--allow-calls', `${address}/32`]
   await run('manager', '--kubeconfig', host, '--data-dir', join(site.dir, 'manager'), ...egressFlags)
   const port = await nodePort(site)

@@ -25,7 +25,7 @@ const PAIR = {
                 maxSkew: 1,
                 topologyKey: 'kubernetes.io/hostname',
                 whenUnsatisfiable: 'DoNotSchedule',
-                // A node that is emptied has no part in it.
+                // Excludes a node that is being drained.
                 nodeTaintsPolicy: 'Honor',
                 labelSelector: { matchLabels: labels },
               },

@@ -10,7 +10,7 @@ export function childOf(parent: number): number | undefined {
       // The name in brackets may hold anything; state and parent follow it.
       if (Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]) === parent) return Number(entry)
     } catch {
-      // It has ended since.
+      // The process has exited in the meantime.
     }
   }
   return undefined

@@ -1,6 +1,6 @@
 /**
- * A registry on a node's machine, for images that must be pulled: `node registry.ts ARCHIVE ADDRESS PORT` serves those of an
- * archive that `archive.ts` made, whatever registry their names begin with.
+ * A registry on a node's machine, for images that must be pulled. `node registry.ts ARCHIVE ADDRESS PORT` serves the
+ * images of an archive from `archive.ts`, regardless of the registry in their names.
  */
 import { createReadStream, openSync, readSync } from 'node:fs'
 import { createServer } from 'node:http'

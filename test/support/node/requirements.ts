@@ -31,9 +31,8 @@ export function findTool(name: string): string | undefined {
 }
 
 /**
- * Why no real node can run here, and what to do; undefined when one can.
- *
- * @param addOns whether its network comes as add-ons
+ * Returns why no real node can run here and how to fix that, or undefined if one can.
+ * @param addOns whether the node's network is installed as add-ons
  */
 export function findMissingRequirement(addOns = false): string | undefined {
   if (process.platform !== 'linux') return 'a real node needs Linux'

@@ -2,8 +2,8 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 
 /**
- * The name of the class with one of these annotations set to `true`: of several the newest, of equally new ones the
- * first by name.
+ * Returns the name of the class with one of these annotations set to `true`. If there are several, the newest wins, and
+ * then the first by name.
  */
 export function findNewestDefault(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
   const isDefault = ({ metadata }: KubeObject): boolean => {

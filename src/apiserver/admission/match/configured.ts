@@ -25,8 +25,8 @@ export class StoredConfigurations<T> {
   readonly #known = new WeakMap<ClusterState, Known<T>>()
 
   /**
-   * `resources`: their names (`validatingadmissionpolicies`), starting with the one that is most often empty; `build`
-   * gets a list of each, by name, and only when none is empty.
+   * @param resources resource names (`validatingadmissionpolicies`), starting with the one that is most often empty
+   * @param build receives the objects of each resource, sorted by name, and is called only when no list is empty
    */
   constructor(resources: readonly string[], build: (...lists: Lists) => readonly T[]) {
     this.#resources = resources
@@ -49,7 +49,7 @@ export class StoredConfigurations<T> {
   }
 }
 
-/** Stored objects are shared and never change: the same state is the same objects. */
+/** Stored objects are shared and immutable, so comparing their identity detects a change. */
 function sameObjects(a: readonly KubeObject[], b: readonly KubeObject[]): boolean {
   return a.length === b.length && a.every((object, i) => object === b[i])
 }

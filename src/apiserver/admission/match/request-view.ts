@@ -17,7 +17,7 @@ export interface GroupVersionKind {
   readonly kind: string
 }
 
-/** The objects in one version. Shared: not to be changed. */
+/** The objects in one version. Shared: do not mutate. */
 export interface VersionedObjects {
   readonly kind: GroupVersionKind
   /** Null for a DELETE. */
@@ -32,7 +32,7 @@ export class RequestView {
   /** The resource in the version of the URL. */
   readonly requested: ServedResource
   readonly subresource: string
-  /** The object's; for a Namespace its own name, as upstream's attributes have it. '' for other cluster-wide objects. */
+  /** The object's namespace. As upstream, it is a Namespace's own name, and '' for other cluster-scoped objects. */
   readonly namespace: string
   /** '' for a create whose name is still to be generated. */
   readonly name: string
@@ -95,7 +95,7 @@ export class RequestView {
   }
 }
 
-/** A custom resource in a version, by webhook unless it is in that one. */
+/** Converts a custom resource to a version by webhook, unless it is already in that version. */
 async function inVersion(
   object: KubeObject | undefined,
   custom: CustomResource,
@@ -114,7 +114,7 @@ function convertForView(
   served: ServedResource,
   { name, namespace, subresource }: RequestView,
 ): KubeObject {
-  // A Binding, an Eviction, a TokenRequest is what it is.
+  // A Binding, an Eviction or a TokenRequest has only one version.
   if (subresource !== 'scale' && kindOf(served, subresource).kind !== served.info.kind) return object
   const converted = convert(object, apiVersionOf(served.info))
   if (subresource !== 'scale') return converted
@@ -134,7 +134,9 @@ interface Known {
 }
 const known = new WeakMap<Catalog, Known>()
 
-/** The resources of all versions and groups that show the same objects and have the subresource, this one among them. */
+/**
+ * The resources of all versions and groups that serve the same objects and have the subresource, including this one.
+ */
 export function listEquivalentResources(
   catalog: Catalog,
   served: ServedResource,

@@ -12,13 +12,13 @@ export interface Rule {
   readonly resources?: readonly string[]
   /** @default '*' */
   readonly scope?: string
-  /** Names of objects; none: any. */
+  /** Object names. An empty list matches any name. */
   readonly resourceNames?: readonly string[]
 }
 
 /**
- * The resource in whose version the first matching rule wants the request: the one of the URL if any rule is about
- * it; with policy Equivalent also another version of the same objects.
+ * Returns the resource in whose version the request matches: that of the URL if any rule matches it or, with the policy
+ * Equivalent, another version of the same objects.
  */
 export function matchRules(rules: readonly Rule[], exact: boolean, view: RequestView): ServedResource | undefined {
   const { requested } = view

@@ -6,10 +6,10 @@ import { errors } from '../../../machinery/status.ts'
 import type { RequestView } from './request-view.ts'
 import { isNamespaces } from './request-view.ts'
 
-/** Stored objects are shared and never change, so that their selectors are read once. */
+/** Stored objects are shared and immutable, so each selector is parsed once. */
 const parsed = new WeakMap<LabelSelectorObject, LabelSelector>()
 
-/** @throws SelectorError for one that validation would not have accepted */
+/** @throws SelectorError for a selector that validation would have rejected */
 export function selectorOf(object: LabelSelectorObject): LabelSelector {
   let selector = parsed.get(object)
   if (selector === undefined) parsed.set(object, (selector = labelSelectorOf(object)))
@@ -31,7 +31,7 @@ function namespaceLabels({ request, requested, namespace, subresource, operation
   return found.metadata.labels
 }
 
-/** One of the new and the old object is enough. */
+/** The selector matches if it matches either the new or the old object. */
 export function matchesObject(selector: LabelSelectorObject, { request, operation }: RequestView): boolean {
   const compiled = selectorOf(selector)
   if (isEverything(compiled)) return true

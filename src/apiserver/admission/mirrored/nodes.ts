@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { VIEW_ANNOTATION } from '../../cluster-quota/contract.ts'
 import { findChangedField } from './fields.ts'
 
-/** The syncer lists in these annotations, with commas, what the node has from the host. */
+/** The syncer lists the node's host-owned keys in these annotations, separated by commas. */
 const HOST_LABELS_ANNOTATION = 'tenantry.dev/host-labels'
 const HOST_TAINTS_ANNOTATION = 'tenantry.dev/host-taints'
 const HOST_RESOURCES_ANNOTATION = 'tenantry.dev/host-resources'

@@ -44,7 +44,7 @@ export function checkNode(request: AdmissionRequest, node: string): void {
   if (wrong.length > 0) throw no(`is not allowed to modify labels: ${wrong.join(', ')}`)
 }
 
-/** Labels that change and that a node may not change, sorted. */
+/** The changed labels that a node may not modify, sorted. */
 function forbiddenLabels(object: KubeObject, old: KubeObject | undefined): string[] {
   const now = new Map(Object.entries(object.metadata.labels ?? {}))
   const before = new Map(Object.entries(old?.metadata.labels ?? {}))

@@ -42,7 +42,7 @@ export function checkClaimStatus(request: AdmissionRequest, node: string): void 
   throw admissionDenied(request, text)
 }
 
-/** A claim without what its node reports. */
+/** A claim without the fields that its node reports. */
 function withoutReport({ metadata, status, ...rest }: KubeObject): object {
   const { resourceVersion: _version, managedFields: _managers, ...meta } = metadata
   const {

@@ -1,7 +1,7 @@
 /** Finds a pod's references to other API objects. A mirror pod represents files on a node and must have none. */
 import type { KubeObject } from '../../../machinery/object.ts'
 
-/** Volume sources that need nothing but the node. */
+/** Volume sources that reference no API object. */
 const LOCAL: ReadonlySet<string> = new Set(
   'awsElasticBlockStore azureDisk cephfs cinder downwardAPI emptyDir fc flexVolume flocker gcePersistentDisk gitRepo hostPath image iscsi nfs photonPersistentDisk portworxVolume quobyte rbd scaleIO storageos vsphereVolume'.split(
     ' ',

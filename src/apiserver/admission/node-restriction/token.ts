@@ -52,7 +52,7 @@ interface Volume {
   readonly csi?: { readonly driver?: string }
 }
 
-/** A projected token of the pod, or a CSI driver of one of its volumes, is for the audience. */
+/** Whether a projected token of the pod, or the CSI driver of one of its volumes, uses the audience. */
 function usesAudience(
   { state, namespace }: AdmissionRequest,
   pod: KubeObject,

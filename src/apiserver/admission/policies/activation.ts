@@ -29,7 +29,7 @@ export function buildActivation(
   }
 }
 
-/** The namespace of the object, as far as expressions may see it. Null for cluster-wide objects and namespaces. */
+/** The fields of the object's namespace that expressions may see. Null for cluster-scoped objects and namespaces. */
 function namespaceOf(view: RequestView): object | null {
   if (view.namespace === '' || isNamespaces(view.requested)) return null
   const found = view.request.state.find('', 'namespaces', '', view.namespace)

@@ -18,7 +18,7 @@ export class AuditAnnotations {
   readonly #values = new Map<string, string[]>()
   readonly #failures: ValidationFailure[] = []
 
-  /** Without a sink nothing is kept. */
+  /** Without an audit sink, nothing is recorded. */
   constructor(sink: AuditSink | undefined) {
     this.#sink = sink
   }
@@ -33,7 +33,7 @@ export class AuditAnnotations {
     else if (!list.includes(text)) list.push(text)
   }
 
-  /** A validation that failed, of a binding with the action Audit. */
+  /** Records a failed validation of a binding with the action Audit. */
   failure(failure: ValidationFailure): void {
     if (this.#sink !== undefined && this.#failures.length < MOST_FAILURES) this.#failures.push(failure)
   }

@@ -25,14 +25,14 @@ export interface CompiledMutating extends CompiledPolicy {
   readonly mutations: readonly (Checked & { readonly type: 'ApplyConfiguration' | 'JSONPatch' })[]
 }
 
-/** Characters of policies that are kept compiled for all clusters together. */
+/** Total characters of the compiled policies that are cached for all clusters. */
 const MOST_TEXT = 8 * 1024 * 1024
 
 /** Compiles each distinct text once, in steps: a policy may have many expressions, and long ones. */
 class Compiler<S extends PolicySpec, C> {
   readonly #compile: (spec: S) => Steps<C>
   readonly #byPolicy = new WeakMap<KubeObject, C>()
-  /** In the order of use. */
+  /** Ordered from least to most recently used. */
   readonly #byText = new Map<string, C>()
   #size = 0
 

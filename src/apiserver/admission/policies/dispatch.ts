@@ -66,7 +66,7 @@ interface Found {
   readonly paramKind: ServedResource | undefined
 }
 
-/** Undefined: the policy is not about the request. */
+/** Returns undefined if the policy does not match the request. */
 function targetOf({ matchConstraints, paramKind }: PolicySpec, view: RequestView): Found | undefined {
   if (matchConstraints === undefined) throw new ConfigError('policy contained no match constraints, a required field')
   const matched = matchResources(matchConstraints, view)
@@ -77,7 +77,7 @@ function targetOf({ matchConstraints, paramKind }: PolicySpec, view: RequestView
   throw new ConfigError(`failed to find resource referenced by paramKind: '${formatParamKind(paramKind)}'`)
 }
 
-/** Undefined: the binding is not about the request. */
+/** Returns undefined if the binding does not match the request. */
 function boundParams(
   { matchResources: match, paramRef }: BindingSpec,
   paramKind: ServedResource | undefined,

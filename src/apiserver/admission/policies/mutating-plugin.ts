@@ -63,7 +63,7 @@ class Dispatch {
     this.#view = new RequestView(request)
   }
 
-  /** @throws StatusError 403 with all that failed under the failure policy Fail */
+  /** @throws StatusError 403 listing every failure under the failure policy Fail */
   *run(hooks: readonly BoundPolicy[]): Generator<Pause, void> {
     const invocations: Invocation[] = []
     yield* findInvocations(

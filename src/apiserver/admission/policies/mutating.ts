@@ -1,4 +1,4 @@
-/** One mutating policy, with one parameter, on one write. */
+/** Applies one mutating policy with one parameter to one write. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { withVariables } from '../../../machinery/policy/composition.ts'
 import type { Checked } from '../../../machinery/policy/evaluate.ts'
@@ -52,7 +52,7 @@ export function* mutateOne(
   return { changed, failed }
 }
 
-/** Upstream cannot bring a built-in object back that a policy met in another version than the request's. */
+/** Upstream cannot convert a built-in object back if the policy matched another version than the request's. */
 function checkVersion({ requested }: RequestView, matched: ServedResource): void {
   if (matched === requested || matched.custom !== undefined) return
   const name = ({ info }: ServedResource): string => `${info.version}.${info.kind}`

@@ -35,7 +35,7 @@ export function paramResource(catalog: Catalog, { apiVersion = '', kind = '' }: 
     const byKind = new Map<string, ServedResource>()
     for (const served of catalog.all()) {
       const { info } = served
-      // Reviews and the like are no objects that can be referred to.
+      // Reviews and similar kinds are not stored, so they cannot be parameters.
       if (info.verbs.includes('get')) byKind.set(`${versionOf(served)} ${info.kind}`, served)
     }
     kinds.set(catalog, (known = { generation: catalog.generation, byKind }))
@@ -49,8 +49,9 @@ export function formatParamKind({ apiVersion = '', kind = '' }: ParamKind): stri
 }
 
 /**
- * The parameters that a binding is evaluated with, one after the other; null alone when it uses none. None at all:
- * the binding has no effect. @throws ConfigError
+ * The parameters with which a binding is evaluated, in order, or a single null if it uses none. An empty list means
+ * that the binding has no effect.
+ * @throws ConfigError
  */
 export function resolveParams(
   state: ClusterState,

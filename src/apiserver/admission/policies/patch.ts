@@ -40,7 +40,7 @@ export function applyConfiguration(
   }
 }
 
-/** Upstream knows the types of a kind's own group only: not the Scale of a Deployment. */
+/** Upstream knows only the types of a kind's own group, which excludes the Scale of a Deployment. */
 function schemaFor(served: ServedResource, subresource: string): Schema {
   const { group, version, kind } = kindOf(served, subresource)
   if (kind === served.info.kind && group === served.info.group) return schemaOf(served)

@@ -130,7 +130,7 @@ test('expensive policies yield to other requests and terminate', async () => {
   )
   assert.equal(outcome.slice(0, 11), '504 Timeout')
   assert.ok(spent() - spentBefore < 2000 * slowness())
-  // One expression is what cannot be interrupted.
+  // A single expression cannot be interrupted.
   assert.ok(longest < 250 * slowness(), `others waited for ${longest} ms`)
 })
 

@@ -88,13 +88,13 @@ function reject({ object, resource }: AdmissionRequest, path: string, text: stri
 
 const nameOf = ({ metadata }: KubeObject): string => metadata.name ?? ''
 
-/** A user as Go prints it. */
+/** Formats a user as Go prints it. */
 function userText({ name, uid = '', groups, extra = {} }: UserInfo): string {
   const more = Object.entries(extra).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const formatted = more.map(([key, values]) => `${key}:[${values.join(' ')}]`).join(' ')
   return `&{${name} ${uid} [${groups.join(' ')}] map[${formatted}]}`
 }
 
-/** A kind as Go prints it. */
+/** Formats a kind as Go prints it. */
 const kindText = ({ apiVersion = '', kind = '' }: ParamKind): string =>
   `&ParamKind{APIVersion:${apiVersion},Kind:${kind},}`

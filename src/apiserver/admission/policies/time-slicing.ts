@@ -14,7 +14,7 @@ const LIMIT = 10_000
 /** A point at which work may be interrupted. The work waits for a promise, and a rejection aborts it. */
 export type Pause = void | Promise<void>
 
-/** Waits inside of work. */
+/** Awaits a promise within time-sliced work. */
 export function* awaited<T>(wait: Promise<T>): Generator<Pause, T> {
   let value: T | undefined
   yield wait.then((given) => {

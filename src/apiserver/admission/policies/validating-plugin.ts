@@ -48,7 +48,7 @@ class Dispatch {
   readonly #request: AdmissionRequest
   readonly #view: RequestView
   readonly #audit: AuditAnnotations
-  /** The request is rejected with the first of them. */
+  /** The request is rejected with the first denial. */
   #denied: Denied | undefined
 
   constructor(request: AdmissionRequest) {

@@ -1,4 +1,4 @@
-/** One validating policy, with one parameter, against one write. */
+/** Evaluates one validating policy with one parameter against one write. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { withVariables } from '../../../machinery/policy/composition.ts'
 import { meetsConditions } from '../../../machinery/policy/conditions.ts'
@@ -21,7 +21,7 @@ export interface ValidationResult {
   readonly denials: readonly Denial[]
   /** Values for the audit log. */
   readonly annotations: readonly { readonly key: string; readonly value: string }[]
-  /** Validations that failed and do not count, by the failure policy. */
+  /** Failed validations that the failure policy ignores. */
   readonly ignored: readonly string[]
   /** Audit annotations that failed. They deny the request regardless of the binding's actions. */
   readonly errors: readonly string[]
@@ -106,7 +106,7 @@ function denied(policy: CompiledValidating, index: number, values: Values, budge
   return { index, message, reason: spec.reason ?? '' }
 }
 
-/** One line of at most 5 KiB, or nothing. */
+/** Returns the message if it is a single line of at most 5 KiB. */
 function usable(message: string): string {
   const text = message.trim()
   return text.includes('\n') || Buffer.byteLength(text) > MOST_MESSAGE_BYTES ? '' : text

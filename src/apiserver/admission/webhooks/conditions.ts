@@ -11,7 +11,7 @@ import { runInTimeSlices, type Pause } from '../policies/time-slicing.ts'
 import { admissionDenied } from '../errors.ts'
 import type { Hook } from './hook.ts'
 
-/** Characters of expressions that are kept compiled for all clusters together. */
+/** Total characters of the compiled expressions that are cached for all clusters. */
 const MOST_TEXT = 4 * 1024 * 1024
 
 /** Compiled lists by their text, least recently used first: clusters with the same webhooks share them. */
@@ -51,7 +51,10 @@ function* evaluateConditions(
   return yield* meetsConditions(yield* compiled(conditions), values, ignore)
 }
 
-/** Whether a webhook that is selected is to be called. @throws StatusError 403 when conditions fail under policy Fail */
+/**
+ * Whether the match conditions allow calling a selected webhook.
+ * @throws StatusError 403 when conditions fail under the policy Fail
+ */
 export function evaluateMatchConditions(
   hook: Hook,
   view: RequestView,

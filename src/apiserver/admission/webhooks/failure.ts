@@ -19,7 +19,7 @@ export function failedClosed({ message }: WebhookCallError): StatusError {
   return errors.internal(message)
 }
 
-/** A dry run that would have effects, whatever the failure policy is. */
+/** The error for a dry run of a webhook with side effects, regardless of the failure policy. */
 export function dryRunUnsupported(webhook: string): StatusError {
   return errors.badRequest(`admission webhook ${JSON.stringify(webhook)} does not support dry run`)
 }

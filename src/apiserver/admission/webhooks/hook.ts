@@ -20,7 +20,7 @@ import type { RequestView } from '../match/request-view.ts'
 
 /** One webhook of a configuration. */
 export interface Hook {
-  /** Unique in its cluster. */
+  /** An ID that is unique within the cluster. */
   readonly id: string
   readonly configuration: string
   readonly name: string
@@ -32,13 +32,13 @@ export interface Hook {
   readonly namespaceSelector: LabelSelectorObject
   readonly objectSelector: LabelSelectorObject
   readonly matchConditions: readonly MatchCondition[]
-  /** Failures to call it are ignored. */
+  /** Whether call failures are ignored. */
   readonly ignore: boolean
-  /** Whether it may be called in dry runs. */
+  /** Whether the webhook may be called in dry runs. */
   readonly dryRun: boolean
   /** Milliseconds. */
   readonly timeout: number
-  /** The version of AdmissionReview to speak; undefined: it takes none that is known. */
+  /** The AdmissionReview version to send; undefined if the webhook accepts no known version. */
   readonly version: 'v1' | 'v1beta1' | undefined
   /** For mutating webhooks: whether to reinvoke the webhook when the object changes after it. */
   readonly reinvoked: boolean

@@ -19,19 +19,19 @@ import { applyOperations, operationsOf } from './patching.ts'
 import { isPastDeadline, TIMED_OUT } from './deadline.ts'
 
 const NAME = 'MutatingAdmissionWebhook'
-/** Bytes of a patch from which on its steps are long. */
+/** Patch size in bytes from which the request yields between steps. */
 const LARGE = 64 * 1024
 const INVALID_MANAGERS =
   '.metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests'
 const MUTATION = 'mutation.webhook.admission.k8s.io/'
 const PATCH = 'patch.webhook.admission.k8s.io/'
 
-/** Members by name, as Go writes a map. */
+/** Sorts members by name, as Go serializes a map. */
 function inOrder(operation: unknown): object {
   return Object.fromEntries(Object.entries(operation as object).toSorted(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Go's encoder escapes what HTML would read. */
+/** Go's encoder escapes characters that are special in HTML. */
 function goJson(value: object): string {
   const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   return JSON.stringify(value).replaceAll(/[<>&\u2028\u2029]/g, escaped)
@@ -78,7 +78,7 @@ class Run {
     const { again } = this.#reinvocation
     const managers = this.#request.object.metadata.managedFields
     const { repeats, output } = this.#memory
-    // Built-in plug-ins have changed it since.
+    // Built-in plug-ins have changed the object since the first run.
     if (again && output !== undefined && !equalJson(output, this.#request.object)) repeats.changed()
     for (const [index, hook] of hooks.entries()) {
       const matched = matchBySelectors(hook, this.#view)
@@ -93,7 +93,7 @@ class Run {
     if (!again) this.#memory.output = copyJson(this.#request.object)
   }
 
-  /** managedFields that cannot be read are as they were before, with a warning. */
+  /** Invalid managedFields are reset to their previous value, with a warning. */
   #checkManagers(before: unknown[] | undefined): void {
     const { call, object } = this.#request
     const { managedFields } = object.metadata
@@ -132,7 +132,7 @@ class Run {
     if (hook.reinvoked) repeats.invoked(hook.id)
   }
 
-  /** Whether the object is different. @throws WebhookCallError, StatusError */
+  /** Returns whether the object changed. @throws WebhookCallError, StatusError */
   async #change(hook: Hook, matched: ServedResource, place: string): Promise<boolean> {
     await this.#view.ready(matched)
     const callWebhook = () => this.#caller.ask(hook, this.#view, matched, true)

@@ -22,10 +22,10 @@ import { kindOf } from '../match/request-view.ts'
 import { WebhookCallError } from './failure.ts'
 import type { Hook } from './hook.ts'
 
-/** Bytes of a patch: as many as a request may have. */
+/** Maximum patch size in bytes, the same as for a request body. */
 const MAX_PATCH = 3 * 1024 * 1024
 
-/** The operations. @throws WebhookCallError */
+/** Decodes the operations of a patch. @throws WebhookCallError */
 export function operationsOf(hook: Hook, patch: Buffer): readonly unknown[] {
   const undecodable = (why: string) =>
     new WebhookCallError(hook.name, `received undecodable patch in webhook response: ${why}`)
@@ -50,7 +50,7 @@ export async function applyOperations(
   view: RequestView,
   matched: ServedResource,
   operations: readonly unknown[],
-  /** Between two pieces of work of which each may be long. */
+  /** Yields between two steps that may each be slow. */
   pause: () => Promise<void> | undefined,
 ): Promise<boolean> {
   const before = view.in(matched).object!
@@ -139,7 +139,7 @@ function back({ request }: RequestView, after: KubeObject, version: string): Kub
   return outside(request.call, convertObject(after, custom, version))
 }
 
-/** Others hold the object: it stays the same one with another content. */
+/** Other plug-ins hold a reference to the object, so replace its content in place. */
 function replace(object: KubeObject, content: KubeObject): void {
   if (object === content) return
   for (const key of Object.keys(object)) delete object[key]

@@ -14,7 +14,7 @@ import { typeTable } from '../../../machinery/types/index.ts'
 export interface WebhookResponse {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined
-  /** JSON patch as JSON text; empty: none. */
+  /** The JSON patch as a string, which is empty if there is no patch. */
   readonly patch: Buffer
   readonly patchType: string
   readonly warnings: readonly string[]
@@ -25,7 +25,7 @@ type Json = Readonly<Record<string, unknown>>
 
 const STATUS = 'io.k8s.apimachinery.pkg.apis.meta.v1.Status'
 const NO_PATCH = Buffer.alloc(0)
-/** Warnings and annotations that are taken, of each. */
+/** Maximum number of warnings, and of audit annotations, that are accepted. */
 const MAX_AUDIT_ANNOTATIONS = 256
 
 export interface ExpectedResponse {
@@ -61,7 +61,7 @@ export function parseWebhookResponse(review: Json, { uid, version, mutating }: E
   return { ...read, patchType: read.patchType ?? '' }
 }
 
-/** It is well-formed and cannot be meant. */
+/** The response is well-formed but invalid. */
 export class InvalidResponseError extends Error {}
 
 function checkPatch({ patch, patchType }: Read, mutating: boolean): void {

@@ -1,9 +1,9 @@
-/** The AdmissionReview that a webhook is sent, as JSON. */
+/** Serializes the AdmissionReview that is sent to a webhook. */
 import type { ServedResource } from '../../contract.ts'
 import { buildAdmissionRequest } from '../match/request.ts'
 import type { VersionedObjects, RequestView } from '../match/request-view.ts'
 
-/** JSON of objects that several webhooks are sent: of one view, until it is changed. */
+/** Caches the JSON of a view's objects for all webhooks, until the view changes. */
 const texts = new WeakMap<VersionedObjects, string>()
 
 function objectsText(objects: VersionedObjects): string {

@@ -1,6 +1,6 @@
 /** Checks that apply to the claims of every ID token. The functions are pure and return upstream's messages. */
 
-/** Seconds by which a token may be from the future. */
+/** Seconds by which a token's nbf may be in the future. */
 const LEEWAY = 60
 
 /** Google's tokens leave the scheme out. */

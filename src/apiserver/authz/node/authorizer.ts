@@ -33,7 +33,7 @@ const no = (reason: string): Decision => ({ allowed: false, reason })
 type Judge = (graph: NodeGraph, node: string, attributes: Attributes) => Decision
 
 interface NodeAuthorizer {
-  /** Undefined: not a node. */
+  /** Returns undefined if the user is not a node. */
   authorize(attributes: Attributes): Decision | undefined
   close(): void
 }
@@ -49,7 +49,7 @@ function nodeAuthorizer(range: Range, mixed: boolean): NodeAuthorizer {
       const node = identityOf(attributes.user)
       if (node === undefined) return undefined
       if (node === '') return no(`unknown node for user ${JSON.stringify(attributes.user.name)}`)
-      // Its kubelet would run the host's pods once more.
+      // That node's kubelet would run the host's pods a second time.
       if (mixed && isTaken(node)) return no(`the host cluster already has a node '${node}': join under another name`)
       graph ??= new NodeGraph(range)
       const { group = '', resource } = attributes
@@ -97,7 +97,7 @@ export function withNodes(roles: RbacAuthorizer, range: Range, mixed = false): R
 const named = (authorizer: string, decision: Decision | undefined): string =>
   decision === undefined || decision.reason === '' ? '' : `${authorizer}: ${decision.reason}`
 
-/** The node that a user is; '' for one without a name, undefined for others. */
+/** The user's node name: '' for a node without a name, undefined for a user that is not a node. */
 function identityOf({ name, groups }: UserInfo): string | undefined {
   return groups.includes(NODES) ? nodeOf(name) : undefined
 }
@@ -179,7 +179,7 @@ const certificateRequest: Judge = (graph, node, attributes) => {
 const itself: Judge = (_graph, node, { verb, subresource = '', name = '' }) => {
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : silent
   if (subresource !== '') return silent
-  // The admission plug-in NodeRestriction keeps a node to itself.
+  // The admission plug-in NodeRestriction limits a node to its own objects.
   if (verb === 'create' || verb === 'update' || verb === 'patch') return allowed
   if (!['get', 'list', 'watch'].includes(verb)) return silent
   if (name === node) return allowed
@@ -201,7 +201,7 @@ const pod: Judge = (graph, node, attributes) => {
   return no('can only list/watch pods with spec.nodeName field selector')
 }
 
-/** Whether the field selector holds to one value. */
+/** Whether the field selector requires exactly one value. */
 function selects({ fieldSelector = '' }: Attributes, field: string, value: string): boolean {
   if (fieldSelector === '') return false
   try {

@@ -16,7 +16,7 @@ interface Known {
 
 export class NodeGraph {
   readonly #range: Range
-  /** By pod key in the range. */
+  /** Keyed by the pod's store key. */
   readonly #pods = new Map<string, Known>()
   /** node → object → how many of the node's pods name it. */
   readonly #counts = new Map<string, Map<string, number>>()
@@ -26,7 +26,7 @@ export class NodeGraph {
     this.#range = range
   }
 
-  /** Whether an object (by resource, namespace and name) belongs to what runs on a node. */
+  /** Whether the pods on a node reference an object, given by resource, namespace and name. */
   has(node: string, resource: string, namespace: string, name: string): boolean {
     this.#follow()
     if (resource === 'volumeattachments') {

@@ -1,4 +1,4 @@
-/** deletecollection: every selected object goes through a whole delete of its own. */
+/** deletecollection: runs a complete delete for each selected object. */
 import type { Call, DeleteOptions, ListCall, Target } from '../../contract.ts'
 import { metaOf } from '../../contract.ts'
 import type { Entry } from '../../../store/contract.ts'

@@ -82,7 +82,7 @@ test('propagation policies are finalizers', async () => {
     await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
     const { pending } = await remove(cluster, 'v1/configmaps', 'a', { propagationPolicy: policy })
     assert.deepEqual(pending!.object.metadata.finalizers, [finalizer])
-    // Background takes the mark off again, and with it the object.
+    // Background deletion removes the finalizer again, which deletes the object.
     const { deleted } = await remove(cluster, 'v1/configmaps', 'a', { propagationPolicy: 'Background' })
     assert.ok(deleted)
   }

@@ -20,7 +20,7 @@ const ORPHANS =
   'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning'
 
 export interface Deleted {
-  /** Still there. */
+  /** The object still exists. */
   readonly pending?: StoredObject
   /** The object was removed. `last` is its last state, for kinds that return it. */
   readonly deleted?: { name: string; uid: string; last?: StoredObject }

@@ -1,4 +1,4 @@
-/** The rules of deletion: grace, finalizers, and when an object is really gone. Pure. */
+/** The rules of deletion: grace periods, finalizers, and when an object is removed. Pure. */
 import type { DeleteOptions, ServedResource } from '../../contract.ts'
 import { notSupported } from '../../../machinery/field.ts'
 import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
@@ -13,7 +13,7 @@ const DEFINITIONS = 'apiextensions.k8s.io/customresourcedefinitions/'
 const ORPHAN = 'orphan'
 const FOREGROUND = 'foregroundDeletion'
 
-/** Whether a change takes away the last thing that kept a deleted object. */
+/** Whether a change removes the last thing that kept a terminating object. */
 export function isFinished(object: KubeObject, old: KubeObject): boolean {
   if (old.metadata.deletionTimestamp === undefined) return false
   if ((object.metadata.finalizers ?? []).length > 0) return false
@@ -32,7 +32,7 @@ export function checkDeleteOptions(options: DeleteOptions): void {
   ])
 }
 
-/** @throws StatusError 409 when the stored object is not the one that is meant */
+/** @throws StatusError 409 when the stored object does not match the preconditions */
 export function checkPreconditions(
   served: ServedResource,
   meta: ObjectMeta,
@@ -44,7 +44,7 @@ export function checkPreconditions(
     checkContainer(served, meta, revision, { uid, resourceVersion })
     return
   }
-  // Upstream names the kind here where it otherwise names the resource. Events of both groups are one there.
+  // Upstream names the kind here instead of the resource, and treats the Events of both groups as one kind.
   const group = served.prefix === 'core/events/' ? '' : served.info.group
   const kind = { group, resource: served.info.kind }
   if (uid !== undefined && uid !== meta.uid) {
@@ -63,7 +63,7 @@ export function checkPreconditions(
   }
 }
 
-/** Namespaces and definitions have a deletion of their own, with its own words. */
+/** Namespaces and CRDs have their own deletion logic with different messages. */
 function checkContainer(
   { prefix, info: { group, resource } }: ServedResource,
   meta: ObjectMeta,
@@ -86,7 +86,7 @@ export type Deletion =
   | { readonly type: 'mark'; readonly object: KubeObject }
   | { readonly type: 'remove'; readonly object: KubeObject }
 
-/** Decides what becomes of an object. `object` is shared and left alone. */
+/** Decides the effect of a delete on an object. `object` is shared and is not mutated. */
 export function decideDeletion(
   served: ServedResource,
   object: KubeObject,
@@ -127,13 +127,13 @@ const sameFinalizers = (finalizers: readonly string[], { metadata }: KubeObject)
   finalizers.length === (metadata.finalizers ?? []).length &&
   finalizers.every((finalizer) => metadata.finalizers!.includes(finalizer))
 
-/** The first deletion counts as a change of what the object is to be. */
+/** The first delete increments the generation. */
 function generationAfter({ metadata }: KubeObject, first: boolean): Partial<ObjectMeta> {
   const { generation } = metadata
   return first && generation !== undefined && generation > 0 ? { generation: generation + 1 } : {}
 }
 
-/** The finalizers with those of the garbage collector as the options want them. */
+/** Adds or removes the garbage collector's finalizers according to the options. */
 function finalizersFor(
   meta: ObjectMeta,
   options: DeleteOptions,
@@ -153,7 +153,7 @@ function finalizersFor(
 
 type Grace = { deletionTimestamp: string; deletionGracePeriodSeconds: number; generation?: number }
 
-/** The grace of a pod; `pending` when a deletion with no longer grace is in progress. */
+/** The grace period of a pod; `pending` if a deletion with the same or a shorter grace period is in progress. */
 function decideGrace(pod: KubeObject, options: DeleteOptions, now: number): Grace | 'pending' {
   const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata
   const requested =
@@ -183,7 +183,10 @@ function decideGrace(pod: KubeObject, options: DeleteOptions, now: number): Grac
   }
 }
 
-/** A namespace ends in two steps: it is marked, and goes when its content and both lists of finalizers are gone. */
+/**
+ * A namespace is deleted in two steps: it is marked, and then removed once its content and both finalizer lists are
+ * empty.
+ */
 function decideNamespace(object: KubeObject, options: DeleteOptions, now: number): Deletion {
   if (object.metadata.deletionTimestamp === undefined) {
     const finalizers = finalizersFor(object.metadata, options, 'delete')

@@ -12,7 +12,7 @@ const LIFE = 3_600_000
 const PAUSE = 300_000
 /** Number of new Events after which to check whether a sweep is due. */
 const EVERY = 256
-/** Removed by one sweep. */
+/** Maximum number of Events removed per sweep. */
 const LIMIT = 4096
 
 export class EventExpiry {
@@ -24,24 +24,24 @@ export class EventExpiry {
   constructor(range: Range, now: () => number) {
     this.#range = range
     this.#now = now
-    // There may be some from before.
+    // The store may hold Events from an earlier run.
     this.#due = now() + PAUSE
   }
 
-  /** When the next sweep finds something, in milliseconds since the epoch; Infinity: there are no events. */
+  /** When the next Event expires, in milliseconds since the epoch; Infinity if there are no Events. */
   get due(): number {
     return this.#due
   }
 
-  /** To be called once for each event that was created. */
+  /** Call once for each created Event. */
   created(): void {
     const now = this.#now()
     this.#due = Math.min(this.#due, now + LIFE)
-    // Failures are left to the next one.
+    // The next sweep retries after a failure.
     if (++this.#created % EVERY === 0 && this.#due <= now) this.sweep().catch(() => undefined)
   }
 
-  /** Takes away those that are over. @throws Error when the store does not take it */
+  /** Removes the expired Events. @throws Error when the store rejects the write */
   async sweep(): Promise<void> {
     const now = this.#now()
     const writes: Write[] = []

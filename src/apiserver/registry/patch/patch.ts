@@ -62,7 +62,7 @@ export async function patchObject(
         emptied = empty
         large = isCreated
         checkType(target, own, before)
-        // A patch that does not name a state fits any: it was applied to the newest one.
+        // A patch without a resourceVersion has no precondition, because it was applied to the latest state.
         const { resourceVersion = '' } = own.metadata
         unversioned = resourceVersion === ''
         if (resourceVersion === before.metadata.resourceVersion) delete own.metadata.resourceVersion
@@ -85,7 +85,7 @@ export async function patchObject(
 interface Patched {
   readonly object: KubeObject
   readonly emptied: readonly Emptied[] | undefined
-  /** Whether it has many members. @default false */
+  /** Whether the result has many members. @default false */
   readonly many?: boolean
 }
 

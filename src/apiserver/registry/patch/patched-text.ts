@@ -5,14 +5,14 @@ import { typeTable } from '../../../machinery/types/index.ts'
 import type { FieldInfo, TypeInfo } from '../../../machinery/types/table.ts'
 import type { PatchType } from '../../contract.ts'
 
-/** Places that a patch went through. */
+/** The paths that a patch traversed. */
 interface Touched {
   readonly [key: string]: Touched
 }
 
 /**
- * @param body the decoded patch, which could be applied
- * @param of the type by whose order the rest is written
+ * @param body the decoded patch, which applied successfully
+ * @param of the type whose field order applies to the rest
  */
 export function patchedText(
   after: object,
@@ -55,7 +55,7 @@ function touchedBy(operations: readonly Operation[]): Touched {
     for (const pointer of [path, from]) {
       if (pointer === undefined) continue
       let at = root
-      // The last part names a member of what was gone through.
+      // The last segment names a member of the traversed object.
       for (const part of pointer.split('/').slice(1, -1)) {
         const key = part.replaceAll('~1', '/').replaceAll('~0', '~')
         at = at[key] ??= Object.create(null) as Record<string, never>

@@ -67,7 +67,7 @@ function custom(target: Target, after: KubeObject, before: KubeObject | undefine
   return { object, unknown: target.resource.custom?.unknownFields(object) ?? [] }
 }
 
-/** The list of managers is never changed, but replaced: one that the patch left alone stays the stored one. */
+/** managedFields is replaced but never mutated, so a list that the patch did not touch can be shared. */
 function copied(after: KubeObject, before: KubeObject | undefined): KubeObject {
   const managers = before?.metadata.managedFields
   if (managers === undefined || after.metadata?.managedFields !== managers) return copyJson(after)

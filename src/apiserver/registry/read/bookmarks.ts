@@ -22,7 +22,7 @@ interface Group {
   readonly timer: NodeJS.Timeout
 }
 
-/** Milliseconds that a timer can wait. */
+/** The maximum delay of a timer in milliseconds. */
 const LONGEST = 2 ** 31 - 1
 
 export function createBookmarkTicker(): BookmarkTicker {
@@ -36,7 +36,7 @@ export function createBookmarkTicker(): BookmarkTicker {
   }
   return {
     add(tick, deadline = 0) {
-      // Each call gets a function of its own, so that one listener may be there twice.
+      // Wrap the listener, so that it can be registered twice.
       const own = (): void => tick()
       const { ticks, timer } = open()
       ticks.add(own)

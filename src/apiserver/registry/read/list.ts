@@ -14,9 +14,9 @@ import { checkListOptions, parseResourceVersion } from './list-options.ts'
 import type { Selection } from './select.ts'
 import { compileSelection } from './select.ts'
 
-/** How long a list waits for a revision that is not there yet, in milliseconds. */
+/** Milliseconds that a list waits for a future revision. */
 const FUTURE_WAIT = 3000
-/** Entries of one step. */
+/** The number of entries read per step. */
 const CHUNK = 512
 /** Number of entries to scan before yielding to other requests. */
 const BETWEEN = 4
@@ -164,7 +164,10 @@ async function selected(page: Page): Promise<Listed> {
   }
 }
 
-/** Waits until the range has committed `revision`. @throws StatusError 504 with the cause that reflectors know */
+/**
+ * Waits until the keyspace has committed `revision`.
+ * @throws StatusError 504 with the cause that reflectors recognize
+ */
 async function waitForRevision(range: Range, revision: number, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const stop = range.watch('', range.revision, (event) => {

@@ -10,7 +10,7 @@ import { errors } from '../../../machinery/status.ts'
 import { rulesOf } from '../core.ts'
 
 export interface Selection {
-  /** Nothing is filtered. */
+  /** Whether the selection matches everything. */
   readonly empty: boolean
   /** From `metadata.name=x`: an index lookup instead of a scan. */
   readonly name: string | undefined

@@ -50,7 +50,7 @@ export function watchObjects(
     stop()
     onEnd(error instanceof StatusError ? error : errors.internal(String(error)))
   }
-  /** Runs `deliver` once what it shows is converted, behind everything that came before. */
+  /** Runs `deliver` once its entries are converted, after all earlier events. */
   const deliverInOrder = (entries: readonly (Entry | undefined)[], deliver: () => void): void => {
     if (line === undefined) deliver()
     else line.add(entries, () => void (stopped || deliver()))
@@ -96,7 +96,7 @@ export function watchObjects(
   }
   if (query.allowWatchBookmarks === true) {
     const tick = (): void => {
-      // A watch that starts in the future has nothing to mark before it.
+      // A watch that starts at a future revision gets no bookmark before that revision.
       const { revision } = range
       if (revision < from) return
       deliverInOrder([], () => send({ type: 'BOOKMARK', resourceVersion: String(revision), initialEventsEnd: false }))

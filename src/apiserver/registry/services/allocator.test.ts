@@ -96,7 +96,7 @@ test('a dry run requires a specified port to be free and invents an unspecified 
   const numbers = async (spec: object) => (await draft(spec)).map(({ nodePort }) => nodePort)
   assert.deepEqual(await numbers(ports(1, undefined, undefined)), [1, 2, 3])
   assert.deepEqual(await numbers(ports(undefined)), [32_769])
-  // Upstream looks for the greatest from 0 on.
+  // Upstream searches for the highest port starting at 0.
   assert.deepEqual(await numbers(ports(-1, undefined)), [-1, 1])
   assert.match(await captureStatusError(draft(ports(30_100))), /provided port is already allocated$/)
 })

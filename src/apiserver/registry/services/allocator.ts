@@ -15,9 +15,9 @@ import { hasIps, ipsOf, nodePortsOf, specOf, usesHealthPort, usesPorts } from '.
 export interface ServiceAllocator {
   /** Fills in clusterIP(s), families and node ports. @throws StatusError 422, 500 when a range is full */
   create(service: KubeObject, dryRun: boolean): Reservation
-  /** As `create` for what an update adds. `trusted`: the writer may set another cluster IP than the stored one. */
+  /** Like `create`, for the values that an update adds. `trusted` allows the writer to change the cluster IP. */
   update(service: KubeObject, old: KubeObject, how: { trusted: boolean; dryRun: boolean }): Reservation
-  /** The service is gone. */
+  /** Releases the allocations of a deleted Service. */
   deleted(service: KubeObject): void
 }
 
@@ -150,7 +150,7 @@ function updatePorts(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec)
   )
 }
 
-/** A port that an update names without its node port keeps the one it has. */
+/** A port without a nodePort in the update keeps its current one. */
 function keepPorts(spec: ServiceSpec, before: ServiceSpec): void {
   const used = nodePortsOf(spec)
   for (const port of spec.ports ?? []) {

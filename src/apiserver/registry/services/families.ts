@@ -7,7 +7,10 @@ import type { AllocationDraft } from './draft.ts'
 import type { ServiceSpec } from './spec.ts'
 import { isHeadless } from './spec.ts'
 
-/** Fills in the IP families and their policy. @throws StatusError 422 for what an IPv4 cluster cannot do */
+/**
+ * Fills in the IP families and their policy.
+ * @throws StatusError 422 for settings that an IPv4 cluster does not support
+ */
 export function setFamilies(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec | undefined): void {
   if (spec.type === 'ExternalName') return
   const selectorless = isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0

@@ -11,7 +11,7 @@ interface Fixture {
   readonly cluster: TestCluster
   readonly host: TestCluster
   readonly requests: AskedService[]
-  /** How writes ended. */
+  /** The outcomes of the writes. */
   readonly ends: (number | undefined)[]
   create(name: string, spec?: object): Promise<KubeObject>
   patch(name: string, spec: object, by?: Call): Promise<KubeObject>

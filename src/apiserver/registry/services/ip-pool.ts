@@ -1,13 +1,13 @@
-/** Free lists of service addresses and node ports. In memory; the stored services are the truth. */
+/** In-memory free lists of Service IPs and node ports. The stored Services are the source of truth. */
 import { parseAddress, parsePrefix } from '../../../machinery/ip.ts'
 
-/** Where cluster IPs come from. One per cluster and address family. */
+/** The source of cluster IPs. There is one per cluster and address family. */
 export interface ServiceIps {
-  /** Takes a free address; undefined when all are taken. */
+  /** Allocates a free address; undefined if the pool is exhausted. */
   allocate(): string | undefined
   /** Allocates this address. On failure, returns upstream's message. */
   claim(ip: string): string | undefined
-  /** Gives an address back; one that is not taken is left alone. */
+  /** Releases an address. An unallocated address is ignored. */
   release(ip: string): void
   /** The first usable address, kept for the service `default/kubernetes`. */
   readonly first: string
@@ -85,7 +85,7 @@ export function ipPool(cidr: string, random: () => number): ServiceIps {
   }
 }
 
-/** Why a node port cannot be had. */
+/** Why a node port cannot be allocated. */
 export const TAKEN = 'provided port is already allocated'
 
 /** Node ports. */

@@ -7,7 +7,7 @@ interface Port {
   port: number
   nodePort?: number
 }
-/** spec of a Service, as far as it is about addresses and ports. */
+/** The address and port fields of a Service spec. */
 export interface ServiceSpec {
   type?: string
   clusterIP?: string

@@ -4,7 +4,7 @@ import { errors } from '../../../machinery/status.ts'
 import type { Entry } from '../../../store/contract.ts'
 import { converted } from './custom-views.ts'
 
-/** Events and bytes that may wait for a webhook. A watcher that falls further behind starts again. */
+/** Maximum events and bytes that may wait for a webhook. A watcher that falls further behind must restart. */
 const MAX_WAITING = 10_000
 const MAX_BYTES = 32 * 1024 * 1024
 
@@ -29,7 +29,7 @@ export class ConversionQueue {
     this.#failed = failed
   }
 
-  /** Calls `deliver` when the views of `entries` are there: at once if nothing waits before it and all are. */
+  /** Calls `deliver` once `entries` are converted and all earlier events are delivered, synchronously if possible. */
   add(entries: readonly (Entry | undefined)[], deliver: () => void): void {
     if (this.#state === 'broken') return
     if (this.#state === 'idle') {

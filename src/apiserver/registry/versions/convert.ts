@@ -88,14 +88,14 @@ export function viewed(call: Call, entry: Entry, served: ServedResource): Entry 
 }
 
 /**
- * The resource in whose version a write is worked on: custom resources are admitted and validated as they are written,
- * built-ins in the version that they are stored in.
+ * The resource in whose version a write is processed: the request's version for custom resources, and the storage
+ * version for built-in kinds.
  */
 export function workingVersion(core: { readonly catalog: LiveCatalog }, served: ServedResource): ServedResource {
   return served.custom === undefined ? core.catalog.storage(served) : served
 }
 
-/** A finished object as it is stored. A promise where a webhook converts. */
+/** Converts a finished object to its storage version. Returns a promise if a webhook converts it. */
 export function formOf(object: KubeObject, served: ServedResource): KubeObject | Promise<KubeObject> {
   return served.custom === undefined ? object : storedForm(object, served, served.custom)
 }

@@ -24,17 +24,14 @@ export function encodeContent(object: KubeObject): Content {
   return { bytes: Buffer.from(JSON.stringify(object), 'utf8'), object }
 }
 
-/**
- * @param compute must give the same object each time
- * @param first its result, if the caller has it already
- */
+/** @param compute must return the same object each time @param first its result, if the caller already has it */
 export function deriveEntry({ key, revision, created }: Entry, compute: () => KubeObject, first?: Content): Entry {
   const id = Symbol()
   if (first !== undefined) keep(id, first)
   return buildEntry({ key, revision, created }, id, compute)
 }
 
-/** A function of its own, so that the getters do not keep `first` alive. */
+/** A separate function, so that the getters do not keep `first` alive. */
 function buildEntry(fields: Omit<Entry, 'bytes'>, id: symbol, compute: () => KubeObject): Entry {
   const read = (): Content => contents.get(id) ?? keep(id, encodeContent(compute()))
   return {

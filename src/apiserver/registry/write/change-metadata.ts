@@ -9,7 +9,7 @@ import { groupKind, groupResource } from '../core.ts'
 import { checkNamespace } from './create.ts'
 import { upstreamKey } from '../key.ts'
 
-/** The body is about the object in the URL. @throws StatusError 400 */
+/** Checks that the body describes the object in the URL. @throws StatusError 400 */
 export function checkIdentity(target: Target, object: KubeObject): void {
   const meta = (object.metadata ??= {})
   checkNamespace(target.resource, target.namespace, meta)

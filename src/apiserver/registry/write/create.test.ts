@@ -60,7 +60,7 @@ test('an error shows empty lists and maps as they were sent', async () => {
   const { object, emptied } = normalize(sent, type)
   assert.ok(emptied !== undefined)
   const target = cluster.target('v1/replicationcontrollers', 'default')
-  // As a real kube-apiserver 1.37 tells them apart.
+  // A real kube-apiserver 1.37 makes the same distinction.
   assert.match(
     await captureStatusError(cluster.api.create({ ...call, emptied }, target, object as never)),
     /spec.template.metadata.labels: Invalid value: \{\}: `selector` does not match template `labels`/,
@@ -123,7 +123,7 @@ test('a dry run returns the object and writes nothing', async () => {
     spec: { clusterIP: '10.96.0.77', ports: [{ port: 80 }] },
   }
   await cluster.create('v1/services', service, { ...call, dryRun: true })
-  // The address that the dry run took is free.
+  // The dry run did not keep its address allocated.
   assert.equal((await cluster.create('v1/services', service))['spec'].clusterIP, '10.96.0.77')
 })
 

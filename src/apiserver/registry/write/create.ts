@@ -197,7 +197,7 @@ class Creation extends ObjectWrite {
   }
 }
 
-/** Puts the managers of a new object into `meta`. `object` is in the version that it was written in. */
+/** Sets the managed fields of a new object in `meta`. `object` is in the version of the request. */
 function track(
   core: Core,
   call: Call,

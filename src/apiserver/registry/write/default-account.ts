@@ -3,10 +3,10 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Range } from '../../../store/contract.ts'
 
 const ACCOUNTS = 'core/serviceaccounts/'
-/** Milliseconds that a pod waits for it, as long as upstream has it. */
+/** Milliseconds that a pod waits for the account, the same as upstream. */
 const PATIENCE = 1500
 
-/** Resolves when the account is there, or has not come in time. `undefined`: the pod does not wait for one. */
+/** Resolves when the account exists or the wait times out. Returns `undefined` if the pod need not wait. */
 export function defaultAccount(range: Range, pod: KubeObject): Promise<void> | undefined {
   const { namespace = '' } = pod.metadata
   const name = (pod['spec'] as { serviceAccountName?: string } | undefined)?.serviceAccountName ?? ''

@@ -27,7 +27,7 @@ import { equalInSteps } from '../json.ts'
 import { trackedFilter } from './tracked-fields.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
-/** The schema by which apply walks the objects of a resource. */
+/** The schema that server-side apply uses for a resource. */
 export function schemaOf({ custom, info }: ServedResource): Schema {
   if (custom !== undefined) return custom.schema === undefined ? DEDUCED : customSchema(custom.schema as SchemaProps)
   return info.type === undefined ? DEDUCED : builtinSchema(info.type)
@@ -122,7 +122,7 @@ export function inVersions<T>(
   return attempt(MAX_CONVERSIONS)
 }
 
-/** How a call's write is recorded. */
+/** The manager and time under which a call's write is recorded. */
 export function trackingOf(
   core: Versioned,
   call: Call,
@@ -218,7 +218,7 @@ export async function managersOfText(text: string, seat: Seat | undefined): Prom
   return list
 }
 
-/** The managers of an object as it is written; an equal list is the stored one. */
+/** The managedFields to write. Returns the stored list if it is equal. */
 export function managedList(
   managers: Managers,
   stored: readonly unknown[] | undefined,
@@ -227,7 +227,7 @@ export function managedList(
   return equalJson(list, stored) ? stored : list
 }
 
-/** Puts a list into metadata. */
+/** Sets managedFields in metadata. */
 export function setManagers(meta: ObjectMeta, list: readonly unknown[] | undefined): void {
   if (list === undefined) delete meta.managedFields
   else meta.managedFields = list as unknown[]

@@ -81,7 +81,7 @@ export abstract class ObjectWrite {
     return outside(call, reservation.request(call)).then(() => core.admission.validate(request))
   }
 
-  /** Makes an encoder reject the write if it exceeds the cluster's store limit. */
+  /** Wraps an encoder so that it rejects a write that exceeds the cluster's store limit. */
   protected limit(key: string, encode: (revision: number) => Encoded): (revision: number) => Encoded {
     return this.core.limiter?.guard(this.call, this.target, key, this.entry, encode) ?? encode
   }

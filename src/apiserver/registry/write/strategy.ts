@@ -19,10 +19,9 @@ import { orderFields } from '../stored.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 /**
- * A decoded object in the served version → the same in the working version, pruned and defaulted, in stored order.
- * The object is the caller's own and may be changed.
- *
- * @param old what is stored, in the working version
+ * Converts a decoded object from the served version to the working version: pruned, defaulted and in stored order. The
+ * caller owns the object, which may be mutated.
+ * @param old the stored object, in the working version
  */
 export function prepareObject(core: Core, served: ServedResource, object: KubeObject, old?: KubeObject): KubeObject {
   const { custom } = served
@@ -46,7 +45,7 @@ export function prepareObject(core: Core, served: ServedResource, object: KubeOb
   return applyDefaults(storage, object, () => timestamp(core.now()))
 }
 
-/** Whether the spec is the very one of a stored object, which has its defaults. */
+/** Whether the spec is shared with a stored object, which is already defaulted. */
 function isOfSpec(object: KubeObject, old: KubeObject): boolean {
   return object['spec'] !== undefined && object['spec'] === old['spec'] && object.apiVersion === old.apiVersion
 }
@@ -97,7 +96,7 @@ export function metadataRules(
   }
 }
 
-/** Everything wrong with the content of a built-in object as a whole. */
+/** Returns all errors in the content of a built-in object. */
 export function contentErrors(
   call: Pick<Call, 'seat'>,
   served: ServedResource,
@@ -174,13 +173,13 @@ export function addWarnings(call: Call, served: ServedResource, object: KubeObje
 const IDENTITY: ReadonlySet<string> = new Set(['metadata', 'status', 'kind', 'apiVersion'])
 const TYPE: ReadonlySet<string> = new Set(['metadata', 'kind', 'apiVersion'])
 
-/** As {@link isUnchanged}, of many members. */
+/** Like {@link isUnchanged}, for objects with many members. */
 export function* isUnchangedInSteps(object: KubeObject, old: KubeObject): Steps<boolean> {
   const [now, before] = [object.metadata, old.metadata] as Record<string, unknown>[]
   return (yield* equalInSteps(object, old, META)) && (yield* equalInSteps(now!, before!, VOLATILE))
 }
 
-/** As {@link bumpsGeneration}, of many members. */
+/** Like {@link bumpsGeneration}, for objects with many members. */
 export function* bumpsGenerationInSteps(served: ServedResource, object: KubeObject, old: KubeObject): Steps<boolean> {
   const { generation } = rulesOf(served)
   if (served.custom === undefined && generation !== undefined) return bumpsGeneration(served, object, old)
@@ -199,7 +198,7 @@ export function bumpsGeneration(served: ServedResource, object: KubeObject, old:
 const META: ReadonlySet<string> = new Set(['metadata'])
 const VOLATILE: ReadonlySet<string> = new Set(['resourceVersion', 'managedFields'])
 
-/** Whether a write would change nothing that counts. */
+/** Whether a write is a no-op. */
 export function isUnchanged(object: KubeObject, old: KubeObject): boolean {
   return (
     equalMembers(object, old, META) &&

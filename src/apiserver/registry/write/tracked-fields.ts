@@ -9,7 +9,7 @@ const STATUS = without(fieldSetOf(['status']))
 const SPEC = without(fieldSetOf(['spec']))
 const SPEC_AND_METADATA = without(fieldSetOf(['spec'], ['metadata']))
 
-/** Kinds whose status endpoint takes nothing of metadata, by `<prefix>`. */
+/** Kinds whose status endpoint ignores all metadata changes, by `<prefix>`. */
 const FIXED_METADATA: ReadonlySet<string> = new Set([
   'admissionregistration.k8s.io/validatingadmissionpolicies/',
   'apiextensions.k8s.io/customresourcedefinitions/',

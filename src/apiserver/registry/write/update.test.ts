@@ -83,7 +83,7 @@ test('metadata that the server owns stays', async () => {
   assert.equal(next.metadata.generation, map.metadata.generation)
   assert.match(
     await captureStatusError(put({ ...next, metadata: { ...next.metadata, uid: 'other' } })),
-    // As a real kube-apiserver 1.37 words it.
+    // The messages were recorded from a real kube-apiserver 1.37.
     /^409 Conflict: Operation cannot be fulfilled on configmaps "a": StorageError: invalid object, Code: 4, Key: \/configmaps\/default\/a, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: other, UID in object meta: /,
   )
   assert.match(
@@ -145,7 +145,7 @@ test('what a client sent as an empty list has a manager; null has none', async (
     const { metadata } = await cluster.create('storage.k8s.io/v1/csinodes', object, { ...call, ...overrides })
     return metadata.managedFields?.map((entry) => (entry as { fieldsV1: unknown }).fieldsV1)
   }
-  // As a real kube-apiserver 1.37 tells them apart.
+  // A real kube-apiserver 1.37 makes the same distinction.
   assert.deepEqual(await fields('null', {}), undefined)
   const emptied = [{ path: ['spec', 'drivers'], empty: [] as const }]
   assert.deepEqual(await fields('empty', { emptied }), [{ 'f:spec': { 'f:drivers': {} } }])
@@ -176,7 +176,7 @@ test('an update with a uid requires an existing object, even for create-on-updat
   const target = cluster.target('rbac.authorization.k8s.io/v1/clusterroles', '', 'gone')
   assert.equal(
     await captureStatusError(cluster.api.update(call, target, structuredClone(role))),
-    // As a real kube-apiserver 1.37 words it.
+    // The messages were recorded from a real kube-apiserver 1.37.
     '409 Conflict: Operation cannot be fulfilled on clusterroles.rbac.authorization.k8s.io "gone": StorageError: invalid object, Code: 4, Key: /clusterroles/gone, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: x, UID in object meta: ',
   )
   const { object } = await cluster.api.update(call, target, { ...role, metadata: { name: 'gone' } })

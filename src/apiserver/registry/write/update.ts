@@ -27,7 +27,7 @@ export async function updateObject(
   if (call.audit !== undefined && part === undefined)
     call.audit.requestObject(prepareObject(core, target.resource, copyJson(object)))
   if (part?.merge === undefined) checkIdentity(target, object)
-  // An object that names its state is tried once; another one may be tried again and must survive that.
+  // An object with a resourceVersion is tried once. Any other may be retried, so it must not be mutated.
   const once = (object.metadata?.resourceVersion ?? '') !== ''
   const build: Change['build'] = (old, entry) => {
     if (call.many === true || entryHasManyMembers(entry)) return buildMany(old, entry)

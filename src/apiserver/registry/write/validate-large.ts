@@ -16,15 +16,15 @@ const MAX_ERRORS = 1000
 
 /** The parts of an object to validate. */
 export interface ValidationScope {
-  /** Whether more than the metadata. */
+  /** Whether to validate more than the metadata. */
   readonly content: boolean
-  /** Whether an object with which nothing is wrong is warned of. */
+  /** Whether to compute warnings for a valid object. */
   readonly warns: boolean
   /** For custom resources: only the status may have changed. */
   readonly part?: 'status'
 }
 
-/** Everything wrong with an object in its working version; with `old` it is an update. */
+/** Returns all errors of an object in its working version. With `old`, it is validated as an update. */
 export async function validateObject(
   core: Pick<Core, 'catalog'>,
   call: Call,
@@ -50,7 +50,7 @@ export async function validateObject(
   return all.slice(0, MAX_ERRORS)
 }
 
-/** {@link validateObject}, on the helper thread. Nothing but metadata may be changed from then on. */
+/** Runs {@link validateObject} on the helper thread. Only the metadata may be changed afterwards. */
 export async function validateOnWorker(
   call: Call,
   target: Target,

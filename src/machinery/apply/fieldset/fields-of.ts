@@ -52,7 +52,7 @@ function items(value: readonly unknown[], list: ListSchema): Below {
   const nodes = new Map<string, FieldNode>()
   for (let i = 0; i < value.length; i++) {
     const element = elementAt(list, value, i)
-    // Items that cannot be told apart are owned together, as leaves.
+    // Items with the same key are owned together, as leaves.
     if (nodes.has(element.text)) nodes.set(element.text, { element, member: true, children: undefined })
     else nodes.set(element.text, { element, member: true, children: walk(value[i], list.item).children })
   }
@@ -60,8 +60,8 @@ function items(value: readonly unknown[], list: ListSchema): Below {
 }
 
 /**
- * The set with every declared field a member that has members below it, so that taking away all that an applier owned
- * takes away the objects that held it.
+ * Adds every declared field that has descendants in the set as a member, so that removing all of an applier's fields
+ * also removes the objects that contained them.
  */
 export function withNamedFields(set: FieldSet, schema: Schema | undefined): FieldSet {
   return new FieldSet(

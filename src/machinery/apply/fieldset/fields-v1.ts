@@ -1,6 +1,6 @@
 /**
- * FieldsV1: a set of fields as JSON, `{"f:spec":{"f:replicas":{}}}`. A member that has others below it holds `.`.
- * Both directions are remembered, so that what did not change costs nothing and is shared between revisions.
+ * FieldsV1: a field set as JSON, `{"f:spec":{"f:replicas":{}}}`. A member with descendants has the key `.`. Both
+ * conversions are cached, so unchanged sets cost nothing and are shared between revisions.
  */
 import { shareText } from '../../json-text-cache.ts'
 import { keyText, parseElement } from '../element.ts'
@@ -13,7 +13,7 @@ export interface FieldsV1 {
   readonly [key: string]: FieldsV1
 }
 
-/** As deep as objects may be. */
+/** The same depth limit as for objects. */
 const MAX_DEPTH = 1000
 
 /** The encoding that equal sets share. */
@@ -30,7 +30,10 @@ const decoded = new WeakMap<object, FieldSet>()
 /** One object for all leaves. */
 const LEAF: FieldsV1 = Object.freeze({})
 
-/** Objects of one kind and writer have the same fields: they share them by their text, across tenants. Bounded. */
+/**
+ * Objects of one kind and writer have the same fields, so sets are shared by their JSON across tenants. The cache is
+ * bounded.
+ */
 const shared = new Map<string, Encoding>()
 const MAX_SHARED = 1024
 const MAX_SHARED_LENGTH = 4096
@@ -60,7 +63,10 @@ export function fieldsText(set: FieldSet): string {
   return encodingOf(set).text
 }
 
-/** The JSON form of a set, with keys in upstream's order. Equal sets mostly share theirs, and {@link decodeFields} of it. */
+/**
+ * The JSON form of a set, with keys in upstream's order. Equal sets usually share this form and its {@link
+ * decodeFields} result.
+ */
 export function encodeFields(set: FieldSet): FieldsV1 {
   const encoding = encodingOf(set)
   if (encoding.form !== undefined) return encoding.form
@@ -92,7 +98,7 @@ function encodeLevel(set: FieldSet, self: boolean): FieldsV1 {
   return out
 }
 
-/** Reads the JSON form. Steps of kinds that are not known are left out. @throws SyntaxError */
+/** Parses the JSON form. Path elements of unknown types are omitted. @throws SyntaxError */
 export function decodeFields(fields: unknown): FieldSet {
   if (fields === undefined || fields === null) return EMPTY
   if (!isMap(fields)) throw new SyntaxError('fieldsV1 is no object')
@@ -134,7 +140,7 @@ function decodeLevel(fields: unknown, depth: number): Omit<FieldNode, 'element'>
   return { member, children: unique(nodes) }
 }
 
-/** Sorted; strings that mean the same element (`1` and `1.0`) become one. */
+/** Sorts the nodes and merges keys that denote the same element (`1` and `1.0`). */
 function unique(nodes: FieldNode[]): FieldSet {
   const sorted = fromUnsorted(nodes)
   const out: FieldNode[] = []

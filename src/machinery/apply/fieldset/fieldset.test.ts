@@ -29,7 +29,7 @@ const set = fc.array(path, { maxLength: 8 }).map((paths) => fieldSetOf(...paths)
 
 const texts = (of: FieldSet): Set<string> => new Set([...of.paths()].map((p) => p.map((e) => e.text).join('\u0000')))
 
-/** Sorted without repeats, nothing empty below. */
+/** Nodes are sorted and unique, and no child set is empty. */
 function sound(of: FieldSet): void {
   for (const [i, node] of of.nodes.entries()) {
     if (i > 0) assert.ok(compareElements(of.nodes[i - 1]!.element, node.element) < 0)
@@ -151,7 +151,7 @@ test('FieldsV1 that cannot be read', () => {
   assert.throws(() => decodeFields(deep), SyntaxError)
   assert.throws(() => decodeFields({ [`v:${'['.repeat(100_000)}${']'.repeat(100_000)}`]: {} }), SyntaxError)
   assert.ok(decodeFields({ 'x:a': {}, '.': {} }).isEmpty)
-  // Many that mean the same are read in one go.
+  // Many equivalent keys are parsed in one pass.
   const many = Object.fromEntries(
     Array.from({ length: 100_000 }, (_, i) => [`v:1${' '.repeat(i % 300)}${'\t'.repeat(i % 7)}`, {}]),
   )

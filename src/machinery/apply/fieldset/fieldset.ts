@@ -86,12 +86,12 @@ export class FieldSet {
     return subtract(this, other, false)
   }
 
-  /** As {@link difference}, but a member of `other` takes away everything below it as well. */
+  /** Like {@link difference}, but a member of `other` also removes all of its descendants. */
   recursiveDifference(other: FieldSet): FieldSet {
     return subtract(this, other, true)
   }
 
-  /** The members that have nothing below them. */
+  /** The members without descendants. */
   leaves(): FieldSet {
     return fromNodes(
       this.nodes.map((node) =>
@@ -164,7 +164,7 @@ function subtract(from: FieldSet, other: FieldSet, recursive: boolean): FieldSet
   })
 }
 
-/** `a` itself when nothing changes; undefined when nothing is left. */
+/** Returns `a` itself if nothing changes, and undefined if nothing is left. */
 function nodeLike(a: FieldNode, member: boolean, children: FieldSet | undefined): FieldNode | undefined {
   const below = children?.isEmpty === true ? undefined : children
   if (a.member === member && a.children === below) return a

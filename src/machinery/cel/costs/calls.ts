@@ -9,7 +9,7 @@ import type { Type } from '../types.ts'
 export interface Sized {
   readonly expr: Expr
   readonly type: Type
-  /** Undefined when nothing bounds it. */
+  /** Undefined if the size is unbounded. */
   readonly size: Range | undefined
   /** The declared type, if the expression is part of a variable. */
   readonly declared: CelType | undefined
@@ -23,7 +23,7 @@ export interface CallEstimate {
 
 const SCAN = 0.1
 const REGEX = 0.25
-/** The longest pattern of a named format, as upstream has it. */
+/** The length of the longest pattern of a named format, as upstream. */
 const FORMAT_PATTERN = 128
 
 function sizeOf(one: Sized): Range {
@@ -204,7 +204,7 @@ export function libraryCall(
   }
 }
 
-/** An int as Go's conversion to uint64 has it. */
+/** Converts an int like Go's conversion to uint64. */
 function unsigned(value: unknown): number {
   const n = Number(value)
   return n < 0 ? LIMIT : n

@@ -11,7 +11,7 @@ export interface CallCost {
 
 const ONE: CallCost = { before: 1 }
 
-/** Sizes as `size()` reports them, and 1 for what has none. */
+/** The size as `size()` reports it, or 1 for a value without a size. */
 export function sizeOf(c: Context, value: unknown): number {
   if (typeof value === 'string') return runes(c, value)
   if (value instanceof List) return value.length
@@ -26,7 +26,7 @@ export function sizeOf(c: Context, value: unknown): number {
   return 1
 }
 
-/** The smaller size of two, without counting a text that is longer anyway. */
+/** The smaller of two sizes, without counting the code points of a string that is longer anyway. */
 function smallerSize(c: Context, a: unknown, b: unknown): number {
   if (typeof a === 'string' && typeof b === 'string') {
     if (a.length >= 2 * b.length) return runes(c, b)

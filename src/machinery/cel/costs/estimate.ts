@@ -34,13 +34,13 @@ interface Local {
   readonly entries: Entries | undefined
 }
 
-/** Infinity when nothing bounds it. */
+/** Infinity if the cost is unbounded. */
 export function* worstCostInSteps(expr: Expr, variables: ReadonlyMap<string, CelType>): Steps<number> {
   const { max } = yield* new Estimator(variables).cost(expr)
   return max >= LIMIT ? Number.POSITIVE_INFINITY : max
 }
 
-/** Nodes of one step. */
+/** The number of nodes processed per step. */
 const STEP = 2000
 
 class Estimator {

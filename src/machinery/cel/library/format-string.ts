@@ -129,7 +129,7 @@ function numberOf(kind: 'f' | 'e', value: unknown): number {
   return reject(kind, value)
 }
 
-/** Thousands are parted by commas, as English has it. */
+/** Thousands are separated by commas, as in English. */
 function english(text: string): string {
   const [whole = '', fraction] = text.split('.')
   const parted = whole.replace(/\B(?=(\d{3})+$)/g, ',')
@@ -169,7 +169,7 @@ function fixed(value: number, precision: number): string {
   return precision === 0 ? sign + whole : `${sign}${whole}.${digits.slice(-precision)}`
 }
 
-/** Six digits always: upstream takes the precision for the width. */
+/** Always six digits, because upstream uses the precision as the width. */
 function scientific(value: number, width: number): string {
   const [mantissa = '', exponent = '0'] = value.toExponential(6).split('e')
   const power = String(Math.abs(Number(exponent))).padStart(2, '0')

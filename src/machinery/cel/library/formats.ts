@@ -13,7 +13,7 @@ import { overload } from '../overload.ts'
 import { ArrayList, NONE, Opaque, Optional } from '../values.ts'
 import { UrlError, parseRequestUri } from './go-url.ts'
 
-/** Errors of a text; none when it fits. */
+/** Returns the errors of a string, which are empty if it is valid. */
 type Check = (text: string) => readonly string[]
 
 export class FormatValue extends Opaque {

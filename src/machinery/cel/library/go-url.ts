@@ -234,7 +234,7 @@ export function splitHostPort(hostPort: string): { host: string; port: string } 
   return { host: host.startsWith('[') && host.endsWith(']') ? host.slice(1, -1) : host, port }
 }
 
-/** Parameters of a query; more are none, as in Go. */
+/** Maximum number of query parameters. As in Go, a query with more has none. */
 const MAX_PARAMETERS = 10_000
 
 export function parseQuery(query: string): Map<string, string[]> {

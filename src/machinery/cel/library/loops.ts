@@ -7,7 +7,7 @@ import type { CelMap } from '../values.ts'
 import { Failure, ValueMap } from '../values.ts'
 import { goValue } from '../go-format.ts'
 
-/** A loop's own map is added to in place; another is copied. */
+/** A comprehension's own accumulator is mutated in place. Any other map is copied. */
 function writable(c: Context, map: CelMap): ValueMap {
   if (map instanceof MutableMap) return map
   const copy = new ValueMap()

@@ -82,8 +82,8 @@ export function makeMutation(type: Type, fields: ReadonlyMap<string, unknown>): 
 }
 
 /**
- * Objects in a result whose type names do not follow the fields that they are in, in upstream's words: the type in
- * `spec` of `Object` must be `Object.spec`.
+ * Finds objects in a result whose type name does not match their position, with upstream's messages: the type in `spec`
+ * of `Object` must be `Object.spec`.
  */
 export function misnamedObjects(value: unknown): string[] {
   const errors: string[] = []

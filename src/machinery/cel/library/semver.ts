@@ -88,7 +88,7 @@ function buildPart(text: string): string {
   return text
 }
 
-/** In at most three parts, the last with all that is left. */
+/** Splits into at most three parts. The last contains the remainder. */
 function threeParts(text: string): string[] {
   const first = text.indexOf('.')
   const second = first === -1 ? -1 : text.indexOf('.', first + 1)

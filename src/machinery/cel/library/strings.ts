@@ -117,7 +117,7 @@ function replace(c: Context, text: string, old: string, by: string, count: Int =
   return pieces.join('')
 }
 
-/** `strings.SplitN`: an empty separator parts all code points. */
+/** `strings.SplitN`: an empty separator splits between all code points. */
 function split(c: Context, text: string, separator: string, count: Int = -1): unknown {
   c.labour((text.length + separator.length) >> 3)
   if (count === 0) return new ArrayList([])

@@ -83,7 +83,7 @@ function chain(c: Context, start: unknown, qualifiers: readonly Qualifier[]): un
   return optional ? new Optional(true, value) : value
 }
 
-/** A part that must be there. */
+/** Reads a member that must exist. */
 export function part(c: Context, value: unknown, key: unknown): unknown {
   if (value instanceof CelMap) {
     const found = value.get(key)
@@ -99,7 +99,7 @@ export function part(c: Context, value: unknown, key: unknown): unknown {
   return found ?? new Failure(`no such key: ${goValue(key)}`)
 }
 
-/** A part that may be missing: undefined then. */
+/** Reads a member that may be missing, in which case the result is undefined. */
 export function find(c: Context, value: unknown, key: unknown): unknown {
   if (value instanceof CelMap) return value.get(key)
   if (value instanceof List) {

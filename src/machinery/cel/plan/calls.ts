@@ -1,4 +1,4 @@
-/** Calls: the overload that fits, with what it costs. */
+/** Plans function calls: overload resolution and cost. */
 import { Context } from '../context.ts'
 import type { CallCost } from '../costs/costs.ts'
 import { accepts, typeName } from '../overload.ts'
@@ -45,7 +45,7 @@ export function dispatcher(name: string, overloads: readonly Overload[]): Implem
   }
 }
 
-/** A call with its cost. An argument that failed is the result, and the call still costs, as upstream counts. */
+/** Plans a call with its cost. A failed argument becomes the result, and the call is still charged, as upstream. */
 export function call(args: readonly Eval[], { before, after }: CallCost, run: Implementation, name: string): Eval {
   if (name === '@not_strictly_false') {
     const [arg] = args as [Eval]

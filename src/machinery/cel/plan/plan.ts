@@ -1,6 +1,6 @@
 /**
- * From a checked tree to closures. The shape of the plan is upstream's, because costs follow it: a chain of selects is
- * one attribute, constant lists cost nothing, `in` a constant list is a look-up.
+ * Compiles a checked tree to closures. The plan has upstream's shape, because costs follow it: a chain of selects is
+ * one attribute, constant lists cost nothing, and `in` with a constant list is a lookup.
  */
 import { costOfCall } from '../costs/costs.ts'
 import { iterate, quickLoop, shapeOf } from '../loops.ts'
@@ -70,7 +70,7 @@ class Planner {
     }
   }
 
-  /** The closure of a node, with what it costs. */
+  /** Returns the closure of a node, which charges its cost. */
   run(node: Node): Eval {
     switch (node.kind) {
       case 'constant': {
@@ -220,7 +220,7 @@ class Planner {
     }
   }
 
-  /** `x in [constants]`; undefined when it must look through the list. */
+  /** Plans `x in [constants]` as a lookup. Returns undefined if the list must be scanned. */
   #membership(args: readonly Node[]): Node | undefined {
     const [value, list] = args as [Node, Node]
     if (list.kind !== 'constant') return undefined
@@ -330,7 +330,7 @@ class Planner {
     const accu = this.slots++
     const one = this.slots++
     const two = e.iter2 === '' ? -1 : this.slots++
-    // First: planning the parts twice would double with every level of nesting.
+    // Check this first, because planning the parts twice would double the work with every level of nesting.
     const quick = two === -1 ? this.#quickLoop(e, range, one) : undefined
     if (quick !== undefined) return { kind: 'call', run: quick }
     const readAccu: Eval = (c) => {

@@ -70,7 +70,7 @@ export class RegexFinder {
     }
   }
 
-  /** Adds a thread at a place, or at all that can be reached from it without a code point. */
+  /** Adds a thread at an instruction, or at all instructions that it reaches without consuming a code point. */
   #add(c: Context, threads: Threads, place: number, start: number, context: number, mark: number): void {
     const pending = [place]
     let steps = 0

@@ -3,13 +3,13 @@ import type { Context } from '../context.ts'
 import type { RegexProgram } from './program.ts'
 import { classOf, contextOf } from './program.ts'
 
-/** States of all patterns together; all are forgotten when there are more. */
+/** Maximum states of all patterns together. Beyond it, all cached states are dropped. */
 const MAX_STATES = 20_000
 
 let states = 0
 let generation = 0
 
-/** A set of places in the program, before what may pass there without a code point. */
+/** A set of instructions, before empty transitions are followed. */
 interface State {
   readonly places: readonly number[]
   /** The class of the previous code point. */
@@ -26,7 +26,7 @@ export class RegexTest {
   readonly #program: RegexProgram
   #known = new Map<string, State>()
   #generation = -1
-  /** Marks of places that a closure has met. */
+  /** Marks the instructions that a closure has visited. */
   readonly #marks: Int32Array
   #mark = 0
 
@@ -36,7 +36,7 @@ export class RegexTest {
   }
 
   test(c: Context, text: string): boolean {
-    // Half a unit a character, in pieces: a match may come early.
+    // Half a unit per character, charged in pieces because a match may come early.
     if (states > MAX_STATES) {
       states = 0
       generation++

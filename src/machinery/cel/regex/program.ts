@@ -1,4 +1,4 @@
-/** Compiled patterns as instructions: re2js reads them, they run here, where every step is counted. */
+/** Compiled patterns as instructions. re2js parses patterns, and they run here so that every step is counted. */
 import { RE2JS } from 're2js'
 import { rejectExpensivePattern } from '../../pattern-weight.ts'
 
@@ -96,7 +96,7 @@ export function contextOf(before: number, after: number): number {
   return flags
 }
 
-/** Code points before a place differ in this only. */
+/** The only properties of the preceding code point that matter. */
 export function classOf(before: number): number {
   return before < 0 ? 0 : before === 10 ? 1 : isWord(before) ? 2 : 3
 }

@@ -14,7 +14,7 @@ const MAX_KEPT = 1000
 const MAX_INSTRUCTIONS = 200_000
 /** The fixed cost of a program, in instructions. */
 const BASE_INSTRUCTIONS = 20
-/** The labour of compiling one instruction again. */
+/** The work charged for recompiling one instruction. */
 const INSTRUCTION_LABOUR = 30
 
 interface Engines {
@@ -36,7 +36,7 @@ function getEngines(pattern: string, c?: Context): Engines {
   return compiled
 }
 
-/** A compiled pattern. Searches hold no state of an evaluation, only what they have learnt of the pattern. */
+/** A compiled pattern. Searches hold no evaluation state, only cached automaton states. */
 export class Regex {
   readonly #pattern: string
 
@@ -78,7 +78,7 @@ export class Regex {
 
 const compiled = new Map<string, Regex | Failure>()
 
-/** A compiled pattern; a Failure in Go's words when it is none. A pattern that is not known yet is charged to `c`. */
+/** Returns a compiled pattern, or a Failure with Go's message. Compiling an uncached pattern is charged to `c`. */
 export function compileRegex(pattern: string, c?: Context): Regex | Failure {
   const known = compiled.get(pattern)
   if (known !== undefined) return known

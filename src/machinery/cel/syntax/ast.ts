@@ -13,7 +13,7 @@ interface Base {
 
 export interface Literal extends Base {
   readonly kind: 'literal'
-  /** A value as values.ts has them. */
+  /** A value in the representation of values.ts. */
   readonly value: unknown
 }
 export interface Ident extends Base {

@@ -11,7 +11,7 @@ export type TokenType =
   | 'string'
   | 'bytes'
   | 'end'
-  // Words and signs are their own type.
+  // Keywords and punctuation are their own token types.
   | (string & {})
 
 export interface Token {
@@ -45,7 +45,10 @@ function match(pattern: RegExp, text: string, at: number): string | undefined {
   return pattern.exec(text)?.[0]
 }
 
-/** The end of the string that starts at `at` (prefix included); negative: where it stops to be one. */
+/**
+ * The end of the string literal that starts at `at`, including its prefix. A negative result is the position at which
+ * the literal became invalid.
+ */
 function stringEnd(text: string, at: number, prefix: string): number {
   const raw = /[rR]/.test(prefix)
   let i = at + prefix.length
@@ -81,7 +84,7 @@ function longEnd(text: string, from: number, quotes: string, raw: boolean): numb
   return undefined
 }
 
-/** Tokens of one step. */
+/** The number of tokens read per step. */
 const STEP = 4096
 
 /** Returns all tokens, ending with `end`. Invalid input is reported and skipped. */

@@ -2,7 +2,7 @@
 import type { Expr } from './ast.ts'
 import { ACCU, NONE, childrenOf } from './ast.ts'
 
-/** The arguments of a macro are not what it takes. */
+/** A macro has invalid arguments. */
 export class MacroError extends Error {
   readonly pos: number
   constructor(pos: number, message: string) {
@@ -193,7 +193,7 @@ function sortBy(pos: number, target: Expr | undefined, args: readonly Expr[]): E
   return bind(pos, name, target!, build.member('@sortByAssociatedKeys', build.ident(name), keys))
 }
 
-/** Nodes that are copied at most: chained, the macro doubles its target each time. */
+/** Maximum number of copied nodes. In a chain, the macro doubles its target each time. */
 const MAX_COPIED = 20_000
 
 /** Whether an expression has more nodes than that. */
@@ -215,7 +215,7 @@ function celBind(pos: number, target: Expr | undefined, args: readonly Expr[]): 
   return bind(pos, name.name, init, result)
 }
 
-/** A copy with nodes of its own: the checker writes on nodes. */
+/** Returns a deep copy, because the checker annotates nodes in place. */
 function copyExpr(e: Expr): Expr {
   switch (e.kind) {
     case 'literal':

@@ -184,7 +184,7 @@ class Parser {
     return this.#balance(`_${sign}_`, terms, ops, 0, ops.length - 1)
   }
 
-  /** Long chains become a balanced tree, so that nothing is deep. */
+  /** Long chains become a balanced tree, which limits the depth. */
   #balance(name: string, terms: readonly Expr[], ops: readonly Token[], low: number, high: number): Expr {
     const middle = (low + high + 1) >> 1
     const left = middle === low ? terms[middle]! : this.#balance(name, terms, ops, low, middle - 1)

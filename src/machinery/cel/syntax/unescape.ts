@@ -1,6 +1,6 @@
 /** Unescapes string and bytes literals. */
 
-/** Control characters, by the letter that stands for them after a backslash. */
+/** Control characters, by their escape letter. */
 export const CONTROLS: Readonly<Record<string, string>> = {
   a: '\u0007',
   b: '\b',

@@ -1,4 +1,4 @@
-/** A text for every value, as `tools/oracle-cel` writes it. */
+/** Formats any value as `tools/oracle-cel` does. */
 import { FormatValue } from '../library/formats.ts'
 import { ObjectValue, PatchValue } from '../library/mutation.ts'
 import { CidrValue, IpValue } from '../library/net.ts'

@@ -1,7 +1,7 @@
 /**
- * YAML request bodies, read as upstream reads them: YAML 1.1 in the manner of go-yaml v2 (`yes`, `on` and `y` are
- * booleans, as keys too; timestamps stay text; merge keys work), then turned into JSON. One document a body: where
- * upstream reads the first and silently drops the rest, more than one is refused here.
+ * Parses YAML request bodies as upstream does: YAML 1.1 like go-yaml v2 (`yes`, `on` and `y` are booleans, also as
+ * keys; timestamps stay strings; merge keys work), converted to JSON. A body may have only one document: upstream reads
+ * the first and silently drops the rest, but here more than one is rejected.
  */
 import { goSyntax } from '../../apply/go-format.ts'
 import { YamlError } from '../../yaml/error.ts'
@@ -12,12 +12,12 @@ import type { Decoded } from '../json.ts'
 import { decodeText } from '../text.ts'
 import { resolvePlain } from './scalar.ts'
 
-/** Deeper documents are refused. */
+/** Deeper documents are rejected. */
 const MAX_DEPTH = 500
-/** From this many values on, a document must not consist of repeated anchors nearly alone, as in go-yaml. */
+/** From this many values on, a document must not consist almost entirely of aliases, as in go-yaml. */
 const ALIAS_GRACE = 100
 const MAX_ALIAS_RATIO = 0.99
-/** However many values a document makes of its anchors, more than this is too much. */
+/** The absolute limit on the values that aliases may expand to. */
 const MAX_ALIAS_VALUES = 400_000
 
 /** Decodes one YAML document to JSON; bytes may be in any encoding that {@link decodeText} knows. @throws DecodeError */
@@ -60,7 +60,7 @@ function duplicateKeys(found: readonly { readonly line: number; readonly key: st
 
 /** Builds JSON from the tree. Every use of an anchor gets its own copy. */
 class Composer {
-  /** Keys that stood before in the same mapping, as Go shows them, with the line of their value. */
+  /** Duplicate keys within a mapping, formatted as Go does, with the line of their value. */
   readonly duplicates: { readonly line: number; readonly key: string }[] = []
   private readonly anchors = new Map<string, Node>()
   /** Anchors whose value is being built. */

@@ -8,7 +8,7 @@ const WORDS: ReadonlyMap<string, boolean | null> = new Map<string, boolean | nul
 ])
 const NOT_FINITE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/
 const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/
-/** As Go's strconv.ParseInt with base 0 has it, once underscores are gone. */
+/** Matches Go's strconv.ParseInt with base 0, after underscores are removed. */
 const INTEGER = /^([-+]?)(?:0[xX]([0-9a-fA-F]+)|0[bB]([01]+)|0[oO]?([0-7]+)|(0|[1-9]\d*))$/
 
 /** `true`, `True` and `TRUE`, and so on. */
@@ -40,7 +40,7 @@ export function resolvePlain(text: string): unknown {
   return text
 }
 
-/** Digits, with their prefix, of any number that has 64 bits: more of them are zeros in front or a number that has more. */
+/** The maximum digits, including the prefix, of a 64-bit number. A longer one has leading zeros or overflows. */
 const MAX_EXACT = 1000
 
 function integerValue([, sign, hex, binary, octal, decimal]: RegExpExecArray): unknown {
@@ -48,7 +48,7 @@ function integerValue([, sign, hex, binary, octal, decimal]: RegExpExecArray): u
   if (hex !== undefined) text = `0x${hex}`
   else if (binary !== undefined) text = `0b${binary}`
   else if (octal !== undefined) text = `0o${octal}`
-  // Reading them exactly takes the square of their number.
+  // Parsing digits exactly takes quadratic time.
   if (text.length > MAX_EXACT) return sign === '-' ? -Number(text) : Number(text)
   const size = BigInt(text)
   const exact = sign === '-' ? -size : size

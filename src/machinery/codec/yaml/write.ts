@@ -1,6 +1,6 @@
 /**
- * YAML text of what JSON can hold. All strings are in double quotes, since readers of YAML 1.1 take `y`, `on` and `0777`
- * for something else; keys only where they must be.
+ * Serializes JSON values as YAML. All strings are double-quoted, because YAML 1.1 parsers read `y`, `on` and `0777` as
+ * other types. Keys are quoted only if necessary.
  */
 
 const PLAIN_KEY = /^[A-Za-z][\w./-]*$/
@@ -14,7 +14,7 @@ export function writeYaml(value: unknown, indent = 0): string {
   return out.join('')
 }
 
-/** `prefix` is what separates the value from what is before it on its line. */
+/** `prefix` separates the value from the preceding text on its line. */
 function write(out: string[], value: unknown, indent: number, prefix: string): void {
   if (typeof value !== 'object' || value === null) {
     out.push(prefix, scalar(value), '\n')

@@ -36,7 +36,7 @@ function rules(mutating: boolean): KindRules {
       matchResources(spec.matchResources, 'spec.matchResources', out)
       if (mutating) mutableOperations(spec.matchResources, 'spec.matchResources', out)
       else validationActions(listOf(spec.validationActions), out)
-      // Upstream's declared rules come after those that are written by hand.
+      // Upstream's declarative rules run after its handwritten ones.
       if (policyName === '') out.push(required('spec.policyName'))
       if (!mutating && listOf(spec.validationActions).length === 0) out.push(required('spec.validationActions'))
       if (old === undefined) staticName(binding, out)

@@ -1,4 +1,4 @@
-/** Where a webhook is called: a URL or a Service, as upstream checks them. */
+/** Validates a webhook's client configuration, a URL or a Service, as upstream does. */
 import { child, invalid, required } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { isSet } from '../json.ts'
@@ -21,7 +21,7 @@ export function clientConfig(config: Json, path: string, out: Errors): void {
 }
 
 function serviceReference({ name, namespace, port = 443, path: text }: Json, path: string, out: Errors): void {
-  // Upstream takes the one for the other.
+  // Upstream swaps the two.
   if (!namespace) out.push(required(child(path, 'name')))
   if (!name) out.push(required(child(path, 'namespace')))
   if (port < 1 || port > 65535) {

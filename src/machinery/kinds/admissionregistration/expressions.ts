@@ -9,7 +9,7 @@ import type { Errors } from '../checks.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 
-/** `errorValue` is the value in the message. */
+/** `errorValue` is the value that the message quotes. */
 export function* expression(
   text: string,
   scope: Scope,

@@ -1,4 +1,4 @@
-/** Parameters of policies: their kind, and which objects of it. */
+/** Validates the parameter kind and parameter reference of policies. */
 import { child, forbidden, invalid, notSupported, required } from '../../field.ts'
 import { isDns1035Label, isDns1123Subdomain, isPathSegmentName } from '../../names.ts'
 import { each } from '../checks.ts'

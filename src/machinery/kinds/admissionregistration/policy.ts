@@ -11,7 +11,7 @@ import { paramKind } from './params.ts'
 
 const STATIC_SUFFIX = '.static.k8s.io'
 const RESERVED = `names ending with "${STATIC_SUFFIX}" are reserved for static manifest-based configurations and cannot be managed via the API`
-/** Mutations are for what is written. */
+/** Mutations apply only to operations that write an object. */
 const MUTABLE = ['*', 'CONNECT', 'CREATE', 'UPDATE']
 
 export function defaultPolicy(object: Json): void {

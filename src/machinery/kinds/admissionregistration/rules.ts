@@ -1,4 +1,4 @@
-/** Rules of webhooks and policies: which operations on which resources they are about. */
+/** Validates the rules of webhooks and policies, which select operations and resources. */
 import { child, index, invalid, notSupported, required } from '../../field.ts'
 import { unique } from '../checks.ts'
 import type { Errors } from '../checks.ts'
@@ -9,7 +9,7 @@ import { isPathSegmentName } from '../../names.ts'
 const OPERATIONS = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE']
 const SCOPES = ['*', 'Cluster', 'Namespaced']
 
-/** An absent scope is any. */
+/** An absent scope matches any scope. */
 export function defaultRules(rules: Json): void {
   for (const rule of listOf(rules)) if (!isSet(rule.scope)) rule.scope = '*'
 }
@@ -55,7 +55,7 @@ function alone(list: readonly string[], path: string, what: string, out: Errors)
   }
 }
 
-/** `pods`, `pods/log`, `*`, `pods/*`, all parts and all resources by a star, none of which another one includes. */
+/** Validates resources such as `pods`, `pods/log`, `*` and `pods/*`. No entry may be covered by another's wildcard. */
 function resources(list: readonly string[], path: string, out: Errors): void {
   if (list.length === 0) out.push(required(path))
   const anyPart = new Set<string>()

@@ -30,7 +30,7 @@ export function localCondition(time: string) {
   }
 }
 
-/** The name follows the spec, so that both may become wrong together. */
+/** The name is derived from the spec, so both may be invalid together. */
 export const apiServiceRules: KindRules = {
   name: nameErrors,
   defaults: (object) => {

@@ -1,4 +1,4 @@
-/** ControllerRevision: a state of a controller's template, which never changes. */
+/** ControllerRevision: an immutable snapshot of a controller's template. */
 import { invalid, required } from '../../field.ts'
 import { nonNegative } from '../checks.ts'
 import type { Errors } from '../checks.ts'
@@ -21,7 +21,7 @@ export const controllerRevisionRules: KindRules = {
   },
   validateUpdate: (revision, old) => {
     const [data, before]: Json[] = [revision['data'], old['data']]
-    // Upstream compares bytes: members in another order are another content.
+    // Upstream compares bytes, so a different member order counts as a change.
     const unchanged = JSON.stringify(data) === JSON.stringify(before)
     return unchanged ? [] : [invalid('data', data ?? null, 'field is immutable')]
   },

@@ -32,7 +32,7 @@ export function atMost100Percent(value: Json, path: string, out: Errors): void {
   if ((percentOf(value) ?? 0) > 100) out.push(invalid(path, value, 'must not be greater than 100%'))
 }
 
-/** What differs between workloads. */
+/** The differences between workload kinds. */
 export interface WorkloadRules {
   /** The kind's name in messages. */
   readonly kind: string

@@ -1,4 +1,4 @@
-/** HorizontalPodAutoscaler. Stored in v2; v1 is converted before it comes here. */
+/** HorizontalPodAutoscaler. It is stored in v2, and v1 objects are converted first. */
 import { child, index, invalid, notSupported, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { nonNegative } from '../checks.ts'

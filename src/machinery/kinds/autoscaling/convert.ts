@@ -1,6 +1,6 @@
 /**
- * HorizontalPodAutoscaler between autoscaling/v1 and v2 (stored). v1 knows one metric, the CPU utilisation; the
- * others, the conditions and the behaviour travel through it in annotations, as upstream's conversion has it.
+ * Converts HorizontalPodAutoscalers between autoscaling/v1 and v2, the storage version. v1 has only the CPU utilization
+ * metric. As upstream, other metrics, the conditions and the behavior round-trip through annotations.
  */
 import type { KubeObject, StringMap } from '../../object.ts'
 import { newBehavior, newMetrics, newStatuses, oldBehavior, oldMetrics, oldStatuses } from './v1-metrics.ts'
@@ -20,7 +20,7 @@ const isCpu = (metric: Metric): boolean =>
   metric.resource?.name === 'cpu' &&
   (metric.resource.target?.averageUtilization ?? metric.resource.current?.averageUtilization) !== undefined
 
-/** The utilization of the CPU that is aimed at when nothing else is, in percent. */
+/** The default target CPU utilization in percent. */
 const STANDARD = 80
 
 function cpuMetric(averageUtilization: number): Metric {
@@ -38,7 +38,7 @@ export function autoscalerV1Of(object: KubeObject): KubeObject {
   if (others.length > 0) roundTripped[METRICS] = JSON.stringify(oldMetrics(others))
   const current = (currentMetrics ?? []).find(isCpu)
   if (current !== undefined) status.currentCPUUtilizationPercentage = current.resource.current.averageUtilization
-  // All of them: the average value of the CPU is nowhere else.
+  // Keep all current metrics, because v1 has no other field for the average CPU value.
   if ((currentMetrics ?? []).length > 0) roundTripped[CURRENT] = JSON.stringify(oldStatuses(currentMetrics))
   if (conditions !== undefined && conditions.length > 0) roundTripped[CONDITIONS] = JSON.stringify(conditions)
   if (behavior !== undefined && behavior !== null) roundTripped[BEHAVIOR] = JSON.stringify(oldBehavior(behavior))

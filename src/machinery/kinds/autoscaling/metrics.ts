@@ -14,7 +14,7 @@ const TARGETS = ['Utilization', 'Value', 'AverageValue']
 
 type Check = (source: Json, path: string, out: Errors, rules: ReferenceRules) => void
 
-/** In the order in which upstream looks for them: only the first one that is there is checked. */
+/** In upstream's order. Only the first source that is set is validated. */
 const SOURCES: readonly (readonly [field: string, type: string, check: Check])[] = [
   ['object', 'Object', objectSource],
   ['external', 'External', externalSource],
@@ -23,7 +23,7 @@ const SOURCES: readonly (readonly [field: string, type: string, check: Check])[]
   ['containerResource', 'ContainerResource', containerSource],
 ]
 
-/** Everything wrong with the metrics. */
+/** Returns all errors in the metrics. */
 export function metrics(list: Json, minReplicas: Json, path: string, rules: ReferenceRules, out: Errors): void {
   let outside = false
   listOf(list).forEach((metric, i) => {

@@ -16,7 +16,7 @@ import { defaultFailureConditions } from './job.ts'
 import { jobSpec } from './job-spec.ts'
 
 const POLICIES = ['Allow', 'Forbid', 'Replace']
-/** Jobs get eleven characters more. */
+/** Job names are eleven characters longer. */
 const LONGEST_NAME = 52
 
 function defaults(cron: Json): void {

@@ -167,7 +167,7 @@ function counters(job: Json, old: Json, out: Errors): void {
   if ((status.failed ?? 0) < (before.failed ?? 0)) {
     out.push(invalid('status.failed', status.failed ?? 0, 'cannot decrease the failed counter'))
   }
-  // An indexed job may be made smaller.
+  // An indexed Job may be scaled down.
   const elastic = spec.completionMode === 'Indexed' && spec.completions === spec.parallelism
   if (!elastic && (status.succeeded ?? 0) < (before.succeeded ?? 0)) {
     out.push(invalid('status.succeeded', status.succeeded ?? 0, 'cannot decrease the succeeded counter'))

@@ -28,7 +28,7 @@ export function defaultFailureConditions(spec: Json): void {
   }
 }
 
-/** A job without labels has those of its pods: one map, so that what is added to these is there, too. */
+/** A Job without labels shares its pods' label map, so labels that are added to the pods appear on the Job too. */
 function defaultLabels(job: Json): void {
   const labels: Json = job.spec?.template?.metadata?.labels
   if (isSet(labels) && entriesOf(job.metadata.labels).length === 0) job.metadata.labels = labels
@@ -105,7 +105,7 @@ function generatedSelector(job: Json, out: Errors): void {
   }
 }
 
-/** The host name of the last pod must be one. */
+/** The hostname of the last pod must be a valid DNS label. */
 function namesOfPods(job: Json, out: Errors): void {
   const { completionMode, completions } = job.spec ?? {}
   if (completionMode !== 'Indexed' || !(completions > 0)) return
@@ -144,7 +144,7 @@ function completions(spec: Json, before: Json, out: Errors): void {
   }
 }
 
-/** Where pods of a suspended job may go, and what they may use, can still be changed. */
+/** The scheduling constraints and resources of a suspended Job's pods are mutable. */
 function template(job: Json, old: Json, out: Errors): void {
   const now: Json = job.spec?.template
   const before: Json = old.spec?.template
@@ -190,7 +190,7 @@ export const jobRules: KindRules = {
     delete (job['spec'] as Json).scheduling
     prepareTemplate(job)
   },
-  // A job without labels of its own has its template's, which are more now.
+  // A Job without its own labels inherits its template's, which now include the generated ones.
   settle: defaultLabels,
   prepareUpdate: (job, old) => {
     job['status'] = old['status']

@@ -14,7 +14,7 @@ const MINUTE = 60_000
 const HOUR = 60 * MINUTE
 /** The maximum distance between now and the start of a certificate's validity. */
 const SKEW = 5 * MINUTE
-/** How far from its ends it may be renewed. */
+/** The minimum distance of the refresh time from both ends of the validity period. */
 const MARGIN = 10 * MINUTE
 
 interface Times {
@@ -118,7 +118,7 @@ function names(alternatives: string, out: Errors): void {
 }
 
 function isSame(leaf: X509Certificate, { stubPKCS10Request }: Json): boolean {
-  // The request was accepted once: it can be read.
+  // The request passed validation before, so it can be parsed.
   const { spki } = readRequestDer(Buffer.from(String(stubPKCS10Request ?? ''), 'base64'))
   let key: KeyObject
   try {
@@ -129,7 +129,7 @@ function isSame(leaf: X509Certificate, { stubPKCS10Request }: Json): boolean {
   return key.equals(createPublicKey({ key: spki, format: 'der', type: 'spki' }))
 }
 
-/** False when one is wrong. */
+/** Returns false if a time is invalid. */
 function times(status: Times, leaf: X509Certificate, most: number, now: string, out: Errors): boolean {
   const [begin, end] = [leaf.validFromDate.getTime(), leaf.validToDate.getTime()]
   const reject = (field: keyof Times, detail: string): false => {

@@ -24,7 +24,7 @@ const MAX_REQUEST = 10 * 1024
 const CURVES = ['prime256v1', 'secp384r1', 'secp521r1']
 const MODULI = [3072, 4096]
 const REQUEST = 'spec.stubPKCS10Request'
-/** Nothing changes after one of them. */
+/** Terminal conditions, after which the status is immutable. */
 const OUTCOMES = ['Issued', 'Denied', 'Failed']
 
 /** An invalid value that is not shown. */

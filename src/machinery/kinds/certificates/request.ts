@@ -10,7 +10,7 @@ import { signerName } from '../signer.ts'
 
 const USAGES = [...CERTIFICATE_USAGES].toSorted((a, b) => (a < b ? -1 : 1))
 const LEGACY = 'kubernetes.io/legacy-unknown'
-/** Conditions that are never taken back. */
+/** Conditions that cannot be removed. */
 const VERDICTS = ['Approved', 'Denied', 'Failed']
 
 function validate(csr: Json, old?: Json): FieldError[] {

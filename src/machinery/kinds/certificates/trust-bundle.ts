@@ -1,4 +1,4 @@
-/** ClusterTrustBundle: certificates that a signer's certificates are checked with. */
+/** ClusterTrustBundle: the trust anchors for verifying a signer's certificates. */
 import { X509Certificate } from 'node:crypto'
 import { invalid, tooLong } from '../../field.ts'
 import type { FieldError } from '../../field.ts'

@@ -22,7 +22,7 @@ function decodedSize(base64: string): number {
   return Math.max(0, Math.floor((base64.length * 3) / 4) - padding)
 }
 
-/** Entries of one step. */
+/** The number of entries validated per step. */
 const STEP = 2000
 
 function* validateConfigMap(map: Json): Steps<FieldError[]> {
@@ -130,7 +130,7 @@ function jsonObject(data: Json, name: string, out: Errors): void {
   if (problem !== undefined) out.push(invalid(keyed('data', name), '<secret contents redacted>', problem))
 }
 
-/** The decoder's words, as far as clients see them. */
+/** The decoder's messages that clients see. */
 function whyNoJsonObject(text: string): string | undefined {
   if (text.trim() === '') return 'unexpected end of JSON input'
   try {

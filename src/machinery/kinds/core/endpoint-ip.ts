@@ -1,4 +1,4 @@
-/** Addresses that traffic can be sent to. */
+/** Validates endpoint IP addresses. */
 import { invalid } from '../../field.ts'
 import { parseAddress } from '../../ip.ts'
 import type { Errors } from '../checks.ts'
@@ -26,7 +26,7 @@ export function endpointIp(text: string, path: string, out: Errors): void {
   }
 }
 
-/** Whether servers take an address in endpoints. */
+/** Whether API servers accept an address in endpoints. */
 export function mayBeEndpoint(ip: string): boolean {
   const errors: Errors = []
   endpointIp(ip, '', errors)

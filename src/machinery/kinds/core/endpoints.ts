@@ -16,7 +16,7 @@ import { endpointIp } from './endpoint-ip.ts'
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP']
 const ADDRESS_TYPES = ['FQDN', 'IPv4', 'IPv6']
 
-/** Addresses of one step. */
+/** The number of addresses validated per step. */
 const STEP = 200
 
 function* validateEndpoints(endpoints: Json, old?: Json): Steps<FieldError[]> {

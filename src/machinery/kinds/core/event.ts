@@ -1,4 +1,4 @@
-/** Events, of the core group and of events.k8s.io: the same objects, checked by how they were written. */
+/** Events of the core group and of events.k8s.io. They are the same objects, validated by the group of the request. */
 import { invalid, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isQualifiedName } from '../../names.ts'
@@ -18,7 +18,7 @@ interface Names {
   readonly lastTimestamp: string
   readonly count: string
   readonly source: string
-  /** How the reporter is called in messages. */
+  /** The name of the reporter field in messages. */
   readonly reporterField: string
 }
 
@@ -150,7 +150,7 @@ function errorValueOf(field: string, value: Json): Json {
   }
 }
 
-/** As they are written through events.k8s.io. */
+/** The rules for Events that are written through events.k8s.io. */
 function strict(names: Names): KindRules {
   const fields = fixed(names)
   return {

@@ -91,7 +91,7 @@ function validate(node: Json): FieldError[] {
   return out
 }
 
-/** Everything that an update of the node or of its status may not do. */
+/** Returns the errors of an update of a Node or its status. */
 function validateUpdate(node: Json, old: Json): FieldError[] {
   const out: Errors = []
   const spec: Json = node.spec ?? {}

@@ -1,11 +1,11 @@
-/** Fields of a service that follow from others: defaults, what was allocated, what goes with the type. */
+/** Derived fields of a Service: defaults, allocated values, and fields that depend on the type. */
 import { isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 
 /** Types whose traffic inside the cluster has a policy. */
 const INTERNAL = ['ClusterIP', 'NodePort', 'LoadBalancer']
 
-/** Reachable from outside: external traffic policy has a meaning. */
+/** Whether the Service is reachable from outside, so that the external traffic policy applies. */
 export function isExternal(spec: Json): boolean {
   return (
     spec.type === 'LoadBalancer' ||
@@ -83,7 +83,7 @@ function hasNodePorts(spec: Json): boolean {
   return spec.type === 'NodePort' || spec.type === 'LoadBalancer'
 }
 
-/** Values that came with a service's type go with it, where the client did not change them. */
+/** Clears the values that depend on a Service's previous type, unless the client changed them. */
 export function dropTypeDependent(spec: Json, old: Json): void {
   const clusterIp = (s: Json): boolean => s.type !== 'ExternalName'
   const balancer = (s: Json): boolean => s.type === 'LoadBalancer'

@@ -66,7 +66,7 @@ export function clusterIps(spec: Json, old?: Json): FieldError[] {
   return out
 }
 
-/** The first of a pair (`clusterIPs`, `ipFamilies`) stays while the service has one; the second may come and go. */
+/** The first entry of `clusterIPs` and `ipFamilies` is immutable once set. The second may be added or removed. */
 export function validatePrimaryUnchanged(field: 'clusterIPs' | 'ipFamilies', spec: Json, old: Json, out: Errors): void {
   const now: readonly string[] = listOf(spec[field])
   const before: readonly string[] = listOf(old[field])

@@ -1,4 +1,4 @@
-/** Whether a certificate and a key of a Secret belong together, in the words of Go's crypto/tls. */
+/** Checks that the certificate and key of a Secret match, with the messages of Go's crypto/tls. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 
 const BLOCK = /-----BEGIN ([^\n-]{1,64})-----\r?\n[^-]*-----END \1-----/g

@@ -8,12 +8,12 @@ import type { Steps } from '../../schema/steps.ts'
 import type { Errors } from '../checks.ts'
 import { toInternalRule } from './error-values.ts'
 
-/** Upstream's cost units: of one expression as often as it may run, and of all of a schema. */
+/** Cost limits in upstream's units: for one expression times its maximum number of runs, and for a whole schema. */
 const RULE_LIMIT = 10_000_000
 const SCHEMA_LIMIT = 100_000_000
-/** Where costs stop growing: Go's largest integer. */
+/** Costs saturate at Go's largest integer. */
 const MOST = 2 ** 64
-/** How many rules are named when all together cost too much. */
+/** The number of rules that are named when the total cost is too high. */
 const NAMED = 4
 
 /** The context of rules, including how often they can occur in one object (undefined if unbounded). */
@@ -60,7 +60,7 @@ export class RuleCosts {
     this.#expensive.length = Math.min(this.#expensive.length, NAMED)
   }
 
-  /** Errors when it is too much. */
+  /** Returns errors if the total cost exceeds the limit. */
   over(path: string): FieldError[] {
     if (this.#total <= SCHEMA_LIMIT) return []
     const why = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema'
@@ -84,7 +84,7 @@ interface Where {
   readonly uncorrelated: string | undefined
 }
 
-/** Everything wrong with the rules of one node. */
+/** Returns all errors in the rules of one node. */
 export function* ruleErrors(schema: SchemaProps, where: Where, cel: RuleContext, out: Errors): Steps<void> {
   const all = child(where.path, 'x-kubernetes-validations')
   const { root, uncorrelated } = where

@@ -1,4 +1,4 @@
-/** How a CustomResourceDefinition converts between its versions. */
+/** Validates the conversion settings of a CustomResourceDefinition. */
 import { child, forbidden, index, invalid, notSupported, required } from '../../field.ts'
 import { isDns1035Label } from '../../names.ts'
 import { each } from '../checks.ts'
@@ -58,7 +58,7 @@ function clientConfig(config: Json, path: string, anyBundle: boolean, out: Error
   else if (isSet(url)) webhookUrl(url, child(path, 'url'), out)
   else {
     const at = child(path, 'service')
-    // Upstream mixes them up.
+    // Upstream swaps the two.
     if (!service.namespace) out.push(required(child(at, 'name')))
     if (!service.name) out.push(required(child(at, 'namespace')))
     if ((service.port ?? 443) < 1 || (service.port ?? 443) > 65535) {

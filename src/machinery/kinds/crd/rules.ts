@@ -135,7 +135,7 @@ function* versions(spec: Json, leave: Leeway, out: Errors): Steps<void> {
   if (storage !== 1) out.push(versionsError(spec, 'must have exactly one version marked as storage version'))
 }
 
-/** The versions as upstream prints them, after what they share moved to the spec. */
+/** The versions as upstream prints them, with their shared fields moved to the spec. */
 function versionsError(spec: Json, detail: string): FieldError {
   const moved = (version: Json, field: string): Json => (isShared(spec, field) ? null : (version[field] ?? null))
   const errorValue = listOf(spec.versions).map((version) => ({
@@ -165,7 +165,7 @@ function* hoisted(spec: Json, leave: Leeway, out: Errors): Steps<void> {
 
 /** Existing violations that an update may keep. */
 interface Leeway extends SchemaExemptions {
-  /** The versions of the stored definition. */
+  /** The versions of the stored CRD. */
   readonly old: readonly Json[]
 }
 

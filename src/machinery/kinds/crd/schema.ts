@@ -62,7 +62,7 @@ export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions
   return { anyType, anySet, anyKeys, unpruned }
 }
 
-/** Fields that upstream's structural schemas have no place for, and whether an empty one counts. */
+/** Fields that upstream's structural schemas cannot represent, and whether an empty value counts. */
 const UNREADABLE = ['id', '$schema', '$ref', 'patternProperties', 'dependencies', 'additionalItems', 'definitions']
 
 /** Returns upstream's name of the first field, at any depth, that prevents conversion to a structural schema. */

@@ -26,7 +26,7 @@ function schemaIn(value: Json): Json {
   return isSet(value) && typeof value === 'object' && !Array.isArray(value) ? value : undefined
 }
 
-/** Everything that keeps a schema from being structural, sorted by text. */
+/** Returns all violations of the structural schema rules, sorted by message. */
 export function* validateStructural(schema: Json, path: string): Steps<FieldError[]> {
   const out: Errors = []
   yield* invariants(schema, 'root', path, out)

@@ -1,4 +1,4 @@
-/** Conditions of the kinds of flow control: a type each, once. */
+/** Validates the conditions of flow control kinds: each needs a unique type. */
 import { child, duplicate, index, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import type { KubeObject } from '../../object.ts'

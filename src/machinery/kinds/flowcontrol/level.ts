@@ -85,7 +85,7 @@ function queues({ queueLengthLimit = 0, queues: count = 0, handSize = 0 }: Json,
   }
 }
 
-/** Bits of a hash that deals a hand; counted until they are too many. */
+/** The hash bits that shuffle sharding needs to deal a hand. Counting stops once they exceed the limit. */
 function entropyBits(deck: number, hand: number): number {
   let bits = 0
   for (let i = 0; i < hand && bits <= MAX_HASH_BITS; i++) bits += Math.log2(deck - i)

@@ -15,7 +15,7 @@ const TYPES = ['Ingress', 'Egress']
 
 interface Rules {
   readonly selector: SelectorRules
-  /** Ranges that the stored policy has already, right or wrong. */
+  /** The CIDRs of the stored policy, which stay allowed even if they are invalid. */
   readonly known: ReadonlySet<string>
 }
 

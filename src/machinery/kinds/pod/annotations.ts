@@ -1,4 +1,4 @@
-/** Annotations of pods and templates that mean something: mirror pods, deletion cost, old seccomp and AppArmor ones. */
+/** Validates well-known annotations of pods and templates: mirror pods, deletion cost, legacy seccomp and AppArmor. */
 import { child, forbidden, invalid, key as keyed } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { entriesOf, entry, isSet } from '../json.ts'

@@ -120,7 +120,7 @@ function isUsed(value: Json, field: string): boolean {
   return entriesOf(value).some(([, part]) => entriesOf(part).length > 0)
 }
 
-/** Pods, unlike templates, may not have blanks around an image. */
+/** Pods, unlike templates, may not have whitespace around an image name. */
 export function trimmedImage(container: Json, path: string, out: Errors): void {
   const image: string = container.image ?? ''
   if (image.trim() !== image) {

@@ -100,7 +100,7 @@ function defaultHttp(action: Json): void {
   fill(action, 'scheme', 'HTTP')
 }
 
-/** Always for the moving tag, which is also the tag of an image without tag and digest. */
+/** The pull policy is Always for `latest`, which is also the tag of an image without tag and digest. */
 function pullPolicy(image: string): string {
   return imageTag(image) === 'latest' ? 'Always' : 'IfNotPresent'
 }

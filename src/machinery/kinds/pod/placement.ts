@@ -1,4 +1,4 @@
-/** Where a pod may run: affinity, tolerations, topology spread. */
+/** Validates a pod's scheduling constraints: affinity, tolerations and topology spread. */
 import { child, duplicate, forbidden, index, invalid, notSupported, required } from '../../field.ts'
 import { isDns1123Label, isDns1123Subdomain, isLabelValue } from '../../names.ts'
 import { each, oneOf, positive } from '../checks.ts'

@@ -31,8 +31,8 @@ function raise(totals: Totals, other: Totals): void {
 }
 
 /**
- * The sum over containers, where init containers count by the highest moment: each runs with the sidecars that
- * started before it.
+ * The sum over containers. Init containers count by their peak: each runs together with the sidecars that started
+ * before it.
  */
 export function aggregate(spec: Json, part: 'requests' | 'limits'): Totals {
   const totals: Totals = new Map()

@@ -41,7 +41,7 @@ export function containerSecurity(sc: Json, hostUsers: boolean, path: string, ou
   appArmor(sc.appArmorProfile, child(path, 'appArmorProfile'), out)
 }
 
-/** A pod's. */
+/** Validates a pod's security context. */
 export function podSecurity(spec: Json, path: string, out: Errors): void {
   const sc: Json = spec.securityContext
   if (!isSet(sc)) return
@@ -144,7 +144,7 @@ function sysctls(spec: Json, path: string, out: Errors): void {
   })
 }
 
-/** sysctl(8) lets `/` separate, and then `.` stands for a slash inside a name. */
+/** sysctl(8) accepts `/` as the separator, in which case `.` represents a slash inside a name. */
 function dottedSysctl(name: string): string {
   const slash = name.indexOf('/')
   const dot = name.indexOf('.')

@@ -31,7 +31,7 @@ export const TEMPLATE_RULES: SpecRules = { isPod: false, name: '', mirror: false
 const RESTART = ['Always', 'OnFailure', 'Never']
 const DNS = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
 
-/** Everything wrong with a spec. */
+/** Returns all errors in a pod spec. */
 export function podSpec(spec: Json, rules: SpecRules, path: string, out: Errors): void {
   if (!isSet(spec.terminationGracePeriodSeconds)) out.push(required(child(path, 'terminationGracePeriodSeconds')))
   const byName = volumes(spec.volumes, rules.name, child(path, 'volumes'), out)

@@ -50,7 +50,7 @@ function mounts(status: Json): Json[] {
   return STATUSES.flatMap(([field]) => listOf(status?.[field]).flatMap(({ volumeMounts }) => listOf(volumeMounts)))
 }
 
-/** Everything wrong with a write of the status. */
+/** Returns all errors of a status write. */
 export function validateStatus(pod: Json, old: Json): FieldError[] {
   const out: Errors = []
   const status: Json = pod.status ?? {}

@@ -29,7 +29,7 @@ function restoreMetadata(pod: Json, old: Json): void {
   pod.metadata = metadata
 }
 
-/** Keeps nothing of the write but its ephemeral containers. */
+/** Takes only the ephemeral containers from the write. */
 export function prepareEphemeralContainers(pod: Json, old: Json): void {
   const list: Json = pod.spec?.ephemeralContainers
   pod.spec = { ...old.spec, ...(isSet(list) ? { ephemeralContainers: list } : {}) }
@@ -61,7 +61,7 @@ export function validateEphemeralContainers(pod: Json, old: Json): FieldError[] 
   return out
 }
 
-/** Keeps nothing of the write but resources and resize policies. */
+/** Takes only the resources and resize policies from the write. */
 export function prepareResize(pod: Json, old: Json): void {
   const lists = ['containers', 'initContainers']
   if (lists.some((field) => listOf(pod.spec?.[field]).length !== listOf(old.spec[field]).length)) return

@@ -17,7 +17,7 @@ const UPDATABLE = [
   '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)',
 ].join(',')
 
-/** Everything that an update of the main endpoint may not do, beyond what a new pod may not be. */
+/** Returns the errors of an update through the main endpoint, in addition to those that a create would have. */
 export function validateUpdate(pod: Json, old: Json): Errors {
   const out: Errors = []
   podAnnotationsUpdate(pod.metadata.annotations, old.metadata.annotations, 'metadata.annotations', out)
@@ -142,7 +142,7 @@ function onlyAdds(now: Json, before: Json): boolean {
   })
 }
 
-/** One line per field of the spec that differs: `-` as it was, `+` as it should have become. */
+/** One line per differing spec field: `-` for the old value and `+` for the requested one. */
 function changed(before: Json, now: Json): string {
   const fields = new Set([...Object.keys(before as object), ...Object.keys(now as object)])
   const lines: string[] = []

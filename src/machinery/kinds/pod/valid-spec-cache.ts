@@ -11,13 +11,13 @@ const MAX_LENGTH = 8192
 const MAX_RULES = 16
 
 interface Accepted {
-  /** Under which it is right. */
+  /** The rule variants under which the spec is valid. */
   readonly rules: Set<string>
-  /** The one that all pods have whose spec is equal to it. */
+  /** The instance that all pods with an equal spec share. */
   shared: Spec | undefined
 }
 
-/** By their text; the one used last at the end. */
+/** Keyed by JSON, least recently used first. */
 const accepted = new Map<string, Accepted>()
 
 type Spec = { readonly [field: string]: unknown; readonly hostname?: unknown }
@@ -36,7 +36,7 @@ function textOf(spec: Spec): string {
   return `${text.slice(0, at)}"hostname":${text.slice(at + hostname.length + 13)}`
 }
 
-/** Whether an equal spec was right under the same rules. */
+/** Whether an equal spec was valid under the same rules. */
 export function isKnownValid(spec: Spec, rules: string): boolean {
   const text = textOf(spec)
   const known = accepted.get(text)
@@ -61,7 +61,7 @@ export function sharedSpec(spec: Spec): Spec {
   return known.shared
 }
 
-/** Remembers a spec that is right. */
+/** Caches a valid spec. */
 export function markValid(spec: Spec, rules: string): void {
   const text = textOf(spec)
   if (text.length > MAX_LENGTH) return

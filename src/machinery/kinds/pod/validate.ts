@@ -19,7 +19,7 @@ export function validatePod(pod: Json, old?: Json): Errors {
   podAnnotations(metadata.annotations, spec, 'metadata.annotations', out)
   if (old !== undefined && sameAs('io.k8s.api.core.v1.PodSpec', spec, old.spec)) return out
   const mirror = entry(metadata.annotations, MIRROR) !== undefined
-  // A generic ephemeral volume's claim is named after the pod: such a spec is not the same in another one.
+  // A generic ephemeral volume's claim is named after the pod, so such a spec's validity depends on the pod name.
   const memo = old === undefined && out.length === 0 && !listOf(spec.volumes).some((volume) => isSet(volume.ephemeral))
   const rules = mirror ? 'mirror' : 'pod'
   if (memo && isKnownValid(spec, rules)) {

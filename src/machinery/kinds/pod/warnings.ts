@@ -11,7 +11,7 @@ import { containerAnnotationWarnings, podSeccompWarning } from './annotations.ts
 import { eachContainer } from './security.ts'
 import { volumePathWarnings } from './volumes/paths.ts'
 
-/** Volume plugins that are gone or going, in upstream's order. */
+/** Removed and deprecated volume plugins, in upstream's order. */
 const OLD_VOLUMES: readonly (readonly [field: string, shown: string, text: string])[] = [
   ['photonPersistentDisk', 'photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
   ['gitRepo', 'gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
@@ -24,14 +24,14 @@ const OLD_VOLUMES: readonly (readonly [field: string, shown: string, text: strin
   ['rbd', 'rbd', 'deprecated in v1.28, non-functional in v1.31+'],
 ]
 
-/** Annotations that mean nothing any more. */
+/** Annotations that no longer have an effect. */
 const OLD_ANNOTATIONS: readonly (readonly [name: string, text: string])[] = [
   ['scheduler.alpha.kubernetes.io/critical-pod', 'non-functional in v1.16+; use the "priorityClassName" field instead'],
   ['security.alpha.kubernetes.io/sysctls', 'non-functional in v1.11+; use the "sysctls" field instead'],
   ['security.alpha.kubernetes.io/unsafe-sysctls', 'non-functional in v1.11+; use the "sysctls" field instead'],
 ]
 
-/** A text for names of pods. */
+/** The warning for pod names. */
 export function podNameWarning(name: string): string[] {
   const problems = isDns1123Label(name)
   if (problems.length === 0) return []
@@ -41,7 +41,7 @@ export function podNameWarning(name: string): string[] {
   ]
 }
 
-/** A text for names of objects whose pods have it in their names. */
+/** The warning for objects whose name is part of their pods' names. */
 export function nameWarning(name: string): string[] {
   const problems = isDns1123Label(name)
   if (problems.length === 0) return []
@@ -182,7 +182,7 @@ function fraction(list: Json, name: string, path: string, out: string[]): void {
   out.push(`${key(path, name)}: fractional byte value ${JSON.stringify(String(text))} is invalid, must be an integer`)
 }
 
-/** A variable that is defined again without what it was before. */
+/** Warns about a variable that is redefined without referring to its previous value. */
 function hidden(env: Json, path: string, out: string[]): void {
   const seen = new Set<string>()
   listOf(env).forEach((variable, i) => {

@@ -13,7 +13,7 @@ import { deviceKey, validateClaimStatus } from './status.ts'
 
 const specOf = (object: Json): Json => object['spec'] ?? {}
 
-/** Names devices' states that belong to what was allocated and is no more. */
+/** Drops the statuses of devices that are no longer allocated. */
 function dropDeallocated(object: Json, old: Json): void {
   const gone = new Set(listOf(old.status?.allocation?.devices?.results).map(deviceKey))
   for (const result of listOf(object.status?.allocation?.devices?.results)) gone.delete(deviceKey(result))

@@ -1,4 +1,4 @@
-/** Configuration for drivers, which only they understand. */
+/** Validates opaque driver configuration. */
 import { child, invalid, required, tooLong } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { isSet } from '../json.ts'

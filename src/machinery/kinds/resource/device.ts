@@ -116,7 +116,7 @@ function nodes(value: Json, perDevice: boolean, path: string, out: Errors): void
   else if (set.length > 1) out.push(invalid(path, `{${set.join(', ')}}`, why))
 }
 
-/** Drops what is behind features that are off: lists as values, compatibility groups, resources of nodes. */
+/** Drops the fields of disabled features: list values, compatibility groups and node resources. */
 export function dropDisabled(value: Json): void {
   for (const [, one] of entriesOf(value.attributes)) {
     if (isSet(one)) for (const field of ['ints', 'bools', 'strings', 'versions']) delete one[field]

@@ -15,7 +15,7 @@ import { distinct, sized } from './lists.ts'
 import { driverName, poolName } from './names.ts'
 
 const MAX_DEVICES = 128
-/** Where some device has taints or takes of shared counters. */
+/** The limit that applies if any device has taints or consumes shared counters. */
 const MAX_ADVANCED = 64
 
 function validate(object: KubeObject, old?: KubeObject): FieldError[] {
@@ -103,7 +103,7 @@ export const resourceSliceRules: KindRules = {
   },
   prepareCreate: prepare,
   prepareUpdate: (object, old) => {
-    // Fields that are off count as a change, and go then.
+    // Fields of disabled features count as a change and are then dropped.
     if (!same(object['spec'], old['spec'])) object.metadata.generation = (old.metadata.generation ?? 0) + 1
     prepare(object)
   },

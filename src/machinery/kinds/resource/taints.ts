@@ -1,4 +1,4 @@
-/** Taints of devices and what tolerates them; conditions for binding. */
+/** Validates device taints, their tolerations, and binding conditions. */
 import { child, duplicate, index, invalid, notSupported, required } from '../../field.ts'
 import { isLabelValue } from '../../names.ts'
 import { each, oneOf, requiredOneOf } from '../checks.ts'

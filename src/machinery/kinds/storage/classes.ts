@@ -37,7 +37,7 @@ function parameters(map: Json, needed: boolean, out: Errors): void {
   if (needed && all.length === 0) out.push(required('parameters', 'must contain at least one key/value pair'))
 }
 
-/** Two terms that select the same are one too many; the order of keys and values does not count. */
+/** Two terms that select the same nodes are duplicates, regardless of the order of keys and values. */
 function topologies(terms: readonly Json[], out: Errors): void {
   // An empty term always counts as a duplicate, because upstream also compares it with unvisited entries.
   const earlier = new Set<string>([canonical([])])

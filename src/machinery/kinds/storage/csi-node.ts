@@ -29,7 +29,7 @@ function driver(
   const [keys, twice] = [new Set<string>(), new Set<string>()]
   for (const key of listOf(topologyKeys) as string[]) {
     if (keys.has(key)) {
-      // It is reported once, however often it occurs.
+      // The error is reported once, however often it occurs.
       if (!twice.has(key)) out.push(duplicate(path, key))
       twice.add(key)
       continue

@@ -11,7 +11,7 @@ import { isNative, quantityIn, resourceQuantity, roundList } from '../resources.
 import { validateClaimSpec } from './claim.ts'
 import { defaultClaim } from './defaults.ts'
 
-/** How a class was chosen before there was a field for it. */
+/** The legacy annotation that selected a class before the field existed. */
 const BETA_CLASS = 'volume.beta.kubernetes.io/storage-class'
 const RESIZE_STATES = [
   'ControllerResizeInProgress',

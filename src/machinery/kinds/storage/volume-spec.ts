@@ -22,7 +22,7 @@ interface Source {
   readonly field: string
   /** Where its problems are reported, if not under the field. */
   readonly path?: string
-  /** How it is called when there is another one. */
+  /** The source's name in the error for multiple sources. */
   readonly twice?: string
   readonly check: Check
 }

@@ -69,7 +69,7 @@ export const persistentVolumeRules: KindRules = {
   warnings,
 }
 
-/** Where the files are. The secret for growing may still be set on a volume that has none. */
+/** The immutable volume source. The expansion secret is excluded if the stored volume has none. */
 function sourceOf(spec: Json, before?: Json): Json {
   const out: Json = {}
   for (const field of VOLUME_SOURCE_FIELDS) if (isSet(spec[field])) out[field] = spec[field]

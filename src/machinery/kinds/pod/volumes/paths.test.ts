@@ -9,7 +9,7 @@ function warnings(volume: object): string[] {
 }
 
 test('files in one place, and places in each other', () => {
-  // The first four are what a real kube-apiserver 1.37 warned of.
+  // A real kube-apiserver 1.37 returned the first four warnings.
   const items = [{ path: 'p/q' }, { path: 'p/q' }]
   assert.deepEqual(warnings({ name: 'config', configMap: { name: 'c', items } }), [
     'volume "config" (ConfigMap "c"): overlapping paths: "p/q" with "p/q"',
