@@ -7,6 +7,7 @@ import { dump, load } from 'js-yaml'
 import { formatEndpoint } from '../../src/cli/joining/objects.ts'
 import { KUBERNETES_VERSION } from '../../src/cluster/version.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
+import { eventually } from '../support/eventually.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
 const system = { namespace: 'kube-system' }
@@ -55,4 +56,13 @@ test('node-token updates the version and endpoint in kubeadm-config, and reports
   assert.deepEqual(await stored(), current)
   assert.match(second.stdout, /^kubeadm join \S+:\d+ --token \S+ --discovery-token-ca-cert-hash \S+\n$/)
   assert.match(second.stderr, /^warning: .* the kubelet of new \(v1\.\d+\), too-old \(v1\.\d+\); install a kubelet/m)
+
+  // The node controller checks the nodes whose kubelet has a Lease.
+  for (const name of ['oldest', 'too-old'])
+    await tenant.client.create(resources.leases, { metadata: { name }, spec: {} }, { namespace: 'kube-node-lease' })
+  const skewed = await eventually('a node has the event', async () => {
+    const { items } = await tenant.client.list(resources.events, { fieldSelector: 'reason=KubeletVersionSkew' })
+    return items.length > 0 && items.map((event) => event['involvedObject'].name)
+  })
+  assert.deepEqual(skewed, ['too-old'])
 })

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkedAuditPolicy } from '../../src/apiserver/audit/policy.ts'
+import { systemClock, type Clock } from '../../src/client/clock.ts'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -90,10 +91,10 @@ export class ManagedHost implements AsyncDisposable {
    */
   async manager(
     directory: string,
-    { way: proxyUrl, ...more }: Partial<ManagerSetup> & { readonly way?: string } = {},
+    { way: proxyUrl, clock = systemClock, ...more }: Partial<ManagerSetup> & { readonly way?: string; readonly clock?: Clock } = {},
   ): Promise<RunningManager> {
     const choice = { store: 'sqlite', dataDir: this.path(directory) } as const
-    const runtime = new Runtime({ log: silentLog, store: await openStore(choice) })
+    const runtime = new Runtime({ log: silentLog, store: await openStore(choice), clock })
     const connection = parseKubeconfig(proxyUrl ?? this.kubeconfig)
     const client = proxyUrl === undefined ? undefined : new HttpsClient(connection)
     const manager = createManager({

@@ -21,6 +21,7 @@ import {
   type JoinFacts,
 } from '../joining/objects.ts'
 import { addTunnel } from '../joining/tunnel.ts'
+import { syncServerNamePolicy } from '../joining/server-name.ts'
 import { describeRequiredVersions, describeSkewedNodes } from '../joining/versions.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
@@ -108,6 +109,7 @@ export const command: Command = {
         report: printMessage,
       })
       await ensureJoinObjects(tenant, { ...facts, dns: facts.dns ?? (await readDnsClusterIp(tenant)) })
+      await syncServerNamePolicy(tenant, facts, (cluster.spec.expose?.ingress ?? cluster.spec.expose?.gateway) !== undefined)
       const image = readString(input, 'tunnel')
       if (image !== undefined) await addTunnel(tenant, image, facts)
       await tenant.create(resources.secrets, buildTokenSecret(token), { namespace: 'kube-system' })

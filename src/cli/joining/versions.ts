@@ -1,14 +1,9 @@
-/** The version skew policy of Kubernetes, for nodes that join a virtual cluster. */
+/** Describes which versions the nodes of a virtual cluster need. */
 import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
+import { describeKubelets, findSkewedMinor, parseMinor } from '../../controllers/nodes/version-skew.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
-/** A kubelet may be this many minor versions older than its API server, and never newer. */
-const MAX_SKEW_MINORS = 3
 const MAX_LISTED_NODES = 10
-
-const parseMinor = (version: string): number => Number(/^v?1\.(\d+)/.exec(version)?.[1])
-
-const describeKubelets = (minor: number): string => `v1.${minor - MAX_SKEW_MINORS} to v1.${minor}`
 
 /** @param version of the virtual cluster, such as `v1.37.1` */
 export function describeRequiredVersions(version: string): string {
@@ -20,9 +15,8 @@ export function describeRequiredVersions(version: string): string {
 export function describeSkewedNodes(version: string, nodes: readonly KubeObject[]): string | undefined {
   const minor = parseMinor(version)
   const skewed = nodes.flatMap((node) => {
-    const own = parseMinor((node['status']?.nodeInfo?.kubeletVersion as string | undefined) ?? '')
-    const isSkewed = !isMirroredNode(node) && (own > minor || own < minor - MAX_SKEW_MINORS)
-    return isSkewed ? [`${node.metadata.name!} (v1.${own})`] : []
+    const own = isMirroredNode(node) ? undefined : findSkewedMinor(node, minor)
+    return own === undefined ? [] : [`${node.metadata.name!} (v1.${own})`]
   })
   if (skewed.length === 0) return undefined
   const more = skewed.length > MAX_LISTED_NODES ? ` and ${skewed.length - MAX_LISTED_NODES} more` : ''

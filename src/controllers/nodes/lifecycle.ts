@@ -15,6 +15,7 @@ import { BY_NODE, indexByNode, isReady } from '../pods.ts'
 import { createRecorder } from '../recorder.ts'
 import { BY, isSimulated } from '../simulation/annotations.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { createSkewReporter } from './version-skew.ts'
 
 const LEASES = 'kube-node-lease'
 const CHECK_KEY = 'look'
@@ -42,6 +43,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   const pods = client.informer<Pod>(resources.pods)
   const aboutNodes = createRecorder(context, 'node-controller', { apiVersion: 'v1', kind: 'Node' })
   const aboutPods = createRecorder(context, 'node-controller', { apiVersion: 'v1', kind: 'Pod' })
+  const reportSkew = createSkewReporter(context, aboutNodes)
   const heard = new Map<string, Heard>()
   let leases: Informer | undefined
   /** Counts only time in which this process ran, because kubelets could not report while it was suspended. */
@@ -80,6 +82,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
         if (!sameValue(taints, updated.spec?.taints ?? []))
           await client.update(resources.nodes, { ...updated, spec: { ...updated.spec, taints } })
       })
+      await reportSkew(kubelets)
     },
   }
 

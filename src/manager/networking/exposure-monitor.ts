@@ -159,6 +159,6 @@ function describeSniLimitation(spec: VirtualClusterSpec): string | undefined {
   const { host, port = 443 } = spec.expose![field]!
   return (
     `pods on the cluster's own nodes cannot reach the API server through the Service default/kubernetes, because spec.expose.${field} routes by server name. ` +
-    `Use spec.expose.loadBalancer or nodePort, or set KUBERNETES_SERVICE_HOST=${host} and KUBERNETES_SERVICE_PORT=${port} in those pods`
+    `"tenantry node-token" installs a policy that sets KUBERNETES_SERVICE_HOST=${host} and KUBERNETES_SERVICE_PORT=${port} in new pods; for programs that ignore these, use spec.expose.loadBalancer or nodePort`
   )
 }
