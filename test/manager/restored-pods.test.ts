@@ -27,9 +27,14 @@ test("a restored copy's pods wait for a delayed Service, and start without it af
     assert.equal(code, 0, stderr)
   }
   const connect = (name: string) =>
-    eventually(`${name} is served`, async () => running.manager.controlPlane((await host.get(name)).metadata.uid!)?.admin)
+    eventually(
+      `${name} is served`,
+      async () => running.manager.controlPlane((await host.get(name)).metadata.uid!)?.admin,
+    )
   const findOnHost = async (kind: 'pods' | 'services', cluster: string) =>
-    (await host.client.list(resources[kind])).items.find(({ metadata }) => metadata.namespace!.startsWith(`tc-${cluster}-`))
+    (await host.client.list(resources[kind])).items.find(({ metadata }) =>
+      metadata.namespace!.startsWith(`tc-${cluster}-`),
+    )
   async function warned(cluster: string, text: string): Promise<void> {
     const client = await connect(cluster)
     await eventually(`a pod of ${cluster} has the warning "${text}"`, async () =>
@@ -42,20 +47,27 @@ test("a restored copy's pods wait for a delayed Service, and start without it af
   await original.create(resources.services, { metadata: { name: 'db' }, spec: { ports: [{ port: 80 }] } }, at)
   const labels = { app: 'web' }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } }
-  await original.create(resources.deployments, { metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } }, at)
+  await original.create(
+    resources.deployments,
+    { metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } },
+    at,
+  )
   await eventually('the original has a pod', () => findOnHost('pods', 'red'))
   await run(`backup red -o ${cli.home}/red.backup`)
 
   const failing = new Set(['late', 'never'])
   gateway.fault = (request) =>
-    failing.has(/^POST .*\/tc-(\w+)-.*\/services$/.exec(request)?.[1] ?? '') ? { code: 500, headers: {}, body: 'unavailable' } : undefined
+    failing.has(/^POST .*\/tc-(\w+)-.*\/services$/.exec(request)?.[1] ?? '')
+      ? { code: 500, headers: {}, body: 'unavailable' }
+      : undefined
   /** Restores a copy whose Service the host does not accept. Returns a check that fails if the pod starts too early. */
   async function restore(name: string): Promise<() => Promise<void>> {
     const start = clock.steady()
     await run(`restore ${cli.home}/red.backup --as ${name}`)
     await warned(name, 'waits for Service default/db')
     return async () => {
-      const isEarly = (await findOnHost('pods', name)) !== undefined && (await findOnHost('services', name)) === undefined
+      const isEarly =
+        (await findOnHost('pods', name)) !== undefined && (await findOnHost('services', name)) === undefined
       assert.ok(!isEarly || clock.steady() - start >= PATIENCE_MS, `the pod of ${name} started before its Service`)
     }
   }

@@ -91,7 +91,11 @@ export class ManagedHost implements AsyncDisposable {
    */
   async manager(
     directory: string,
-    { way: proxyUrl, clock = systemClock, ...more }: Partial<ManagerSetup> & { readonly way?: string; readonly clock?: Clock } = {},
+    {
+      way: proxyUrl,
+      clock = systemClock,
+      ...more
+    }: Partial<ManagerSetup> & { readonly way?: string; readonly clock?: Clock } = {},
   ): Promise<RunningManager> {
     const choice = { store: 'sqlite', dataDir: this.path(directory) } as const
     const runtime = new Runtime({ log: silentLog, store: await openStore(choice), clock })

@@ -109,7 +109,11 @@ export const command: Command = {
         report: printMessage,
       })
       await ensureJoinObjects(tenant, { ...facts, dns: facts.dns ?? (await readDnsClusterIp(tenant)) })
-      await syncServerNamePolicy(tenant, facts, (cluster.spec.expose?.ingress ?? cluster.spec.expose?.gateway) !== undefined)
+      await syncServerNamePolicy(
+        tenant,
+        facts,
+        (cluster.spec.expose?.ingress ?? cluster.spec.expose?.gateway) !== undefined,
+      )
       const image = readString(input, 'tunnel')
       if (image !== undefined) await addTunnel(tenant, image, facts)
       await tenant.create(resources.secrets, buildTokenSecret(token), { namespace: 'kube-system' })

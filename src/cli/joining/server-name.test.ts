@@ -24,7 +24,10 @@ test('syncServerNamePolicy gives pods on own nodes the endpoint, unless a contai
     )
   }
   const becomes = (isMutated: boolean, more = {}) =>
-    eventually('the policy is in effect', async () => 'KUBERNETES_SERVICE_PORT' in (await admit(more))[0]! === isMutated)
+    eventually(
+      'the policy is in effect',
+      async () => 'KUBERNETES_SERVICE_PORT' in (await admit(more))[0]! === isMutated,
+    )
 
   await syncServerNamePolicy(client, facts, true)
   await becomes(true)

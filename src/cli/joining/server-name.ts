@@ -33,7 +33,12 @@ function buildObjects(facts: AddOnFacts): ResourceObject[] {
     },
     matchConditions:
       facts.mixed === true
-        ? [{ name: 'own-nodes', expression: `object.spec.?nodeSelector[?'${NODES_LABEL}'].orValue('') == '${OWN_NODES}'` }]
+        ? [
+            {
+              name: 'own-nodes',
+              expression: `object.spec.?nodeSelector[?'${NODES_LABEL}'].orValue('') == '${OWN_NODES}'`,
+            },
+          ]
         : [],
     mutations: [buildMutation('containers', facts), buildMutation('initContainers', facts)],
   }

@@ -6,6 +6,7 @@ import { httpRoutes } from '../gateway/routes.ts'
 import { ingresses } from '../ingress.ts'
 import { services } from '../service/service.ts'
 import { kindsOf } from '../registry.ts'
+import { translateToHost } from '../translation.ts'
 import { invalid } from '../../../machinery/field.ts'
 import { errors } from '../../../machinery/status.ts'
 import { restrictsAccess } from './access-control.ts'
@@ -207,6 +208,14 @@ test('a Gateway gets only addresses that the host administrator offers', () => {
   for (const type of ['Hostname', 'NamedAddress'])
     assert.match(gatewayWith({ addresses: [{ type, value: 'edge.example' }] }, offered), /names an address of the host/)
   assert.equal(gatewayWith({ addresses: [{ type: 'IPAddress' }] }), 'synced')
+})
+
+test('a load balancer whose annotation requests an address outside the offered ranges stays off the host, unless it has it', () => {
+  const key = 'metallb.io/loadBalancerIPs'
+  const view = tenantView({ rules: { annotations: [key], addresses: ['203.0.113.0/24'] } })
+  const service = objectOf('Service', { type: 'LoadBalancer' }, { [key]: '192.0.2.7' })
+  assert.match(reasonOf(services.toHost(service, view)), /requests the address 192\.0\.2\.7/)
+  assert.equal(translateToHost(view, 'Service', service, service).object!.metadata.annotations![key], '192.0.2.7')
 })
 
 test("a load balancer gets neither an address of the host's own nor one outside the offered ranges", () => {

@@ -61,6 +61,9 @@ function checkLoadBalancer(service: Service, view: TenantView, host: Service | u
     (key) => key !== SOURCE_RANGES_ANNOTATION && !isBackendKey(key),
   )
   if (dropped.length > 0) return describeDroppedRestrictions(dropped, 'Service')
+  // Without its address or certificate, the load balancer could be reachable by other clients than the tenant meant.
+  for (const [key, problem] of translateAnnotationReferences(view, service).problems)
+    if (!isBackendKey(key) && host?.metadata.annotations?.[key] !== service.metadata.annotations![key]) return problem
   const { loadBalancerIP = '' } = service.spec
   // A load balancer keeps its address when the host administrator narrows the ranges.
   const isKept = host?.spec.type === 'LoadBalancer' && host.spec.loadBalancerIP === loadBalancerIP
@@ -104,7 +107,8 @@ export const services: Descriptor = {
     const references = translateAnnotationReferences(view, service)
     const annotations: StringMap = { ...references.annotations }
     // The Service keeps its cluster IP. The name is blanked, and Ingresses and routes to the Service stay off the host.
-    for (const key of references.problems.keys()) annotations[key] = ''
+    for (const key of references.problems.keys())
+      if (from.type !== 'LoadBalancer' || isBackendKey(key)) annotations[key] = ''
     // Routes to the Service leave the host too, but later than this change arrives there.
     if (
       from.type === 'ExternalName' &&
