@@ -17,7 +17,7 @@ import {
 } from '../resources/registry.ts'
 import { getHostNameKeys } from '../host/ingress-hosts.ts'
 import { EMPTY_INFORMER, OptionalInformer } from '../host/optional-informer.ts'
-import { PodsOnHost } from './pods-on-host.ts'
+import { PodsOnHost } from '../resources/pod/pods-on-host.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { SNAPSHOT_API_GROUP, volumeSnapshotContents } from '../resources/storage/snapshot-api.ts'
 

@@ -1,7 +1,7 @@
 /** A pod informer for a virtual cluster with private nodes. It hides the pods that run on those nodes from the syncer. */
-import { isBoundToOwnNodes } from '../../apiserver/mixed-nodes.ts'
-import type { Informer, InformerEvent } from '../../client/contract.ts'
-import type { KubeObject } from '../../machinery/object.ts'
+import { isBoundToOwnNodes } from '../../../apiserver/mixed-nodes.ts'
+import type { Informer, InformerEvent } from '../../../client/contract.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
 
 export class PodsOnHost implements Informer {
   readonly #pods: Informer
