@@ -9,6 +9,7 @@ import { hostsOf } from './resources/publishing/host-names.ts'
 import { placement } from './translate/placement.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
 import { defaultIsolation, type IsolationPolicy } from './policy/isolation.ts'
+import type { NetworkPolicy, Pod } from '../machinery/types/generated/kinds.ts'
 
 export interface ViewOptions {
   readonly mode?: 'namespaces' | 'single'
@@ -106,11 +107,12 @@ export function tenantView({
       return { metadata: { name }, spec: { taints: taints.map((key) => ({ key, effect: 'NoSchedule' })) } }
     },
     ownResources: new Set(ownResources),
+    hasNamespace: (name) => Object.hasOwn(namespaces, name),
     selectNamespaces: (selector) =>
       Object.keys(namespaces).filter((name) => matchesLabels(labelSelectorOf(selector), namespaces[name]!)),
     servers,
     hostAddresses,
-    policies: (namespace) => policies.filter(({ metadata }) => metadata.namespace === namespace),
+    policies: (namespace) => policies.filter(({ metadata }) => metadata.namespace === namespace) as NetworkPolicy[],
     classOf: (_, name) => classes[name],
     class: (kind, name) => {
       const handler = kind === 'RuntimeClass' ? handlers[name] : undefined
@@ -156,7 +158,7 @@ export function tenantView({
   }
 }
 
-export function tenantPod(spec: Record<string, unknown> = {}, more: Partial<KubeObject> = {}): KubeObject {
+export function tenantPod(spec: Record<string, unknown> = {}, more: Partial<KubeObject> = {}): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -164,7 +166,7 @@ export function tenantPod(spec: Record<string, unknown> = {}, more: Partial<Kube
     spec: { containers: [{ name: 'c', image: 'busybox' }], ...spec },
     status: { phase: 'Pending' },
     ...more,
-  }
+  } as Pod
 }
 
 function nodesWith(labels: StringMap): Node[] {

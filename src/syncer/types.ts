@@ -22,7 +22,7 @@ import type { StatusError } from '../machinery/status.ts'
 import type { IsolationPolicy } from './policy/isolation.ts'
 import type { Node, Toleration } from '../controllers/objects.ts'
 import type { HostRules } from './policy/host-rules.ts'
-import type { ServicePort, ServiceSpec } from '../machinery/types/generated/kinds.ts'
+import type { NetworkPolicy, ServicePort, ServiceSpec } from '../machinery/types/generated/kinds.ts'
 import type { HostAddresses } from './policy/network-isolation.ts'
 
 /** One virtual cluster, as the syncer knows it. */
@@ -68,12 +68,13 @@ export interface TenantView {
   hostNode(name: string): Node | undefined
   /** Names of the resources that the tenant has declared on nodes, and the host does not have. */
   readonly ownResources: ReadonlySet<string>
+  hasNamespace(name: string): boolean
   /** The tenant's namespaces that a selector selects. */
   selectNamespaces(selector: LabelSelectorObject): readonly string[]
   /** The address ranges of the host's pods, nodes and Services. */
   readonly hostAddresses: HostAddresses
   /** The tenant's NetworkPolicies in one of its namespaces. */
-  policies(namespace: string): readonly KubeObject[]
+  policies(namespace: string): readonly NetworkPolicy[]
   /** The host endpoints of the tenant's API server and DNS server. */
   readonly servers: readonly ControlPlaneEndpoint[]
   /** Returns who serves a class: the host, if it offers the class, or a controller of the tenant. */
@@ -167,49 +168,56 @@ export interface SubresourceChange {
 /**
  * The translation of a synced kind, as pure functions. Each kind has one in resources/. Steps that need state or I/O
  * are lifecycle hooks: see lifecycle/hooks.ts.
+ *
+ * @template T the generated type of the kind
  */
-export interface Descriptor {
+export interface Descriptor<T extends KubeObject = KubeObject> {
   readonly kind: string
   readonly resource: Resource
   /** API versions in which a cluster may serve the kind, the preferred one first. @default the resource's version */
   readonly versions?: readonly string[]
   /** Label selector that excludes objects to which host controllers copy the syncer's labels. @default none */
   readonly selector?: string
+  /**
+   * Which of the tenant's labels the host object gets. `grouping`: only those that describe an application. `original`: the
+   * translated ones, and those that an existing host object has under their original keys. @default the translated ones
+   */
+  readonly hostLabels?: 'grouping' | 'original'
   /** Whether an object is synced to the host. @default all objects are */
-  shouldSync?(object: KubeObject): boolean
+  shouldSync?(object: T): boolean
   /**
    * Set if the tenant and host objects alone decide whether they are in sync: `shouldSync` and `toTenant` read
    * nothing else, and there are no `addresses`. A resync skips such a pair until one of the two changes.
    */
   readonly paired?: true
   /** Objects whose host names the translation needs, as `Service/namespace/name`. */
-  references?(object: KubeObject): readonly string[]
+  references?(object: T): readonly string[]
   /** ConfigMaps and Secrets that must be synced for the object, as `Secret/namespace/name`. */
-  uses?(object: KubeObject, view: TenantView): readonly string[]
+  uses?(object: T, view: TenantView): readonly string[]
   /** IP addresses to which the object routes traffic. */
-  addresses?(object: KubeObject): readonly string[]
+  addresses?(object: T): readonly string[]
   /**
    * Returns the desired host object. The engine adds annotations, the syncer's metadata, and all labels except those
    * that host controllers read.
    *
    * @param host the current host object, if there is one
    */
-  toHost(object: KubeObject, view: TenantView, host?: KubeObject): Translation
+  toHost(object: T, view: TenantView, host?: T): Translation
   /**
    * Splits the mutable body into named parts, whose hashes show what the tenant has changed. By default the whole body
    * is one part. A change by others is reverted once, unless `buildPatch` omits parts that the tenant has not touched.
    */
-  parts?(desired: KubeObject, object: KubeObject): Readonly<Record<string, unknown>>
+  parts?(desired: T, object: T): Readonly<Record<string, unknown>>
   /** Returns the changed fields as a patch of the host object, or undefined if there are none. Excludes metadata. */
   buildPatch(
-    desired: KubeObject,
-    host: KubeObject,
+    desired: T,
+    host: T,
     touched?: IsPartChanged,
   ): { readonly type: 'merge' | 'strategic'; readonly body: Record<string, unknown> } | undefined
   /** Whether the host object must be recreated to reach the desired state, and that is still harmless. */
-  needsRecreate?(desired: KubeObject, host: KubeObject, touched: IsPartChanged): boolean
+  needsRecreate?(desired: T, host: T, touched: IsPartChanged): boolean
   /** Changes that the host accepts only through subresources, as strategic merge patches. */
-  subresources?(desired: KubeObject, host: KubeObject, touched: IsPartChanged): readonly SubresourceChange[]
+  subresources?(desired: T, host: T, touched: IsPartChanged): readonly SubresourceChange[]
   /**
    * Reduces an object or patch that the host has rejected. Returns the rest and messages for the omitted parts, or
    * undefined if nothing can be omitted.
@@ -219,14 +227,14 @@ export interface Descriptor {
     refusal: StatusError,
   ): { readonly body: Record<string, unknown>; readonly left: readonly string[] } | undefined
   /** Returns the tenant-owned part of the status, as a strategic merge patch of the host's status. */
-  buildStatusPatch?(object: KubeObject, host: KubeObject): Record<string, unknown> | undefined
+  buildStatusPatch?(object: T, host: T): Record<string, unknown> | undefined
   /**
    * Returns the status of an object whose host object is gone for good. Undefined if the host object can be recreated,
    * or the status already reports the loss.
    */
-  buildLostStatus?(object: KubeObject, view: TenantView): object | undefined
+  buildLostStatus?(object: T, view: TenantView): object | undefined
   /** Returns the changes that the tenant object takes over from the host object. */
-  toTenant?(object: KubeObject, host: KubeObject, view: TenantView): TenantUpdate
+  toTenant?(object: T, host: T, view: TenantView): TenantUpdate
 }
 
 export type ClassKind =

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { test } from 'node:test'
+import { descriptors, KINDS } from '../../src/syncer/resources/registry.ts'
 
 const root = join(import.meta.dirname, '../..')
 const src = join(root, 'src')
@@ -32,6 +33,15 @@ const SUBLAYERS = {
   cluster: `cluster.ts controllers.ts listener.ts apiserver.ts apiserver raw.ts simulated.ts contract.ts runtime startup
     authentication backup pki storage builtin.ts version.ts log.ts`,
 }
+/** The parts of the syncer that treat all synced kinds alike. */
+const SYNC_ENGINE =
+  /^syncer\/(engine\/|work\/|host\/(?!ingress-hosts)|tenant\/|translate\/|syncer\.ts|resources\/(translation|host-additions)|lifecycle\/(hooks|dependencies))/
+/** Files in those folders that read objects of one kind as data for others. They may name a kind, but not test for one. */
+const SYNCER_LOOKUPS = new Set(
+  ['tenant/view', 'host/addresses', 'host/control-plane-services', 'host/nodes-of-pods'].map(
+    (name) => `syncer/${name}.ts`,
+  ),
+)
 /** The modules of Node that the lowest layer may use. None of them does I/O. */
 const PURE = new Set(['node:crypto', 'node:buffer'])
 
@@ -84,6 +94,35 @@ for (const [layer, order] of Object.entries(SUBLAYERS)) {
     assert.deepEqual(problems, [])
   })
 }
+
+test('the sync engine names no synced kind', () => {
+  const kinds = KINDS.join('|')
+  const plurals = KINDS.map((kind) => descriptors[kind].resource.resource).join('|')
+  const naming = new RegExp(`['\`](${kinds})['/]|\\.(${kinds})\\b|\\b(${kinds}):|resources\\.(${plurals})\\b`, 'g')
+  const testing = new RegExp(`([=!]==|case) '(${kinds})'`, 'g')
+  const engine = files.filter((file) => SYNC_ENGINE.test(file))
+  assert.ok(engine.includes('syncer/engine/to-host.ts'))
+  const problems = engine.flatMap((file) => {
+    const code = readFileSync(join(src, file), 'utf8').replaceAll(/\/\*\*[\s\S]*?\*\/|^\s*\/\/.*/gm, '')
+    return (code.match(SYNCER_LOOKUPS.has(file) ? testing : naming) ?? []).map((found) => `${file}: ${found}`)
+  })
+  assert.deepEqual(problems, [], 'declare a trait (resources/traits.ts) or a hook (lifecycle/hooks.ts) instead')
+})
+
+test('the sync engine reaches the code of a kind only through the registries', () => {
+  const allowed =
+    /^syncer\/(resources\/(registry|traits|translation|host-additions|publishing\/annotations)|lifecycle\/(registry|tenant-hooks|hooks|host-context|dependencies|generated-secrets))\.ts$/
+  const problems: string[] = []
+  for (const [file, list] of imports) {
+    if (!/^syncer\/(engine\/|host\/host\.ts|tenant\/(caches|changes)\.ts)/.test(file)) continue
+    for (const { specifier } of list) {
+      const target = targetOf(file, specifier) ?? ''
+      if (/^syncer\/(resources|lifecycle)\//.test(target) && !allowed.test(target))
+        problems.push(`${file} imports ${target}`)
+    }
+  }
+  assert.deepEqual(problems, [])
+})
 
 test('machinery does no I/O', () => {
   for (const [file, list] of imports) {

@@ -19,7 +19,7 @@ import { apiVersionOf, type ObjectMeta } from '../../src/machinery/object.ts'
 import { MANAGER_PERMISSIONS } from '../../src/install/permissions.ts'
 import type { Tenant } from '../../src/syncer/types.ts'
 import { hostName } from '../../src/syncer/host/host.ts'
-import { SYNCED_ON_REFERENCE, descriptors, KINDS, type SyncedKind } from '../../src/syncer/resources/registry.ts'
+import { descriptors, KINDS, type SyncedKind } from '../../src/syncer/resources/registry.ts'
 import { placement } from '../../src/syncer/translate/placement.ts'
 import { SNAPSHOT_API_GROUP, volumeSnapshotClasses } from '../../src/syncer/resources/storage/snapshot-api.ts'
 import { chainSuite } from '../e2e/chain.suite.ts'
@@ -303,7 +303,7 @@ async function everyKind(host: HttpsClient, tenant: string): Promise<void> {
   }))
   await own.run('apply -f -', { stdin: objects.map((one) => JSON.stringify(one)).join('\n---\n') })
   // Names that pods refer to are the syncer's alone.
-  for (const kind of SYNCED_ON_REFERENCE) {
+  for (const kind of ['ConfigMap', 'Secret'] as const) {
     await eventually(`the tenant hears of the ${kind}`, async () =>
       (await own.run(`get events --field-selector reason=SyncError,involvedObject.kind=${kind}`)).includes('taken'),
     )

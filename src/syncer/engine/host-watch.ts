@@ -1,10 +1,10 @@
 /** Turns the events of the host's informers into work for tenants. */
-import type { Client } from '../../client/contract.ts'
+import type { Client, Informer } from '../../client/contract.ts'
 import { follow } from '../../client/follow.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Host } from '../host/host.ts'
+import { SUPPORT_KINDS, type Host } from '../host/host.ts'
 import { annotations, identityOf } from '../identity.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
 import { isVisibleNodeChange } from '../from-host/nodes/mirrored-node.ts'
@@ -12,14 +12,11 @@ import type { SyncedKind } from '../resources/registry.ts'
 import type { Queues } from '../work/queues.ts'
 import { hasSameBody } from '../tenant/changes.ts'
 import type { Session } from '../tenant/session.ts'
-import { getGeneratedSecretOwner } from '../lifecycle/generated-secrets.ts'
-import { isProjected, requeueProjected, type Projected } from '../lifecycle/projected/projected.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 export interface HostWatchOptions {
   readonly client: Client
   readonly host: Host
-  readonly projected: Projected
   readonly queues: Queues
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
@@ -47,7 +44,7 @@ export class HostWatch {
   start(): void {
     const { host, onChange } = this.#options
     for (const kind of host.kinds.all) this.#watch(kind)
-    for (const kind of ['Namespace', 'ServiceAccount'] as const)
+    for (const kind of SUPPORT_KINDS)
       this.#stops.push(
         host.informers[kind].onEvent(({ type, object }) => {
           // A purge follows the progress of terminating objects.
@@ -83,18 +80,18 @@ export class HostWatch {
 
   /** @param lost whether the host object or its tenant object is, or may be, gone */
   handleChange(kind: SyncedKind, object: KubeObject, lost: boolean): void {
-    const { queues, projected, sessions } = this.#options
+    const { queues, sessions } = this.#options
     const identity = identityOf(object)
     const session = identity && sessions.get(identity.tenant)
     if (session === undefined) return
     const { namespace, name } = identity!
-    if (isProjected(projected, kind, object)) {
-      projected.certificates.onSecretObserved(session, object)
-      if (lost || getGeneratedSecretOwner(object) !== undefined) requeueProjected(projected, queues, session, object)
+    const hooks = this.#options.hooksOf(kind)
+    if (hooks.auxiliary?.has(object) === true) {
+      hooks.auxiliary.onChange(session, object, lost)
       if (lost) queues.addNamespace(session, namespace)
       return
     }
-    this.#options.hooksOf(kind).onHostChange?.(session, object, identity!, lost)
+    hooks.onHostChange?.(session, object, identity!, lost)
     if (session.kinds.of(kind).toTenant !== undefined) queues.addObject('up', session, kind, namespace, name)
     if (!lost) return
     queues.addObject('down', session, kind, namespace, name)
@@ -102,10 +99,11 @@ export class HostWatch {
   }
 
   #watch(kind: SyncedKind): void {
-    const { host, projected, queues, sessions, onChange } = this.#options
+    const { host, queues, sessions, onChange } = this.#options
     const hooks = this.#options.hooksOf(kind)
+    const informer: Informer = host.informers[kind]
     this.#stops.push(
-      host.informers[kind].onEvent((event) => {
+      informer.onEvent((event) => {
         if (event.type === 'delete') hooks.onHostDeleted?.(event.object)
         this.handleChange(kind, event.object, event.type === 'delete')
         hooks.afterHostEvent?.(event)
@@ -119,7 +117,7 @@ export class HostWatch {
         if (session === undefined) return
         const { namespace, name } = identity!
         if (!wrote) queues.addEdited(session, kind, namespace, name)
-        else if (isProjected(projected, kind, event.object)) requeueProjected(projected, queues, session, event.object)
+        else if (hooks.auxiliary?.has(event.object) === true) hooks.auxiliary.requeueOwner(session, event.object)
         else if (event.type === 'update' || this.#isStaleCreation(session, kind, event.object))
           queues.addObject('down', session, kind, namespace, name)
       }),

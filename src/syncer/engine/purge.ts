@@ -1,31 +1,28 @@
 /** Deletes all host objects of a virtual cluster. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Resource } from '../../client/contract.ts'
-import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isEmptyButStuck } from '../host/namespace-termination.ts'
-import type { Host } from '../host/host.ts'
+import { SUPPORT_KINDS, type Host, type HostKind } from '../host/host.ts'
 import { labels } from '../identity.ts'
-import type { SyncedKind } from '../resources/registry.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Initial delay before the host is listed again while the caches are behind it. */
 const INITIAL_RETRY_DELAY_MS = 100
 
-type Kind = SyncedKind | 'Namespace' | 'ServiceAccount'
-type ObjectsOf = (kind: Kind) => readonly KubeObject[]
+type ObjectsOf = (kind: HostKind) => readonly KubeObject[]
 
 export class Purger {
   readonly #host: Host
   readonly #hooksOf: HooksOf
-  readonly #all: readonly Kind[]
+  readonly #all: readonly HostKind[]
   /** By cluster: wakes its purge when one of its host objects is added or deleted. */
   readonly #waiting = new Map<string, () => void>()
 
   constructor(host: Host, hooksOf: HooksOf) {
     this.#hooksOf = hooksOf
     this.#host = host
-    this.#all = ['Namespace', ...host.kinds.all, 'ServiceAccount']
+    // The ServiceAccount of pods is deleted last.
+    this.#all = ['Namespace', ...host.kinds.all, ...SUPPORT_KINDS.filter((kind) => kind !== 'Namespace')]
   }
 
   /** Deletes everything of a cluster from the host and waits until it is gone. */
@@ -44,10 +41,10 @@ export class Purger {
       // Most virtual clusters never had a pod here.
       if (!this.#host.hasCreatedFor(uid)) return
       // The caches may not show this process's latest writes yet, so the host is listed directly.
-      const left = new Map<Kind, KubeObject[]>()
+      const left = new Map<HostKind, KubeObject[]>()
       for (const kind of this.#all) {
         signal?.throwIfAborted()
-        const objects = await this.#host.listLive(this.#resource(kind), uid)
+        const objects = await this.#host.listLive(this.#host.resource(kind), uid)
         left.set(
           kind,
           objects.filter((object) => !isEmptyStuckNamespace(kind, object)),
@@ -59,15 +56,12 @@ export class Purger {
     }
   }
 
-  #resource(kind: Kind): Resource {
-    if (kind === 'Namespace') return resources.namespaces
-    return kind === 'ServiceAccount' ? resources.serviceaccounts : this.#host.resource(kind)
-  }
-
   async #delete(objectsOf: ObjectsOf, requested: Set<string>): Promise<void> {
     for (const [kind, due] of this.#selectDeletions(objectsOf, requested)) {
       const { gracefulPurge } = this.#hooksOf(kind)
-      await Promise.all(due.map((one) => gracefulPurge?.delete(one) ?? this.#host.delete(this.#resource(kind), one)))
+      await Promise.all(
+        due.map((one) => gracefulPurge?.delete(one) ?? this.#host.delete(this.#host.resource(kind), one)),
+      )
       for (const { metadata } of due) requested.add(metadata.uid!)
     }
   }
@@ -76,11 +70,11 @@ export class Purger {
    * Selects what to delete now. A host namespace takes its contents with it, but is deleted only after the pods are gone: the
    * host's namespace controller would sleep for half of the longest grace period, however fast the pods stop.
    */
-  #selectDeletions(objectsOf: ObjectsOf, requested: ReadonlySet<string>): [Kind, KubeObject[]][] {
+  #selectDeletions(objectsOf: ObjectsOf, requested: ReadonlySet<string>): [HostKind, KubeObject[]][] {
     const own = new Set(objectsOf('Namespace').map(({ metadata }) => metadata.name!))
     const graceful = this.#all.filter((kind) => this.#hooksOf(kind).gracefulPurge !== undefined)
     const occupied = new Set(graceful.flatMap((kind) => objectsOf(kind)).map(({ metadata }) => metadata.namespace!))
-    const isDue = (kind: Kind, object: KubeObject): boolean => {
+    const isDue = (kind: HostKind, object: KubeObject): boolean => {
       const { uid, name, namespace = '', deletionTimestamp } = object.metadata
       if (requested.has(uid!)) return false
       const { gracefulPurge } = this.#hooksOf(kind)
@@ -138,6 +132,6 @@ export class Purger {
 }
 
 /** A purge does not wait for an empty namespace that is stuck terminating, because its name is never reused. */
-function isEmptyStuckNamespace(kind: Kind, object: KubeObject): boolean {
+function isEmptyStuckNamespace(kind: HostKind, object: KubeObject): boolean {
   return kind === 'Namespace' && isEmptyButStuck(object)
 }

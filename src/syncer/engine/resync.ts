@@ -12,7 +12,6 @@ import type { HostContext } from '../lifecycle/host-context.ts'
 import type { Queues } from '../work/queues.ts'
 import { copiesCrds } from '../policy/host-rules.ts'
 import type { Session } from '../tenant/session.ts'
-import { queueRenewals, type Projected } from '../lifecycle/projected/projected.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Time budget of a resync in one event-loop tick, small enough not to delay other work. */
@@ -25,7 +24,6 @@ export interface ResyncOptions {
   readonly hooksOf: HooksOf
   readonly hostContext: HostContext
   readonly watch: HostWatch
-  readonly projected: Projected
   readonly queues: Queues
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
@@ -68,8 +66,8 @@ export class PeriodicResync {
 
   /** Runs one resync now. */
   async run(): Promise<void> {
-    const { host, hooksOf, hostContext: network, watch, projected, queues, sessions } = this.#options
-    await Promise.all([host.refresh(), network.refresh()])
+    const { host, hooksOf, hostContext, watch, queues, sessions } = this.#options
+    await Promise.all([host.refresh(), hostContext.refresh()])
     let visited = 0
     for (const session of sessions.values()) {
       if (this.#stopped) return
@@ -101,7 +99,6 @@ export class PeriodicResync {
       }
       watch.enqueueNamespaces(session)
       for (const kind of host.kinds.all) hooksOf(kind).onResync?.(session)
-      queueRenewals(projected, queues, session)
       await yieldToOthers()
     }
   }

@@ -9,7 +9,8 @@ import { findDroppedFields } from '../translate/dropped-fields.ts'
 import { hostName, type Host } from '../host/host.ts'
 import { annotations, identityOf } from '../identity.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
-import { SYNCED_ON_REFERENCE, type SyncedKind } from '../resources/registry.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { traitsOf } from '../resources/traits.ts'
 import { keepHostAdditions } from '../resources/host-additions.ts'
 import { findOverwritten } from '../translate/merge/overwritten.ts'
 import type { HostNamespaces } from '../host/namespaces.ts'
@@ -150,7 +151,7 @@ export class ToHostReconciler {
     const other = hostName(kind, session.tenant, of, object.metadata.name!, 1)
     const usual = hostName(kind, session.tenant, of, object.metadata.name!, 0)
     // A foreign object has the readable name. Only the syncer generates the fallback name.
-    if (name === usual && other !== usual && !SYNCED_ON_REFERENCE.has(kind))
+    if (name === usual && other !== usual && traitsOf(kind).isSyncedOnReference !== true)
       return this.#create({ ...target, hostName: other })
     const message = `${kind} ${namespace}/${name} already exists on the host and does not belong to this object, so it is left unchanged; rename this object, or ask the host administrator to remove that one`
     throw new BlockedError({ reason: 'SyncError', message }, error)
@@ -199,7 +200,8 @@ export class ToHostReconciler {
   async #write(target: SyncTarget, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
     const { session, kind, object } = target
     const hooks = this.#options.hooksOf(kind)
-    const desired = hooks.isGenerated?.(object.metadata.name!) === true ? own : keepHostAdditions(kind, own, host)
+    const isGenerated = traitsOf(kind).generated?.has(object.metadata.name!) === true
+    const desired = isGenerated ? own : keepHostAdditions(kind, own, host)
     const touched = touchedSince(desired, host)
     const failure = await this.#writeSubresources(target, descriptor.subresources?.(desired, host, touched) ?? [], host)
     let change = descriptor.buildPatch(desired, host, touched)

@@ -10,7 +10,6 @@ import { toTenantEvent } from '../translate/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { copyGeneratedSecrets } from '../lifecycle/generated-secrets.ts'
 import type { Session } from '../tenant/session.ts'
-import { applyMirroredVolume } from '../lifecycle/storage/volumes.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 export class ToTenantReconciler {
@@ -18,10 +17,10 @@ export class ToTenantReconciler {
   readonly #hooksOf: HooksOf
   readonly #recordWarning: RecordWarning
 
-  constructor(host: Host, hooksOf: HooksOf, complain: RecordWarning) {
+  constructor(host: Host, hooksOf: HooksOf, recordWarning: RecordWarning) {
     this.#host = host
     this.#hooksOf = hooksOf
-    this.#recordWarning = complain
+    this.#recordWarning = recordWarning
   }
 
   /** Returns `down` if the object also needs a sync to the host. */
@@ -48,8 +47,8 @@ export class ToTenantReconciler {
     if (upward.bind !== undefined && (await hooks.bind?.(session, object, host, upward.bind)) === false)
       return undefined
     try {
+      if (upward.volume !== undefined) await hooks.applyVolume?.(session, upward.volume)
       // The patch carries a resourceVersion, so that it cannot overwrite a list that the tenant has changed meanwhile.
-      if (upward.volume !== undefined) await applyMirroredVolume(session, upward.volume)
       if (upward.patch !== undefined || upward.annotations !== undefined) {
         const { resourceVersion } = object.metadata
         const metadata = { resourceVersion, ...(upward.annotations && { annotations: upward.annotations }) }

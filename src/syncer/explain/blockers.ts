@@ -6,7 +6,7 @@ import type { TenantUpdate, Descriptor, TenantView } from '../types.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { keepHostAdditions } from '../resources/host-additions.ts'
-import { findDependency } from '../lifecycle/dependencies.ts'
+import { tenantHooksOf } from '../lifecycle/tenant-hooks.ts'
 import { REPLACING } from '../work/blocker.ts'
 import { VOLUME_PROBLEM } from '../lifecycle/pod/volume-users.ts'
 import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
@@ -48,7 +48,10 @@ function describeAbsence(known: InspectedObject): string[] {
   const { kind, object, view, missing, translated, hasService = () => true } = known
   if (translated.object === undefined) {
     if (translated.warnings.length > 0) return [...translated.warnings]
-    return [findDependency(view, kind, object, hasService)?.message ?? 'the object stays in the virtual cluster']
+    return [
+      tenantHooksOf(kind).findDependency?.(view, object, hasService)?.message ??
+        'the object stays in the virtual cluster',
+    ]
   }
   if (missing !== undefined) return [missing]
   return [findLatestBlocker(known) ?? 'the manager has not synced the object to the host yet']

@@ -15,7 +15,8 @@ import { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import { Queues } from '../work/queues.ts'
 import { defaultRules, type HostRules } from '../policy/host-rules.ts'
 import { ServiceRanges } from '../from-host/service-ranges.ts'
-import { Session } from '../tenant/session.ts'
+import { watchTenant } from '../engine/tenant-watch.ts'
+import type { Session, SessionEvents } from '../tenant/session.ts'
 import { buildExplanation, getEventTime, type Explanation } from './explanation.ts'
 
 export interface InspectOptions {
@@ -47,7 +48,7 @@ export async function explainObject(options: InspectOptions, named: ExplainTarge
   })
   const ranges = new ServiceRanges(client, () => undefined)
   const queues = new Queues(() => createFairQueue())
-  const network = new HostContext({
+  const hostContext = new HostContext({
     client,
     host,
     rules,
@@ -56,31 +57,19 @@ export async function explainObject(options: InspectOptions, named: ExplainTarge
     ranges: () => ranges.known.flat(),
     steady,
   })
-  const side = network.lookupsFor(tenant)
   const names = (): Promise<readonly string[]> =>
-    Promise.resolve([...new Set(side.servers().flatMap((one) => (one.answers === 'dns' ? one.clusterIPs : [])))])
-  const session = new Session(
-    { ...tenant, names },
-    {
-      rules,
-      nodes: host.nodes,
-      taints: () => host.taints(),
-      resources: () => host.resources(),
-      linkedServices: (of) => host.renamedServices(tenant.uid, of),
-      secretVersion: (of, secret) => host.informers.Secret.get(of, secret)?.metadata.resourceVersion,
-      ...side,
-    },
-  )
+    Promise.resolve([...new Set(session.servers.flatMap((one) => (one.answers === 'dns' ? one.clusterIPs : [])))])
+  const session: Session = hostContext.createSession({ ...tenant, names })
   try {
     const servers = client.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
-    await Promise.all([host.ready(), network.ready(), servers.ready(), ranges.start().catch(() => undefined)])
+    await Promise.all([host.ready(), hostContext.ready(), servers.ready(), ranges.start().catch(() => undefined)])
     await session.ready()
-    session.start(NOOP_HANDLERS)
+    watchTenant(session, IGNORED_EVENTS)
     await session.ensureDns()
     const object = session.get(kind, namespace, name)
     if (object === undefined) return undefined
     const hostObject = host.find(kind, tenant, namespace, name)
-    await network.resolveAddresses(tenant, session.kinds.of(kind).addresses?.(object) ?? [])
+    await hostContext.resolveAddresses(tenant, session.kinds.of(kind).addresses?.(object) ?? [])
     const wanted = session.shouldSync(kind, object)
     return buildExplanation({
       kind,
@@ -111,12 +100,21 @@ export async function explainObject(options: InspectOptions, named: ExplainTarge
   }
 }
 
-/** No-op handlers: changes that occur during the inspection are ignored. */
-const NOOP_HANDLERS = Object.fromEntries(
-  ['down', 'up', 'token', 'trust', 'certificate', 'node', 'nodes', 'namespace', 'ownVolume', 'volume', 'classes'].map(
-    (event) => [event, () => undefined],
-  ),
-) as unknown as Parameters<Session['start']>[0]
+const ignore = (): void => undefined
+
+/** The inspection needs the references that the watch records, and none of the work that it queues. */
+const IGNORED_EVENTS: SessionEvents = {
+  down: ignore,
+  token: ignore,
+  trust: ignore,
+  certificate: ignore,
+  node: ignore,
+  nodes: ignore,
+  namespace: ignore,
+  ownVolume: ignore,
+  volume: ignore,
+  classes: ignore,
+}
 
 export async function listEvents(client: Client, { metadata }: KubeObject): Promise<readonly KubeObject[]> {
   const resource: Resource = resources.events

@@ -5,48 +5,36 @@ import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { isLegacyFormat } from '../translate/last-applied.ts'
-import type { Descriptor, Tenant, LinkedService } from '../types.ts'
-import { annotations, identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
-import { endpointSlices } from '../resources/endpoint-slice.ts'
-import { isIsolationPolicyName } from '../resources/network-policy.ts'
-import { lacksRenamedLabels } from '../translate/metadata.ts'
+import type { Descriptor, Tenant } from '../types.ts'
+import { identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import {
   descriptors,
-  GATEWAY_KINDS,
   KINDS,
   kindsOf,
-  isKindEnabled,
-  SYNCED_ON_REFERENCE,
+  type Informers,
+  type ObjectOf,
   type Kinds,
   type SyncedKind,
 } from '../resources/registry.ts'
-import { NodesOfPods } from './nodes-of-pods.ts'
+import { watchHostNodes } from './nodes-of-pods.ts'
 import { EMPTY_INFORMER, OptionalInformer } from './optional-informer.ts'
 import { statesOf } from './synced-revisions.ts'
-import { getReferences } from '../resources/pod/references.ts'
 import type { HostRules } from '../policy/host-rules.ts'
-import { HostStorage, isStorageKind } from '../resources/storage/host-storage.ts'
+import { addIndexes, isKindEnabled, traitsOf, type HostLocator } from '../resources/traits.ts'
 
 const BY_CLUSTER = 'cluster'
-/** Index of legacy pods by the objects that they refer to: `ConfigMap/namespace/name`. */
-const BY_REFERENCE = 'reference'
-/** Index of legacy pods that lack labels which selectors now use, by host namespace and by tenant. */
-const UNLABELLED = 'unlabelled'
+/** Index of objects by the `addresses` of their descriptor. */
 const BY_ADDRESS = 'address'
 
-/** Index of the Services that are renamed on the host, by tenant and tenant namespace. */
-const RENAMED = 'renamed'
+/** The host objects that the syncer creates to hold synced objects. They have no tenant object. */
+const SUPPORT_RESOURCES = { Namespace: resources.namespaces, ServiceAccount: resources.serviceaccounts } as const
+type SupportKind = keyof typeof SUPPORT_RESOURCES
+export const SUPPORT_KINDS = Object.keys(SUPPORT_RESOURCES) as readonly SupportKind[]
 
-/** Kinds that pods and claims refer to by name. */
-const KINDS_WITH_SEALED_NAMES: ReadonlySet<SyncedKind> = new Set<SyncedKind>([
-  ...SYNCED_ON_REFERENCE,
-  'PersistentVolumeClaim',
-  'VolumeSnapshot',
-  'ResourceClaim',
-])
+/** Any kind of which the syncer creates objects on the host. */
+export type HostKind = SyncedKind | SupportKind
 
 export interface HostOptions {
   readonly client: Client
@@ -60,9 +48,8 @@ export interface HostOptions {
 export class Host {
   readonly client: Client
   readonly kinds: Kinds
-  readonly informers: Readonly<Record<SyncedKind | 'Namespace' | 'ServiceAccount', Informer>>
+  readonly informers: Informers & Readonly<Record<SupportKind, Informer>>
   readonly nodes: Informer
-  readonly storage: HostStorage
   readonly #limiter: ConcurrencyLimiter
   /** Clusters for which this process has created objects, until they are purged. */
   readonly #wrote = new Set<string>()
@@ -70,6 +57,9 @@ export class Host {
   readonly #creating = new Map<string, Set<Promise<unknown>>>()
   /** Informers of the kinds that the host may not serve, or may forbid. */
   readonly #optional = new Map<SyncedKind, OptionalInformer>()
+  readonly #locators = new Map<SyncedKind, HostLocator>()
+  /** The resources whose objects are read without managed fields. */
+  readonly #unmanaged = new Set<Resource>()
   /** Cached until a node changes. */
   #taints: readonly string[] | undefined
   /** Cached until a node's extended resources change. */
@@ -80,53 +70,32 @@ export class Host {
     this.client = client
     this.kinds = kinds
     this.#limiter = limiter
-    const scoped = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
-    const managed = (resource: Resource, unmanaged = false) => {
-      const informer = client.informer(resource, { labelSelector: scoped(MANAGED_SELECTOR), unmanaged })
-      informer.addIndex(BY_CLUSTER, (object) => [object.metadata.labels?.[labels.cluster] ?? ''])
-      return informer
-    }
-    const optional = (kind: SyncedKind): Informer => {
+    const scope = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
+    const watchRequired = (resource: Resource, unmanaged = false): Informer =>
+      client.informer(resource, { labelSelector: scope(MANAGED_SELECTOR), unmanaged })
+    const watch = (kind: SyncedKind): Informer => {
       if (!isKindEnabled(kind, rules)) return EMPTY_INFORMER
       const { resource, versions } = kinds.of(kind)
-      const informer = new OptionalInformer(client, resource, scoped(selectorOf(resource)), versions)
-      informer.addIndex(BY_CLUSTER, (object) => [object.metadata.labels?.[labels.cluster] ?? ''])
+      const { isRequiredOnHost, omitsManagedFields } = traitsOf(kind)
+      if (omitsManagedFields === true) this.#unmanaged.add(resource)
+      if (isRequiredOnHost === true) return watchRequired(resource, omitsManagedFields)
+      const informer = new OptionalInformer(client, resource, scope(selectorOf(resource)), versions)
       this.#optional.set(kind, informer)
       return informer
     }
-    this.informers = {
-      Pod: managed(resources.pods, true),
-      Service: managed(resources.services),
-      ConfigMap: managed(resources.configmaps),
-      Secret: managed(resources.secrets),
-      PodDisruptionBudget: optional('PodDisruptionBudget'),
-      PersistentVolumeClaim: optional('PersistentVolumeClaim'),
-      EndpointSlice: optional('EndpointSlice'),
-      NetworkPolicy: optional('NetworkPolicy'),
-      Ingress: optional('Ingress'),
-      VolumeSnapshot: optional('VolumeSnapshot'),
-      ResourceClaim: optional('ResourceClaim'),
-      ...(Object.fromEntries(GATEWAY_KINDS.map((kind) => [kind, optional(kind)])) as Record<(typeof GATEWAY_KINDS)[number], Informer>), // prettier-ignore
-      ...Object.fromEntries(kinds.custom.map((kind) => [kind, optional(kind)])),
-      Namespace: managed(resources.namespaces),
-      ServiceAccount: managed(resources.serviceaccounts),
+    this.informers = Object.fromEntries([
+      ...kinds.all.map((kind) => [kind, watch(kind)]),
+      ...SUPPORT_KINDS.map((kind) => [kind, watchRequired(SUPPORT_RESOURCES[kind])]),
+    ]) as Host['informers']
+    for (const informer of Object.values<Informer>(this.informers))
+      informer.addIndex(BY_CLUSTER, (object) => [object.metadata.labels?.[labels.cluster] ?? ''])
+    for (const kind of kinds.all) {
+      const traits = traitsOf(kind)
+      const { addresses } = kinds.of(kind)
+      addIndexes(this.informers[kind], { ...traits.hostIndexes, ...(addresses && { [BY_ADDRESS]: addresses }) })
+      if (traits.createLocator !== undefined) this.#locators.set(kind, traits.createLocator(this.informers))
     }
-    this.storage = new HostStorage(this.informers)
-    this.informers.EndpointSlice.addIndex(BY_ADDRESS, (slice) => endpointSlices.addresses!(slice))
-    this.informers.Service.addIndex(RENAMED, (service) => {
-      const identity = identityOf(service)
-      return identity === undefined || identity.name === service.metadata.name
-        ? []
-        : [`${identity.tenant}/${identity.namespace}`]
-    })
-    this.informers.Pod.addIndex(BY_REFERENCE, (pod) => (isLegacyFormat(pod) ? listLegacyReferences(pod) : []))
-    this.informers.Pod.addIndex(UNLABELLED, (pod) => {
-      const unwritten = isLegacyFormat(pod) && pod.metadata.annotations?.[annotations.parts] === undefined
-      const identity = unwritten || lacksRenamedLabels(pod) ? identityOf(pod) : undefined
-      return identity === undefined ? [] : [pod.metadata.namespace!, identity.tenant]
-    })
-    this.nodes =
-      client.namespaces === undefined ? client.informer(resources.nodes) : new NodesOfPods(this.informers.Pod, clock)
+    this.nodes = watchHostNodes(client, this.informers, clock)
     this.nodes.onEvent((event) => {
       this.#taints = undefined
       if (event.type !== 'update' || !equalJson(listExtendedResources(event.old), listExtendedResources(event.object)))
@@ -158,7 +127,8 @@ export class Host {
   }
 
   /** Returns the resource of a kind, in the version that the host serves. */
-  resource(kind: SyncedKind): Resource {
+  resource(kind: HostKind): Resource {
+    if (isSupportKind(kind)) return SUPPORT_RESOURCES[kind]
     return this.#optional.get(kind)?.resource ?? this.kinds.of(kind).resource
   }
 
@@ -172,19 +142,25 @@ export class Host {
     return this.whyUnavailable(kind) === undefined && this.informers[kind].synced
   }
 
-  /** Returns the managed EndpointSlices that list an address. */
-  endpointsAt(address: string): KubeObject[] {
-    return this.informers.EndpointSlice.byIndex(BY_ADDRESS, address)
+  /** Returns the objects that route traffic to an address. The kind's descriptor must have `addresses`. */
+  listByAddress(kind: SyncedKind, address: string): KubeObject[] {
+    return this.informers[kind].byIndex(BY_ADDRESS, address)
   }
 
   /** Finds the host object of a tenant object under either of its possible names, and checks its identity. */
-  find(kind: SyncedKind, tenant: Tenant, namespace: string, name: string): KubeObject | undefined {
-    if (isStorageKind(kind)) return this.storage.find(kind, tenant, namespace, name)
-    for (const rank of [0, 1] as const) {
-      const object = this.getByHostName(kind, tenant, namespace, name, hostName(kind, tenant, namespace, name, rank))
-      if (object !== undefined) return object
-    }
-    return undefined
+  find<Kind extends SyncedKind>(
+    kind: Kind,
+    tenant: Tenant,
+    namespace: string,
+    name: string,
+  ): ObjectOf<Kind> | undefined {
+    const locator = this.#locators.get(kind)
+    const object =
+      locator !== undefined
+        ? locator.find(tenant, namespace, name)
+        : (this.getByHostName(kind, tenant, namespace, name, hostName(kind, tenant, namespace, name, 0)) ??
+          this.getByHostName(kind, tenant, namespace, name, hostName(kind, tenant, namespace, name, 1)))
+    return object as ObjectOf<Kind> | undefined
   }
 
   /** Returns the host object named `hostName` if it belongs to the tenant object. Copies under other names never match. */
@@ -201,39 +177,22 @@ export class Host {
     return object
   }
 
-  /**
-   * Returns the host names that a wanted tenant object must have. Legacy pods refer to the readable name of a
-   * ConfigMap or Secret, so that copy is kept while they exist.
-   */
+  /** Returns the host names that a wanted tenant object must have. */
   listHostNames(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, uid = ''): readonly string[] {
-    if (isStorageKind(kind)) return [this.storage.chooseName(kind, tenant, namespace, name, uid)]
-    const first = hostName(kind, tenant, namespace, name, 0)
-    const second = hostName(kind, tenant, namespace, name, 1)
-    if (!SYNCED_ON_REFERENCE.has(kind))
-      return [this.getByHostName(kind, tenant, namespace, name, second) === undefined ? first : second]
-    return this.isReferred(kind, tenant.placement.namespace(namespace), second) ? [first, second] : [first]
-  }
-
-  /** Whether a legacy pod refers to a host object. */
-  isReferred(kind: SyncedKind, namespace: string, name: string): boolean {
-    return this.informers.Pod.byIndex(BY_REFERENCE, `${kind}/${namespace}/${name}`).length > 0
-  }
-
-  /** Returns the legacy pods that lack labels which selectors now use. @param scope a host namespace or a tenant's uid */
-  listUnlabelledPods(scope: string): KubeObject[] {
-    return this.informers.Pod.byIndex(UNLABELLED, scope)
-  }
-
-  /** Returns the Services of a tenant namespace that are renamed on the host. */
-  renamedServices(tenant: string, namespace: string): LinkedService[] {
-    return this.informers.Service.byIndex(RENAMED, `${tenant}/${namespace}`)
-      .map((service) => ({ name: identityOf(service)!.name, spec: service['spec'] as KubeObject['spec'] }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1))
+    const locator = this.#locators.get(kind)
+    if (locator !== undefined) return [locator.chooseName(tenant, namespace, name, uid)]
+    const usual = hostName(kind, tenant, namespace, name, 0)
+    const fallback = hostName(kind, tenant, namespace, name, 1)
+    const { needsFallbackCopy } = traitsOf(kind)
+    if (needsFallbackCopy === undefined)
+      return [this.getByHostName(kind, tenant, namespace, name, fallback) === undefined ? usual : fallback]
+    const needsBoth = needsFallbackCopy(this.informers, kind, tenant.placement.namespace(namespace), fallback)
+    return needsBoth ? [usual, fallback] : [usual]
   }
 
   /** Returns a tenant's host objects of one kind. */
-  listByTenant(kind: SyncedKind | 'Namespace' | 'ServiceAccount', tenant: string): KubeObject[] {
-    return this.informers[kind].byIndex(BY_CLUSTER, tenant)
+  listByTenant<Kind extends HostKind>(kind: Kind, tenant: string): ObjectOf<Kind>[] {
+    return this.informers[kind].byIndex(BY_CLUSTER, tenant) as ObjectOf<Kind>[]
   }
 
   /** Returns the same objects as revisions, which are decoded only when read. */
@@ -250,7 +209,7 @@ export class Host {
     const cluster = object.metadata.labels![labels.cluster]!
     this.#wrote.add(cluster)
     const creation = this.#limited(`create ${resource.resource}`, () =>
-      this.client.create(resource, object, { ...namespaceQuery(object), unmanaged: resource === resources.pods }),
+      this.client.create(resource, object, { ...namespaceQuery(object), unmanaged: this.#unmanaged.has(resource) }),
     )
     let all = this.#creating.get(cluster)
     if (all === undefined) this.#creating.set(cluster, (all = new Set()))
@@ -344,6 +303,8 @@ export class Host {
   }
 }
 
+const isSupportKind = (kind: HostKind): kind is SupportKind => Object.hasOwn(SUPPORT_RESOURCES, kind)
+
 /** Returns the label selector for the syncer's own objects of a resource. */
 function selectorOf(resource: Resource): string {
   const own = KINDS.map((kind): Descriptor => descriptors[kind]).find(
@@ -360,22 +321,10 @@ export function hostName(
   name: string,
   rank: 0 | 1,
 ): string {
-  // Isolation policies have names that are invalid for tenant objects, and therefore on the host too.
-  if (kind === 'NetworkPolicy' && isIsolationPolicyName(name))
-    return placement.generatedName(namespace, `${name.replace(':', '-')}${rank === 0 ? '' : '-again'}`)
-  const sealed = KINDS_WITH_SEALED_NAMES.has(kind) === (rank === 0)
-  if (!sealed) return placement.name(namespace, name)
-  return placement.sealedName(namespace, name, kind === 'Service' ? 63 : undefined)
-}
-
-/** Returns the ConfigMaps and Secrets that a legacy host pod refers to, as `Kind/namespace/name`. */
-export function listLegacyReferences(pod: KubeObject): string[] {
-  const { configMaps, secrets } = getReferences(pod)
-  const namespace = pod.metadata.namespace!
-  return [
-    ...[...configMaps].map((name) => `ConfigMap/${namespace}/${name}`),
-    ...[...secrets].map((name) => `Secret/${namespace}/${name}`),
-  ]
+  const { generated, hasSealedName = false, maxNameLength } = traitsOf(kind)
+  if (generated?.has(name) === true) return generated.getHostName(placement, namespace, name, rank === 1)
+  const isSealed = hasSealedName === (rank === 0)
+  return isSealed ? placement.sealedName(namespace, name, maxNameLength) : placement.name(namespace, name)
 }
 
 function namespaceQuery(object: KubeObject): { namespace?: string } {

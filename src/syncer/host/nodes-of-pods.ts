@@ -1,7 +1,8 @@
 /** Derives the host's nodes from pods, for a syncer without permission to read nodes. */
 import type { Clock } from '../../client/clock.ts'
 import { Cache } from '../../client/informer/cache.ts'
-import type { Informer, InformerEvent } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import type { Client, Informer, InformerEvent } from '../../client/contract.ts'
 import { warn } from '../../client/informer/reflector.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -115,4 +116,13 @@ function buildNode(name: string, pod: KubeObject, since: string): KubeObject {
       conditions: [ready],
     },
   }
+}
+
+/** Returns the informer of the host's nodes. A client that is confined to namespaces may not list them. */
+export function watchHostNodes(
+  client: Client,
+  host: { readonly Pod: Informer },
+  clock: Pick<Clock, 'now' | 'steady'>,
+): Informer {
+  return client.namespaces === undefined ? client.informer(resources.nodes) : new NodesOfPods(host.Pod, clock)
 }

@@ -13,18 +13,20 @@ import type { Host } from '../host/host.ts'
 import type { HostNamespaces } from '../host/namespaces.ts'
 import type { Identity } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import type { Session } from '../tenant/session.ts'
+import type { Indexes } from '../resources/traits.ts'
+import type { Session, SessionEvents } from '../tenant/session.ts'
+import type { TenantView } from '../types.ts'
 
 /** A tenant object and one name that it has, or should have, on the host. */
-export interface SyncTarget {
+export interface SyncTarget<T extends KubeObject = KubeObject> {
   readonly session: Session
   readonly kind: SyncedKind
-  readonly object: KubeObject
+  readonly object: T
   readonly hostName: string
 }
 
 /** Hooks of the sync to the host, in the order in which the engine calls them. */
-export interface ToHostHooks {
+export interface ToHostHooks<T extends KubeObject = KubeObject> {
   /** Replaces the whole sync when it returns a promise. */
   interceptSync?(session: Session, namespace: string, name: string): Promise<Outcome> | undefined
   /** Called when the tenant object is gone or does not belong on the host. */
@@ -32,75 +34,123 @@ export interface ToHostHooks {
   /** Options for deleting a host object that has no valid tenant object. */
   readonly removeOptions?: DeleteQuery
   /** Handles a tenant object that has a deletionTimestamp. By default the host object stays until the tenant object is gone. */
-  onTenantDeleting?(session: Session, object: KubeObject, host: KubeObject | undefined): Promise<void>
+  onTenantDeleting?(session: Session, object: T, host: T | undefined): Promise<void>
   /** Whether a deletion on the host deletes the tenant object too. By default the host object is created again. */
   readonly followsHostDeletion?: boolean
   /** Wraps the creation of the host object. The hook may decide not to call `create`. */
-  aroundCreate?(target: SyncTarget, create: (target: SyncTarget) => Promise<Outcome>): Promise<Outcome>
+  aroundCreate?(target: SyncTarget<T>, create: (target: SyncTarget) => Promise<Outcome>): Promise<Outcome>
   /** Loads what the translation of a new object needs. */
   beforeTranslate?(session: Session): Promise<void>
   /** Returns why a translated object cannot be created yet. */
-  findCreateBlocker?(session: Session, object: KubeObject): Blocker | undefined
+  findCreateBlocker?(session: Session, object: T): Blocker | undefined
   /** Creates the prerequisites of `desired`, including its host namespace. By default only the namespace is created. */
-  prepareCreate?(session: Session, namespace: string, desired: KubeObject): Promise<void>
-  afterCreate?(session: Session, object: KubeObject): void
+  prepareCreate?(session: Session, namespace: string, desired: T): Promise<void>
+  afterCreate?(session: Session, object: T): void
   /** Whether the host object must be deleted although its tenant object still exists. */
-  mustRemove?(session: Session, object: KubeObject, host: KubeObject): boolean
+  mustRemove?(session: Session, object: T, host: T): boolean
   /** Records warnings about an object that is already on the host. */
-  beforeUpdate?(session: Session, object: KubeObject, host: KubeObject): void
-  /** Whether the syncer generates the object of this name. It gets no events, and the host's additions to it are removed. */
-  isGenerated?(name: string): boolean
+  beforeUpdate?(session: Session, object: T, host: T): void
   /** Called before a change of the object's body is written. Resolves to `defer` if the hook has queued a later sync instead. */
-  beforePatch?(target: SyncTarget, host: KubeObject, body: Record<string, unknown>): Promise<'defer' | undefined>
+  beforePatch?(target: SyncTarget<T>, host: T, body: Record<string, unknown>): Promise<'defer' | undefined>
   /** Returns the owner reference that an existing host object lacks. */
-  findMissingOwner?(session: Session, object: KubeObject, host: KubeObject): Promise<OwnerReference> | undefined
+  findMissingOwner?(session: Session, object: T, host: T): Promise<OwnerReference> | undefined
   /** Whether a tenant object without a host object will never get one. */
-  isFinished?(object: KubeObject): boolean
+  isFinished?(object: T): boolean
 }
 
 /** Hooks of the sync to the tenant, in the order in which the engine calls them. */
-export interface ToTenantHooks {
+export interface ToTenantHooks<T extends KubeObject = KubeObject> {
   /** Replaces the whole sync when it returns a promise. */
   interceptStatusSync?(
     session: Session,
     namespace: string,
     name: string,
-    object: KubeObject | undefined,
-    host: KubeObject | undefined,
+    object: T | undefined,
+    host: T | undefined,
   ): Promise<undefined> | undefined
   /** Called when the host object is being deleted and the tenant object is not. */
-  onHostDeleting?(session: Session, object: KubeObject, host: KubeObject): Promise<void>
+  onHostDeleting?(session: Session, object: T, host: T): Promise<void>
   /** Applies `TenantUpdate.bind`. Resolves to false if the object must not be bound, which ends the sync. */
-  bind?(session: Session, object: KubeObject, host: KubeObject, node: string): Promise<boolean>
+  bind?(session: Session, object: T, host: T, node: string): Promise<boolean>
+  /** Applies `TenantUpdate.volume`. */
+  applyVolume?(session: Session, volume: KubeObject): Promise<void>
   /** Called before a host Event about `host` is copied to the tenant. */
-  beforeEventCopy?(session: Session, event: KubeObject, host: KubeObject): Promise<void> | undefined
+  beforeEventCopy?(session: Session, event: KubeObject, host: T): Promise<void> | undefined
 }
 
 /** Hooks of the host watch and the periodic resync. They only queue work. */
-export interface WatchHooks {
+export interface WatchHooks<T extends KubeObject = KubeObject> {
   /** Called when the host informer reports a deletion, before any work is queued for it. */
-  onHostDeleted?(host: KubeObject): void
+  onHostDeleted?(host: T): void
   /** @param lost whether the host object or its tenant object is, or may be, gone */
-  onHostChange?(session: Session, host: KubeObject, identity: Identity, lost: boolean): void
+  onHostChange?(session: Session, host: T, identity: Identity, lost: boolean): void
   /** Called for each event of the host informer, after the object's own work is queued. */
-  afterHostEvent?(event: InformerEvent): void
+  afterHostEvent?(event: InformerEvent<T>): void
   /** Whether edits by others on the host cause no sync. */
   readonly ignoresHostEdits?: boolean
   onHostNodeEvent?(event: InformerEvent): void
   /** Called once per tenant in each periodic resync. */
   onResync?(session: Session): void
+  readonly auxiliary?: AuxiliaryObjects
+}
+
+/** Host objects of the kind that have the syncer's labels but no tenant object. The engine leaves them to these hooks. */
+export interface AuxiliaryObjects {
+  has(host: KubeObject): boolean
+  /** @param lost whether the host object or its owner is, or may be, gone */
+  onChange(session: Session, host: KubeObject, lost: boolean): void
+  /** Called when the cache shows a write of the syncer. */
+  requeueOwner(session: Session, host: KubeObject): void
 }
 
 /** How a purge deletes objects that terminate gracefully. Their host namespace is deleted only after they are gone. */
-export interface GracefulPurge {
-  needsDeletion(host: KubeObject): boolean
-  delete(host: KubeObject): Promise<void>
+export interface GracefulPurge<T extends KubeObject = KubeObject> {
+  needsDeletion(host: T): boolean
+  delete(host: T): Promise<void>
 }
 
-export interface LifecycleHooks extends ToHostHooks, ToTenantHooks, WatchHooks {
+export interface LifecycleHooks<T extends KubeObject = KubeObject>
+  extends ToHostHooks<T>, ToTenantHooks<T>, WatchHooks<T> {
   /** Milliseconds by which both directions postpone a sync. 0: none. Infinity: the kind queues the object again itself. */
   getSyncDelay?(session: Session, namespace: string, name: string): number
-  readonly gracefulPurge?: GracefulPurge
+  readonly gracefulPurge?: GracefulPurge<T>
+}
+
+/**
+ * Hooks that read only the tenant's caches and keep no state of their own, so that `tenantry explain` can run them too. They
+ * queue work through `events`.
+ */
+export interface TenantHooks<T extends KubeObject = KubeObject> {
+  /** Indexes of the tenant's informer of the kind. */
+  readonly indexes?: Indexes<T>
+  /** Adds further event handlers when the tenant's sync starts. Returns the functions that remove them. */
+  watch?(session: Session, events: SessionEvents): (() => void)[]
+  /** Replaces the engine's handling of the events of the kind's informer. */
+  onEvent?(session: Session, event: InformerEvent<T>, events: SessionEvents): void
+  /** Called after the engine has queued an object that was added, changed or deleted. */
+  afterChange?(session: Session, object: T, events: SessionEvents): void
+  /** Called when classes have changed in either cluster, so that objects may be newly allowed or rejected. */
+  onClassesChange?(session: Session, events: SessionEvents): void
+  onNamespaceDeleted?(session: Session, namespace: string, events: SessionEvents): void
+  /** Called when a namespace is added or deleted, or its labels change. */
+  onNamespaceLabelsChange?(session: Session, events: SessionEvents): void
+  /** Called when a node of the virtual cluster is queued. */
+  onNodeChange?(session: Session, node: string, events: SessionEvents): void
+  /** Called when the tenant changes the labels, taints or cordons of nodes. */
+  onNodeChoiceChange?(session: Session, events: SessionEvents): void
+  /** Called once after the existing objects are queued, and when addresses of the host or the control plane change. */
+  onAddressesChange?(session: Session, events: SessionEvents): void
+  /**
+   * Names the dependency of an object whose translation is absent without a reason. Returns undefined when the object does not
+   * belong on the host, for example because a controller in the virtual cluster serves its class.
+   *
+   * @param hasService whether the virtual cluster has a Service
+   */
+  findDependency?(
+    view: TenantView,
+    object: T,
+    hasService: (namespace: string, name: string) => boolean,
+  ): Blocker | undefined
 }
 
 /** Returns the hooks of a kind, or an empty object if it has none. */

@@ -12,7 +12,7 @@ import type { SyncedKind } from '../resources/registry.ts'
 import { hasSharedParent } from '../resources/gateway/routes.ts'
 import type { Queues } from '../work/queues.ts'
 import { defaultRules, allowsGateways, type HostRules } from '../policy/host-rules.ts'
-import type { Session } from '../tenant/session.ts'
+import { queueObjects, Session } from '../tenant/session.ts'
 import type { HostSide } from '../tenant/view.ts'
 import { EndpointAddressPolicy } from '../policy/endpoint-addresses.ts'
 import { CrdSyncer } from '../from-host/crds.ts'
@@ -20,6 +20,11 @@ import { HostAddressBook } from '../host/addresses.ts'
 import { IngressHostOwnership } from '../host/ingress-hosts.ts'
 import { FromHostSyncer } from '../from-host/objects.ts'
 import { ControlPlaneEndpoints } from '../host/control-plane-services.ts'
+import { listRenamedServices } from '../resources/service/traits.ts'
+import { HostStorage } from '../resources/storage/host-storage.ts'
+import { addIndexes } from '../resources/traits.ts'
+import { queueHostnameUsers } from './routing.ts'
+import { notifyAddressesChange, notifyClassesChange, tenantHooksOf } from './tenant-hooks.ts'
 
 export interface HostContextOptions {
   readonly client: Client
@@ -38,26 +43,12 @@ export interface HostContextOptions {
   steady(): number
 }
 
-type HostLookups = Pick<
-  HostSide,
-  | 'podOf'
-  | 'servers'
-  | 'storage'
-  | 'hostAddresses'
-  | 'hostName'
-  | 'addressRefusal'
-  | 'isDue'
-  | 'offered'
-  | 'priorities'
-  | 'runtimes'
-  | 'hostnameRefusal'
->
-
 export class HostContext {
   readonly #options: HostContextOptions
   readonly #addresses: EndpointAddressPolicy
   readonly #addressBook: HostAddressBook
   readonly #servers: ControlPlaneEndpoints
+  readonly #storage: HostStorage
   readonly #classes: ClassSyncer
   readonly #crds: CrdSyncer
   /** Undefined unless the host rules have `fromHost` entries. */
@@ -71,13 +62,13 @@ export class HostContext {
     this.#options = options
     // A client that is limited to some namespaces cannot tell who owns an address, so the host rules must list the
     // external ranges explicitly.
-    const unseen = client.namespaces !== undefined && rules.endpoints === defaultRules.endpoints
+    const isConfined = client.namespaces !== undefined && rules.endpoints === defaultRules.endpoints
     this.#addresses = new EndpointAddressPolicy({
       client,
       nodes: host.nodes,
       pods: host.informers.Pod,
       ranges,
-      outside: unseen ? [] : rules.endpoints,
+      outside: isConfined ? [] : rules.endpoints,
       steady,
     })
     this.#addressBook = new HostAddressBook({
@@ -89,6 +80,7 @@ export class HostContext {
       warn: (message) => options.warn?.(message),
     })
     this.#servers = new ControlPlaneEndpoints(client)
+    this.#storage = new HostStorage(host.informers)
     this.#classes = new ClassSyncer(client, rules)
     const snapshots = (): boolean => this.#classes.offered('VolumeSnapshotClass', rules).length > 0
     this.#crds = new CrdSyncer(client, rules, steady, snapshots)
@@ -122,30 +114,28 @@ export class HostContext {
       () => this.#addressBook.stop(),
       this.#servers.onChange((owner) => {
         const session = [...sessions.values()].find(({ tenant }) => `${tenant.namespace}/${tenant.name}` === owner)
-        for (const { metadata } of session?.informers.NetworkPolicy.list() ?? [])
-          queues.addObject('down', session!, 'NetworkPolicy', metadata.namespace!, metadata.name!)
-        session?.updateIsolation()
+        if (session?.events === undefined) return
+        // Even without isolation, a policy may allow traffic to the control plane.
+        queueObjects(session.events, 'NetworkPolicy', session.informers.NetworkPolicy.list())
+        notifyAddressesChange(session)
       }),
       this.#classes.onChange(() => {
         this.#options.onClasses?.()
         for (const session of sessions.values()) {
           queues.addClasses(session)
-          session.enqueueClassUsers()
+          notifyClassesChange(session)
         }
       }),
     )
-    const shown = this.#fromHost?.onChange(() => {
+    const stopFromHost = this.#fromHost?.onChange(() => {
       for (const session of sessions.values()) queues.addClasses(session)
     })
-    if (shown !== undefined) this.#stops.push(shown)
-    const names = this.#hostnames?.onChange((keys) => {
+    if (stopFromHost !== undefined) this.#stops.push(stopFromHost)
+    const stopHostnames = this.#hostnames?.onChange((keys) => {
       for (const session of sessions.values())
-        for (const key of keys)
-          session.caches.forEachWithHostname(key, (kind, { metadata }) =>
-            queues.addObject('down', session, kind, metadata.namespace!, metadata.name!),
-          )
+        if (session.events !== undefined) for (const key of keys) queueHostnameUsers(session, key, session.events)
     })
-    if (names !== undefined) this.#stops.push(names)
+    if (stopHostnames !== undefined) this.#stops.push(stopHostnames)
   }
 
   stop(): void {
@@ -154,7 +144,7 @@ export class HostContext {
 
   /** Updates the isolation policies of all tenants after host addresses have changed. */
   #updateIsolation(): void {
-    for (const session of this.#options.sessions.values()) session.updateIsolation()
+    for (const session of this.#options.sessions.values()) notifyAddressesChange(session)
   }
 
   /** Rereads the host state that no watch reports. */
@@ -169,14 +159,26 @@ export class HostContext {
     return this.#classes.overheads
   }
 
-  /** Returns the host lookups for a tenant's session. */
-  lookupsFor(tenant: Tenant): HostLookups {
-    const { host } = this.#options
+  /** Creates the session of a tenant. Its caches start to fill. */
+  createSession(tenant: Tenant): Session {
+    const session = new Session(tenant, this.#createLookups(tenant))
+    for (const kind of session.kinds.all) addIndexes(session.informers[kind], tenantHooksOf(kind).indexes)
+    return session
+  }
+
+  #createLookups(tenant: Tenant): HostSide {
+    const { host, rules } = this.#options
     if (tenant.walls?.networkPolicy !== undefined) this.#addressBook.warnOfPlugin()
     return {
+      rules,
+      nodes: host.nodes,
+      taints: () => host.taints(),
+      resources: () => host.resources(),
+      linkedServices: (namespace) => listRenamedServices(host.informers.Service, tenant.uid, namespace),
+      secretVersion: (namespace, name) => host.informers.Secret.get(namespace, name)?.metadata.resourceVersion,
       servers: () => this.#servers.of(tenant),
       hostAddresses: () => this.#addressBook.current,
-      storage: () => host.storage.forTenant(tenant),
+      storage: () => this.#storage.forTenant(tenant),
       hostName: (kind, namespace, name) => host.find(kind, tenant, namespace, name)?.metadata.name,
       podOf(namespace, name) {
         const pod = host.informers.Pod.get(tenant.placement.namespace(namespace), name)

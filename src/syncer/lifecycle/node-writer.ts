@@ -13,6 +13,7 @@ import {
   buildNodeStatusPatch,
   buildNodePatch,
 } from '../from-host/nodes/mirrored-node.ts'
+import { NODE_INDEX } from './pod/tenant-watch.ts'
 
 export class NodeWriter {
   readonly #host: Host
@@ -91,8 +92,8 @@ export class NodeWriter {
   /** Whether one of the tenant's pods is on the node, or is about to be bound to it. */
   #isInUse({ informers, tenant }: Session, node: string): boolean {
     return (
-      informers.Pod.byIndex('node', node).length > 0 ||
-      this.#host.listByTenant('Pod', tenant.uid).some((pod) => pod['spec'].nodeName === node)
+      informers.Pod.byIndex(NODE_INDEX, node).length > 0 ||
+      this.#host.listByTenant('Pod', tenant.uid).some((pod) => pod.spec.nodeName === node)
     )
   }
 }

@@ -1,54 +1,124 @@
-/** The lifecycle hooks of each synced kind. A kind that is not listed here needs only its translation. */
+/** The lifecycle hooks of each synced kind, and the stateful parts behind them. A kind that is not listed needs only its translation. */
 import type { InformerEvent } from '../../client/contract.ts'
-import type { NodeWriter } from './node-writer.ts'
+import type { Clock } from '../../client/clock.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { PersistentVolumeClaim } from '../../machinery/types/generated/kinds.ts'
+import type { ServiceRanges } from '../from-host/service-ranges.ts'
 import { identityOf, type Identity } from '../identity.ts'
-import { isIsolationPolicyName } from '../resources/network-policy.ts'
 import { checkClaimLimits } from '../resources/pod/outdated.ts'
-import type { SyncedKind } from '../resources/registry.ts'
-import type { Retention } from './storage/retention.ts'
+import type { ObjectOf, SyncedKind } from '../resources/registry.ts'
+import { checkTenantVolume } from '../resources/storage/tenant-volumes.ts'
 import type { Session } from '../tenant/session.ts'
-import type { HookContext, HooksOf, LifecycleHooks } from './hooks.ts'
-import { createPodHooks } from './pod/hooks.ts'
-import type { LegacyPods } from './pod/legacy-pods.ts'
-import { createServiceHooks } from './service/hooks.ts'
-import type { ServiceRequests } from './service/requests.ts'
 import type { StorageKind } from '../types.ts'
-
-/** The stateful parts that only some kinds use. */
-export interface KindServices {
-  readonly legacyPods: LegacyPods
-  readonly nodes: NodeWriter
-  readonly requests: ServiceRequests
-  readonly retention: Retention
-}
+import type { Blocker, Subject } from '../work/blocker.ts'
+import type { ProjectedWork, Work } from '../work/queues.ts'
+import type { RecordWarning } from '../work/warning-events.ts'
+import type { HookContext, HooksOf, LifecycleHooks } from './hooks.ts'
+import { NodeWriter } from './node-writer.ts'
+import { createPodHooks } from './pod/hooks.ts'
+import { LegacyPods } from './pod/legacy-pods.ts'
+import { findVolumeUsers } from './pod/volume-users.ts'
+import { Certificates } from './projected/certificates.ts'
+import { createAuxiliaryHooks, type Projected } from './projected/projected.ts'
+import { Tokens } from './projected/tokens.ts'
+import { TrustBundles } from './projected/trust-bundles.ts'
+import { createServiceHooks } from './service/hooks.ts'
+import { ServiceRequests } from './service/requests.ts'
+import { ServiceWriter } from './service/writer.ts'
+import { Retention } from './storage/retention.ts'
+import { applyMirroredVolume } from './storage/volumes.ts'
 
 const NO_HOOKS: LifecycleHooks = {}
 
-export function createHooks(context: HookContext, { legacyPods, nodes, requests, retention }: KindServices): HooksOf {
-  const retain = (kind: StorageKind): LifecycleHooks => ({
-    interceptSync: (session, namespace, name) => retention.syncOwner(session, kind, namespace, name),
-  })
-  // Pods get renamed labels before a policy or budget selects by them, so that none is unprotected in between.
-  const selectsPods: LifecycleHooks = { beforePatch: ({ session }) => legacyPods.relabelAll(session) }
-  const hooks = new Map<string, LifecycleHooks>(
-    Object.entries({
-      Pod: createPodHooks(context, nodes),
-      Service: { ...requeueDependents(context, 'Service'), ...createServiceHooks(context, legacyPods, requests) },
+/** Work that hooks queue for objects which are not synced themselves. */
+export type LifecycleWork = ProjectedWork | Extract<Work, { what: 'node' | 'volume' }>
+
+export class Lifecycle {
+  readonly hooksOf: HooksOf
+  readonly serviceRequests: ServiceRequests
+  readonly #context: HookContext
+  readonly #nodes: NodeWriter
+  readonly #retention: Retention
+  readonly #projected: Projected
+
+  constructor(context: HookContext, ranges: ServiceRanges, clock: Clock) {
+    const { host, namespaces, queues, sessions, now, steady } = context
+    const recordWarning: RecordWarning = (...warning) => void context.recordWarning(...warning)
+    const legacyPods = new LegacyPods(context)
+    const writer = new ServiceWriter(host, legacyPods, namespaces, steady)
+    this.#context = context
+    this.#nodes = new NodeWriter(host)
+    this.#retention = new Retention({ host, namespaces, queues, sessions, complain: recordWarning })
+    this.#projected = {
+      tokens: new Tokens(host, now),
+      trust: new TrustBundles(host),
+      certificates: new Certificates(host, clock, recordWarning),
+    }
+    this.serviceRequests = new ServiceRequests({ writer, ranges, queues, sessions, steady })
+    const hooks = new Map<string, LifecycleHooks>(Object.entries(this.#createHooks(legacyPods)))
+    this.hooksOf = (kind) => hooks.get(kind) ?? NO_HOOKS
+  }
+
+  #createHooks(legacyPods: LegacyPods): { [Kind in SyncedKind]?: LifecycleHooks<ObjectOf<Kind>> } {
+    const context = this.#context
+    const storesData = (kind: StorageKind): LifecycleHooks => ({
+      interceptSync: (session, namespace, name) => this.#retention.syncOwner(session, kind, namespace, name),
+      applyVolume: applyMirroredVolume,
+    })
+    // Pods get renamed labels before a policy or budget selects by them, so that none is unprotected in between.
+    const selectsPods: LifecycleHooks = { beforePatch: ({ session }) => legacyPods.relabelAll(session) }
+    const auxiliary = createAuxiliaryHooks(this.#projected, context.queues)
+    return {
+      Pod: createPodHooks(context, this.#nodes, this.#projected),
+      Service: {
+        ...requeueDependents(context, 'Service'),
+        ...createServiceHooks(context, legacyPods, this.serviceRequests),
+      },
+      ConfigMap: { auxiliary },
+      Secret: { auxiliary },
       Gateway: requeueDependents(context, 'Gateway'),
-      // An isolation policy is the syncer's own, and any rule added to it would open the network.
-      NetworkPolicy: { ...selectsPods, isGenerated: isIsolationPolicyName },
+      NetworkPolicy: selectsPods,
       PodDisruptionBudget: selectsPods,
       PersistentVolumeClaim: {
-        ...retain('PersistentVolumeClaim'),
+        ...storesData('PersistentVolumeClaim'),
         beforeUpdate(session, claim) {
-          const exceeded = checkClaimLimits(claim, session.isolation)
+          const exceeded = checkClaimLimits(claim as PersistentVolumeClaim, session.isolation)
           if (exceeded !== undefined) void context.recordWarning(session, claim, 'Outdated', exceeded)
         },
       },
-      VolumeSnapshot: retain('VolumeSnapshot'),
-    } satisfies Partial<Record<SyncedKind, LifecycleHooks>>),
-  )
-  return (kind) => hooks.get(kind) ?? NO_HOOKS
+      VolumeSnapshot: storesData('VolumeSnapshot'),
+    }
+  }
+
+  /** The host caches must be filled. */
+  start(): void {
+    this.#retention.start()
+  }
+
+  stop(): void {
+    this.#retention.stop()
+  }
+
+  run(work: LifecycleWork): Promise<void> {
+    const { session } = work
+    if (work.what === 'node') return this.#nodes.sync(session, work.name)
+    if (work.what === 'volume') return this.#retention.syncVolume(session, work.name)
+    const ensureNamespace = (namespace: string) => this.#context.namespaces.ensure(session, namespace)
+    if (work.what === 'token') return this.#projected.tokens.sync(session, work.use, ensureNamespace)
+    if (work.what === 'trust') return this.#projected.trust.sync(session, work.use, ensureNamespace)
+    return this.#projected.certificates.sync(session, work.use, ensureNamespace)
+  }
+
+  /** Returns the tenant objects that wait for blocked work. */
+  findUsers(work: ProjectedWork, blocker: Blocker): readonly Subject[] {
+    return findVolumeUsers(work, blocker)
+  }
+
+  /** Records a warning on a volume that the tenant has created, if no pod can use it. */
+  checkOwnVolume(session: Session, volume: KubeObject): void {
+    const problem = checkTenantVolume(volume, session)
+    if (problem !== undefined) void this.#context.recordWarning(session, volume, 'NotSynced', problem)
+  }
 }
 
 /** Objects that refer to a Service or Gateway need its host name, so they are synced when its host object appears or goes. */

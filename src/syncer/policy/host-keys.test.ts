@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { tenantPod, tenantView } from '../fixture.ts'
 import { filterAnnotations, buildHostLabels } from '../translate/metadata.ts'
 import { isAllowedAnnotation } from './host-keys.ts'
+import { descriptors, type SyncedKind } from '../resources/registry.ts'
 
 const RUNTIME_KEYS = [
   'io.katacontainers.config.hypervisor.kernel_params', 'dev.gvisor.flag.network', 'io.kubernetes.cri-o.Devices',
@@ -34,7 +35,11 @@ test('no kind reaches the host with a label by which a GitOps tool prunes', () =
   for (const mode of ['namespaces', 'single'] as const)
     for (const kind of ['Pod', 'Service', 'PersistentVolumeClaim', 'Secret', 'ConfigMap']) {
       // The operator's own list replaces the default one, and must not bring these labels back.
-      const labels = buildHostLabels(tenantView({ mode, rules: { reservedLabels: [] } }), kind, object)
+      const labels = buildHostLabels(
+        tenantView({ mode, rules: { reservedLabels: [] } }),
+        descriptors[kind as SyncedKind],
+        object,
+      )
       assert.deepEqual(
         keys.filter((key) => labels[key] === 'redis'),
         [],

@@ -3,7 +3,7 @@
  * relax it.
  */
 import type { ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
-import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { StringMap } from '../../machinery/object.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec } from '../../machinery/types/generated/kinds.ts'
 import type { NetworkIsolation } from './network-isolation.ts'
@@ -45,8 +45,8 @@ export function applyIsolation(spec: PodSpec, { runtimeClass, nodeSelector, tole
 }
 
 /** Returns why a pod cannot be scheduled as written: its node selector contradicts that of the isolation settings. */
-export function findSelectorConflict(pod: KubeObject, { nodeSelector }: IsolationPolicy): string | undefined {
-  const { spec } = pod as Pod
+export function findSelectorConflict(pod: Pod, { nodeSelector }: IsolationPolicy): string | undefined {
+  const { spec } = pod
   if (nodeSelector === undefined || spec.nodeSelector === undefined) return undefined
   const key = Object.keys(nodeSelector).find(
     (one) => Object.hasOwn(spec.nodeSelector!, one) && spec.nodeSelector![one] !== nodeSelector[one],

@@ -6,6 +6,7 @@ import { networkPolicies, ISOLATION_POLICIES, createIsolationPolicy } from '../r
 import { hostAddresses } from '../host/addresses.ts'
 import type { NetworkIsolation, PolicySpec } from './network-isolation.ts'
 import { allows, type Connection, type ModelPod } from '../resources/network-policy-fixture.ts'
+import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
 
 const nodes = [
   { podCIDRs: ['10.244.0.0/24'], address: '192.0.2.10' },
@@ -73,7 +74,9 @@ suite('network isolation', () => {
     ]
     const policies = all.map((policy) => ({
       namespace: 'shop',
-      spec: (networkPolicies.toHost(policy, view) as { object: KubeObject }).object['spec'] as PolicySpec,
+      spec: (networkPolicies.toHost(policy as NetworkPolicy, view) as { object: KubeObject }).object[
+        'spec'
+      ] as PolicySpec,
     }))
     const policed = own.length > 0 || lost ? 'both' : 'none'
     const me = pod({ 'tenantry.dev/cluster-uid': view.tenant.uid, 'tenantry.dev/policies': policed })

@@ -17,6 +17,7 @@ function createDataDescriptor(
   return {
     kind,
     resource,
+    hostLabels: 'grouping',
     toHost(object: DataObject, { tenant }) {
       const namespace = object.metadata.namespace!
       const desired: Omit<DataObject, DataField> & Partial<Record<DataField, unknown>> = {

@@ -4,7 +4,7 @@
  * computed.
  */
 import { resources } from '../../client/resources.ts'
-import type { KubeObject } from '../../machinery/object.ts'
+import { equalJson } from '../../machinery/equality.ts'
 import type { PodDisruptionBudget } from '../../machinery/types/kinds.ts'
 import type { Descriptor } from '../types.ts'
 import type { DeepReadonly } from '../policy/deep-readonly.ts'
@@ -15,12 +15,12 @@ import { translateSelector } from '../translate/metadata.ts'
 /** A `minAvailable` above any possible number of pods, which allows no disruption. */
 const BLOCKING_MIN_AVAILABLE = 2 ** 31 - 1
 
-export const podDisruptionBudgets: Descriptor = {
+export const podDisruptionBudgets: Descriptor<PodDisruptionBudget> = {
   kind: 'PodDisruptionBudget',
   resource: resources.poddisruptionbudgets,
   paired: true,
 
-  toHost(budget: PodDisruptionBudget, view) {
+  toHost(budget, view) {
     const { placement, uid } = view.tenant
     const namespace = budget.metadata.namespace!
     const { selector, unhealthyPodEvictionPolicy } = budget.spec
@@ -43,20 +43,29 @@ export const podDisruptionBudgets: Descriptor = {
     }
   },
 
-  buildPatch(desired: PodDisruptionBudget, host: PodDisruptionBudget) {
+  buildPatch(desired, host) {
     const spec = mergeDiff(host.spec, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
 }
 
 /** Whether a budget covers any pod, according to the status that the virtual cluster has computed. */
-export function isInForce(budget: KubeObject): boolean {
-  const { observedGeneration, expectedPods } = (budget as PodDisruptionBudget).status ?? {}
+export function isInForce(budget: PodDisruptionBudget): boolean {
+  const { observedGeneration, expectedPods } = budget.status ?? {}
   return observedGeneration !== undefined && (expectedPods > 0 || hasSyncFailed(budget))
 }
 
+/** The host object is computed from the status too. */
+export function hasBudgetChange(old: PodDisruptionBudget, now: PodDisruptionBudget): boolean {
+  return (
+    isInForce(old) !== isInForce(now) ||
+    old.status?.desiredHealthy !== now.status?.desiredHealthy ||
+    !equalJson(old.spec, now.spec)
+  )
+}
+
 /** Whether the expected number of pods could not be computed. Kubernetes allows no disruption in that case. */
-function hasSyncFailed(budget: KubeObject): boolean {
-  const conditions = (budget as PodDisruptionBudget).status?.conditions ?? []
+function hasSyncFailed(budget: PodDisruptionBudget): boolean {
+  const conditions = budget.status?.conditions ?? []
   return conditions.some((c) => c.type === 'DisruptionAllowed' && c.reason === 'SyncFailed')
 }

@@ -16,6 +16,7 @@ import {
 import { NETWORK_POLICY_FIELDS, networkPolicies, ISOLATION_POLICIES, createIsolationPolicy } from './network-policy.ts'
 import { pods } from './pod/pod.ts'
 import type { Peer, PolicySpec } from '../policy/network-isolation.ts'
+import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
 
 fieldsSuite({
   fields: NETWORK_POLICY_FIELDS,
@@ -23,7 +24,7 @@ fieldsSuite({
   carry(spec) {
     const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: 'one' } } })
     const metadata = { name: 'p', namespace: 'shop', uid: 'u' }
-    const made = networkPolicies.toHost({ kind: 'NetworkPolicy', metadata, spec }, view)
+    const made = networkPolicies.toHost({ kind: 'NetworkPolicy', metadata, spec } as KubeObject as NetworkPolicy, view)
     return 'object' in made ? made.object['spec'] : made
   },
   samples: {
@@ -156,7 +157,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         metadata: { name: 'p', namespace, uid: 'u' },
         spec,
       }
-      return (networkPolicies.toHost(policy, view) as { object: KubeObject }).object['spec']
+      return (networkPolicies.toHost(policy as NetworkPolicy, view) as { object: KubeObject }).object['spec']
     }
 
     for (const networkIsolation of [undefined, {}])
@@ -314,7 +315,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       const from = [{ namespaceSelector: { matchLabels: { team: 'a' } } }]
       const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ from }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop', uid: 'u' }, spec } // prettier-ignore
-      const made = networkPolicies.toHost(policy, view) as { object: KubeObject; warnings: string[] }
+      const made = networkPolicies.toHost(policy as NetworkPolicy, view) as { object: KubeObject; warnings: string[] }
       assert.equal(made.object['spec'].ingress, undefined)
       assert.match(made.warnings.join(), /more than 5000 namespaces/)
     })

@@ -13,10 +13,10 @@
  */
 import { resources } from '../../client/resources.ts'
 import { isInRange } from '../../machinery/ip.ts'
-import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import type { NetworkPolicy } from '../../machinery/types/kinds.ts'
-import type { Descriptor, TenantView, Translation, ControlPlaneEndpoint } from '../types.ts'
+import type { NetworkPolicy, Pod } from '../../machinery/types/kinds.ts'
+import type { Descriptor, Placement, TenantView, Translation, ControlPlaneEndpoint } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Fields } from '../policy/fields.ts'
 import { DOMAIN, labels } from '../identity.ts'
@@ -72,27 +72,40 @@ export const ISOLATION_POLICIES = {
   'isolation:egress': ['Egress'],
 } as const satisfies Record<string, readonly string[]>
 
-export const isIsolationPolicyName = (name: string): name is keyof typeof ISOLATION_POLICIES =>
+const isIsolationPolicyName = (name: string): name is keyof typeof ISOLATION_POLICIES =>
   Object.hasOwn(ISOLATION_POLICIES, name)
 
 export function createIsolationPolicy(
   namespace: string,
   name: keyof typeof ISOLATION_POLICIES,
   uid: string,
-): KubeObject {
+): NetworkPolicy {
   const [opens] = ISOLATION_POLICIES[name]
-  const spec = {
+  const spec: NetworkPolicy['spec'] = {
     podSelector: {},
     policyTypes: opens === undefined ? ['Ingress', 'Egress'] : [opens],
-    ...(opens !== undefined && { [opens.toLowerCase()]: [{}] }),
+    ...(opens === 'Ingress' && { ingress: [{}] }),
+    ...(opens === 'Egress' && { egress: [{}] }),
   }
   const metadata = { name, namespace, uid: `${uid}-${name.replace(':', '-')}`, resourceVersion: '0' }
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }
 }
 
+/** The isolation policies as generated objects: see `GeneratedObjects` in traits.ts. */
+export const isolationPolicies = {
+  has: isIsolationPolicyName,
+  build(namespace: string, name: string, view: TenantView): NetworkPolicy | undefined {
+    const isNeeded = view.isolation.networkPolicy !== undefined && view.hasNamespace(namespace)
+    return isNeeded && isIsolationPolicyName(name) ? createIsolationPolicy(namespace, name, view.tenant.uid) : undefined
+  },
+  // The names are invalid for tenant objects, and therefore on the host too.
+  getHostName: (placement: Placement, namespace: string, name: string, isFallback: boolean): string =>
+    placement.generatedName(namespace, `${name.replace(':', '-')}${isFallback ? '-again' : ''}`),
+}
+
 /** Returns the directions in which the tenant's policies select a pod, as a label value. */
-export function getPolicyDirections(pod: KubeObject, policies: readonly KubeObject[]): string {
-  const own = policies.map(({ spec }) => spec as PolicySpec)
+export function getPolicyDirections(pod: Pod, policies: readonly NetworkPolicy[]): string {
+  const own = policies.map(({ spec }): PolicySpec => spec)
   const selecting = own.filter(({ podSelector = {} }) =>
     matchesLabels(labelSelectorOf(podSelector), pod.metadata.labels),
   )
@@ -106,11 +119,11 @@ function selectPodsWithoutPolicy(type: 'Ingress' | 'Egress'): NonNullable<LabelS
   return { key: POLICY_DIRECTIONS_LABEL, operator: 'NotIn', values: ['both', type.toLowerCase()] }
 }
 
-export const networkPolicies: Descriptor = {
+export const networkPolicies: Descriptor<NetworkPolicy> = {
   kind: 'NetworkPolicy',
   resource: resources.networkpolicies,
 
-  toHost(policy: NetworkPolicy, view): Translation {
+  toHost(policy, view): Translation {
     const { placement } = view.tenant
     const namespace = policy.metadata.namespace!
     const spec: PolicySpec = policy.spec ?? {}
@@ -150,15 +163,15 @@ export const networkPolicies: Descriptor = {
     }
   },
 
-  buildPatch(desired: NetworkPolicy, host: NetworkPolicy) {
+  buildPatch(desired, host) {
     const spec = mergeDiff(host.spec ?? {}, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
 }
 
 /** Whether the translation of a policy depends on the tenant's namespaces and their labels. */
-export function usesNamespaceSelector({ spec }: KubeObject): boolean {
-  const { ingress = [], egress = [] } = (spec ?? {}) as PolicySpec
+export function usesNamespaceSelector({ spec }: NetworkPolicy): boolean {
+  const { ingress = [], egress = [] }: PolicySpec = spec ?? {}
   const all = [...ingress.flatMap(({ from = [] }) => from), ...egress.flatMap(({ to = [] }) => to)]
   return all.some(({ namespaceSelector }) => namespaceSelector !== undefined && !isEmpty(namespaceSelector))
 }
@@ -195,7 +208,7 @@ class PeerTranslator {
   /**
    * Returns the host rules for these peers. Returns no rule if no peer remains, because an empty list allows all peers.
    */
-  translateRule(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly object[] {
+  translateRule(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly PolicyRule[] {
     const withPorts = ports === undefined ? {} : { ports }
     const openings = this.#openings?.[side]
     if (openings === undefined) {
@@ -256,11 +269,12 @@ function isEmpty({ matchLabels = {}, matchExpressions = [] }: LabelSelector): bo
 }
 
 type EgressRule = NonNullable<PolicySpec['egress']>[number]
+type PolicyRule = EgressRule & NonNullable<PolicySpec['ingress']>[number]
 
 /**
  * Returns the extra rules that let pods reach the virtual cluster's API server or DNS server, if `rule` allows them.
  */
-function buildControlPlaneRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
+function buildControlPlaneRules(rule: EgressRule, namespace: string, view: TenantView): readonly EgressRule[] {
   // The rule already allows all traffic.
   if (view.isolation.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
   const allowsEverywhere = (protocol: string, port: number): boolean =>

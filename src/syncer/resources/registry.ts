@@ -1,4 +1,7 @@
 /** The translations of all synced kinds, by kind. */
+import type { Informer } from '../../client/contract.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { NetworkPolicy, Pod, PodDisruptionBudget, Service } from '../../machinery/types/generated/kinds.ts'
 import type { Descriptor } from '../types.ts'
 import { withGenerationCheck } from '../translate/generation.ts'
 import { podDisruptionBudgets } from './disruption-budget.ts'
@@ -17,7 +20,7 @@ import { services } from './service/service.ts'
 import { snapshots } from './storage/snapshot.ts'
 import { withAnnotationChecks } from './publishing/annotations.ts'
 import type { CustomRules } from '../policy/custom-resource-rules.ts'
-import { allowsGateways, type HostRules } from '../policy/host-rules.ts'
+import type { HostRules } from '../policy/host-rules.ts'
 
 export const descriptors = {
   Pod: pods,
@@ -40,6 +43,24 @@ export const descriptors = {
 } as const
 export type SyncedKind = keyof typeof descriptors
 export const KINDS = Object.keys(descriptors) as readonly SyncedKind[]
+
+/** The generated types of the kinds whose cached objects are read by field. */
+interface GeneratedTypes {
+  readonly Pod: Pod
+  readonly Service: Service
+  readonly PodDisruptionBudget: PodDisruptionBudget
+  readonly NetworkPolicy: NetworkPolicy
+}
+
+/** The type of a kind's objects. Code that handles all kinds gets `KubeObject`. */
+export type ObjectOf<Kind extends string> = SyncedKind extends Kind
+  ? KubeObject
+  : Kind extends keyof GeneratedTypes
+    ? GeneratedTypes[Kind]
+    : KubeObject
+
+/** The informers of one cluster, by kind. */
+export type Informers = { readonly [Kind in SyncedKind]: Informer<ObjectOf<Kind>> }
 
 /** The kinds that one syncer syncs. */
 export interface Kinds {
@@ -76,20 +97,3 @@ function withCustom(rules: CustomRules): Kinds {
     },
   }
 }
-
-/** The Gateway API kinds. A cluster serves them only if their CRDs are installed. */
-export const GATEWAY_KINDS = ['Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'ReferenceGrant'] as const
-/** Kinds that are synced only if the host rules offer a class or Gateway for them. */
-const OPTIONAL_KINDS: Readonly<Partial<Record<SyncedKind, (rules: HostRules) => boolean>>> = {
-  ...Object.fromEntries(GATEWAY_KINDS.map((kind) => [kind, allowsGateways])),
-  VolumeSnapshot: ({ volumeSnapshotClasses }) => volumeSnapshotClasses.length > 0,
-  ResourceClaim: ({ deviceClasses }) => deviceClasses.length > 0,
-}
-/** Whether the host rules enable the sync of a kind. */
-export const isKindEnabled = (kind: SyncedKind, rules: HostRules): boolean => OPTIONAL_KINDS[kind]?.(rules) ?? true
-
-/** Kinds whose translation depends on classes, hostnames and grants, which change independently of the object. */
-export const ROUTING_KINDS = ['Ingress', 'Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute'] as const
-
-/** Kinds whose objects are synced only while a synced object refers to them. */
-export const SYNCED_ON_REFERENCE: ReadonlySet<SyncedKind> = new Set<SyncedKind>(['ConfigMap', 'Secret'])

@@ -3,7 +3,8 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { applyMetadata } from '../translate/last-applied.ts'
 import { recordFields } from './host-additions.ts'
 import type { TenantView } from '../types.ts'
-import { kindsOf, SYNCED_ON_REFERENCE, type SyncedKind } from './registry.ts'
+import { kindsOf, type SyncedKind } from './registry.ts'
+import { traitsOf } from './traits.ts'
 
 export interface TranslationResult {
   readonly object: KubeObject | undefined
@@ -41,7 +42,9 @@ export function translateToHost(
   return {
     object,
     warnings:
-      missed.length === 0 || SYNCED_ON_REFERENCE.has(kind) ? warnings : [...warnings, describeHiddenKeys(missed)],
+      missed.length === 0 || traitsOf(kind).isSyncedOnReference === true
+        ? warnings
+        : [...warnings, describeHiddenKeys(missed)],
   }
 }
 

@@ -1,102 +1,68 @@
 /** A tenant's informers for all synced kinds, with indexes of the dependencies between objects. */
-import type { Client, Informer, Resource } from '../../client/contract.ts'
-import { resources } from '../../client/resources.ts'
+import type { Informer, Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { CLASS_KINDS, classResource } from '../from-host/classes.ts'
-import type { Descriptor, ClassKind } from '../types.ts'
-import { usesNamespaceSelector } from '../resources/network-policy.ts'
-import {
-  descriptors,
-  GATEWAY_KINDS,
-  KINDS,
-  kindsOf,
-  ROUTING_KINDS,
-  isKindEnabled,
-  type Kinds,
-  type SyncedKind,
-} from '../resources/registry.ts'
-import { getHostNameKeys } from '../host/ingress-hosts.ts'
+import type { ClassKind, Tenant } from '../types.ts'
+import { kindsOf, type Informers, type Kinds, type SyncedKind } from '../resources/registry.ts'
+import { isKindEnabled, traitsOf } from '../resources/traits.ts'
 import { EMPTY_INFORMER, OptionalInformer } from '../host/optional-informer.ts'
-import { PodsOnHost } from '../resources/pod/pods-on-host.ts'
 import type { HostRules } from '../policy/host-rules.ts'
-import { SNAPSHOT_API_GROUP, volumeSnapshotContents } from '../resources/storage/snapshot-api.ts'
 
-/** Index of objects by the objects that they refer to: see {@link Descriptor.references}. */
-const BY_REFERENCE = 'reference'
-/** Index of EndpointSlices that tenants write, by their addresses. */
-const BY_ADDRESS = 'address'
-/** Index of policies whose translation names namespaces. */
-const SELECTS_NAMESPACES_INDEX = 'choosing'
-/** Index of Ingresses and routes by their hostnames: see {@link getHostNameKeys}. */
-const BY_HOST = 'host'
-
-/** Kinds whose translation needs the host names of other objects. */
-const REFERRING_KINDS = KINDS.filter((kind) => (descriptors[kind] as Descriptor).references !== undefined)
-
-/** The classes of optional kinds, each with the kind that uses it. */
-const CLASSES_OF: Readonly<Partial<Record<ClassKind, SyncedKind>>> = {
-  GatewayClass: 'Gateway',
-  VolumeSnapshotClass: 'VolumeSnapshot',
-  DeviceClass: 'ResourceClaim',
-}
+/** Index of objects by the `references` of their descriptor. */
+const REFERENCE_INDEX = 'reference'
+/** Index of objects by the `addresses` of their descriptor. */
+const ADDRESS_INDEX = 'address'
 
 export type Visit = (kind: SyncedKind, object: KubeObject) => void
 
 export class TenantCaches {
-  readonly informers: Readonly<Record<SyncedKind, Informer>>
+  readonly informers: Informers
   readonly classes: Readonly<Record<ClassKind, Informer>>
-  /** VolumeSnapshotContents. */
-  readonly contents: Informer
+  /** The informers of each enabled kind's `contentResource`. */
+  readonly #contents = new Map<SyncedKind, Informer>()
   readonly #kinds: Kinds
   /** Informers of the kinds that a virtual cluster may not serve. */
-  readonly #optional: ReadonlyMap<string, OptionalInformer>
+  readonly #optional = new Map<string, OptionalInformer>()
 
-  /**
-   * @param offered whether the host currently offers this tenant a class of the kind
-   * @param mixed whether some pods run on private nodes
-   */
-  constructor(client: Client, rules: HostRules, offered: (kind: ClassKind) => boolean, mixed = false) {
+  /** @param isOffered whether the host currently offers this tenant a class of the kind */
+  constructor(tenant: Tenant, rules: HostRules, isOffered: (kind: ClassKind) => boolean) {
+    const { client } = tenant
     const kinds = kindsOf(rules)
     this.#kinds = kinds
-    const { of } = kinds
-    const optional = new Map<string, OptionalInformer>()
-    const watchOptional = (key: string, resource: Resource, versions?: readonly string[]): Informer => {
-      // Virtual clusters are not checked for the snapshot API unless the host offers snapshots.
-      const isEnabled = resource.group === SNAPSHOT_API_GROUP ? () => offered('VolumeSnapshotClass') : undefined
+    const watchOptional = (owner: SyncedKind, key: string, resource: Resource, versions?: readonly string[]) => {
+      const { needsOfferedClass, classKind } = traitsOf(owner)
+      const isEnabled = needsOfferedClass === true ? () => isOffered(classKind!) : undefined
       const informer = new OptionalInformer(client, resource, '', versions, isEnabled)
-      optional.set(key, informer)
+      this.#optional.set(key, informer)
       return informer
     }
-    const isOptional = (kind: SyncedKind): boolean =>
-      [...GATEWAY_KINDS, 'VolumeSnapshot', ...kinds.custom].includes(kind)
-    const objects = (kind: SyncedKind): Informer => {
+    const watchObjects = (kind: SyncedKind): Informer => {
       // A kind that the host does not offer is left to the tenant's own controllers.
       if (!isKindEnabled(kind, rules)) return EMPTY_INFORMER
-      const { resource, versions } = of(kind)
-      if (kind === 'Pod' && mixed) return new PodsOnHost(client.informer(resource), client.informer(resources.nodes))
-      return isOptional(kind) ? watchOptional(kind, resource, versions) : client.informer(resource)
+      const { resource, versions, references, addresses } = kinds.of(kind)
+      const traits = traitsOf(kind)
+      const all = traits.needsCrd === true ? watchOptional(kind, kind, resource, versions) : client.informer(resource)
+      const informer = traits.filterTenantInformer?.(all, tenant) ?? all
+      if (references !== undefined) informer.addIndex(REFERENCE_INDEX, references)
+      if (addresses !== undefined) informer.addIndex(ADDRESS_INDEX, addresses)
+      return informer
     }
-    const classes = (kind: ClassKind): Informer => {
-      const usedBy = CLASSES_OF[kind]
-      if (usedBy === undefined) return client.informer(classResource(kind))
-      return isKindEnabled(usedBy, rules) ? watchOptional(kind, classResource(kind)) : EMPTY_INFORMER
+    const watchClasses = (kind: ClassKind): Informer => {
+      const owner = kinds.all.find((one) => traitsOf(one).classKind === kind)
+      if (owner === undefined) return client.informer(classResource(kind))
+      return isKindEnabled(owner, rules) ? watchOptional(owner, kind, classResource(kind)) : EMPTY_INFORMER
     }
-    this.informers = Object.fromEntries(kinds.all.map((kind) => [kind, objects(kind)])) as Record<SyncedKind, Informer>
-    this.classes = Object.fromEntries(CLASS_KINDS.map((kind) => [kind, classes(kind)])) as Record<ClassKind, Informer>
-    this.contents = isKindEnabled('VolumeSnapshot', rules)
-      ? watchOptional('VolumeSnapshotContent', volumeSnapshotContents)
-      : EMPTY_INFORMER
-    this.#optional = optional
-    for (const kind of REFERRING_KINDS) this.informers[kind].addIndex(BY_REFERENCE, of(kind).references!)
-    for (const kind of ROUTING_KINDS) this.informers[kind].addIndex(BY_HOST, getHostNameKeys)
-    this.informers.EndpointSlice.addIndex(BY_ADDRESS, of('EndpointSlice').addresses!)
-    this.informers.NetworkPolicy.addIndex(SELECTS_NAMESPACES_INDEX, (policy) =>
-      usesNamespaceSelector(policy) ? ['yes'] : [],
-    )
+    this.informers = Object.fromEntries(kinds.all.map((kind) => [kind, watchObjects(kind)])) as Informers
+    this.classes = Object.fromEntries(CLASS_KINDS.map((kind) => [kind, watchClasses(kind)])) as TenantCaches['classes']
+    for (const kind of kinds.all) {
+      const { contentResource } = traitsOf(kind)
+      if (contentResource !== undefined && isKindEnabled(kind, rules))
+        this.#contents.set(kind, watchOptional(kind, contentResource.kind, contentResource))
+    }
   }
 
   async ready(): Promise<void> {
-    const all = [...Object.values(this.informers), ...Object.values(this.classes), this.contents]
+    const all = [...Object.values(this.informers), ...Object.values(this.classes), ...this.#contents.values()]
     await Promise.all(all.map((one) => one.ready()))
   }
 
@@ -110,28 +76,21 @@ export class TenantCaches {
     return this.#optional.get(kind)?.resource ?? this.#kinds.of(kind).resource
   }
 
-  /** Visits each object that refers to a Service or Gateway. */
-  forEachDependent(kind: 'Service' | 'Gateway', namespace: string, name: string, visit: Visit): void {
-    for (const one of REFERRING_KINDS)
-      for (const object of this.informers[one].byIndex(BY_REFERENCE, `${kind}/${namespace}/${name}`)) visit(one, object)
+  /** Returns the informer of a kind's `contentResource`. */
+  contentsOf(kind: SyncedKind): Informer {
+    return this.#contents.get(kind) ?? EMPTY_INFORMER
   }
 
-  /** Returns the tenant-written EndpointSlices that list an address. */
-  endpointsAt(address: string): KubeObject[] {
-    return this.informers.EndpointSlice.byIndex(BY_ADDRESS, address)
+  /** Visits each object whose translation needs the host name of the given object. */
+  forEachDependent(kind: SyncedKind, namespace: string, name: string, visit: Visit): void {
+    const key = `${kind}/${namespace}/${name}`
+    for (const one of this.#kinds.all)
+      if (this.#kinds.of(one).references !== undefined)
+        for (const object of this.informers[one].byIndex(REFERENCE_INDEX, key)) visit(one, object)
   }
 
-  /** Visits the Ingresses and routes that have a hostname with this index key. */
-  forEachWithHostname(key: string, visit: Visit): void {
-    for (const kind of ROUTING_KINDS)
-      for (const object of this.informers[kind].byIndex(BY_HOST, key)) visit(kind, object)
-  }
-
-  /** Visits the objects whose translation depends on namespace labels. */
-  forEachSelectingNamespaces(visit: Visit): void {
-    for (const policy of this.informers.NetworkPolicy.byIndex(SELECTS_NAMESPACES_INDEX, 'yes'))
-      visit('NetworkPolicy', policy)
-    for (const kind of ROUTING_KINDS)
-      if (kind.endsWith('Route')) for (const route of this.informers[kind].list()) visit(kind, route)
+  /** Returns the objects that route traffic to an address. The kind's descriptor must have `addresses`. */
+  listByAddress(kind: SyncedKind, address: string): KubeObject[] {
+    return this.informers[kind].byIndex(ADDRESS_INDEX, address)
   }
 }

@@ -1,5 +1,4 @@
 /** The lookups for one tenant, in its own caches and in the host's. */
-import { isClusterDnsService } from '../../apiserver/registry/services/cluster-dns.ts'
 import { findNewestDefault } from '../../apiserver/admission/defaults/class.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -22,13 +21,9 @@ import type {
 } from '../types.ts'
 import { TenantCaches } from './caches.ts'
 import { classAnnotations } from '../from-host/classes.ts'
-import { kindsOf, SYNCED_ON_REFERENCE, type Kinds, type SyncedKind } from '../resources/registry.ts'
+import { kindsOf, type Kinds, type ObjectOf, type SyncedKind } from '../resources/registry.ts'
 import { annotations, COPIED_KEYS_ANNOTATION, SOURCE_VERSION_ANNOTATION } from '../identity.ts'
 import { isGranted } from '../resources/gateway/grants.ts'
-import { isInForce } from '../resources/disruption-budget.ts'
-import { isIsolationPolicyName, createIsolationPolicy } from '../resources/network-policy.ts'
-import { wasOnHost } from '../resources/pod/binding.ts'
-import { isWildcardToleration } from '../resources/pod/tolerations.ts'
 import { SyncedRevisions } from '../host/synced-revisions.ts'
 import { TenantNodes } from '../from-host/nodes/tenant-nodes.ts'
 import type { HostRules } from '../policy/host-rules.ts'
@@ -38,6 +33,8 @@ import { defaultIsolation, getEffectiveRules, type IsolationPolicy, type Tolerat
 import { PendingPodLimit } from '../throttle/pending-pods.ts'
 import { isMirrored } from '../resources/classes.ts'
 import type { HostAddresses } from '../policy/network-isolation.ts'
+import { traitsOf } from '../resources/traits.ts'
+import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
 
 /** The host lookups that a session needs. */
 export interface HostSide {
@@ -65,17 +62,8 @@ export interface HostSide {
   isDue(addresses: readonly string[]): boolean
 }
 
-/** Index of pods that tolerate all taints. */
-export const TOLERATES_ALL_INDEX = 'tolerant'
-
-/** Index of pods that name a runtime class and have not been on the host. */
-export const RUNTIME_CLASS_INDEX = 'classed'
-
 /** Limit on a tenant's new pods that wait for the host's scheduler at once. */
 export const MAX_PENDING_PODS = 64
-
-/** The key of unscheduled pods in the index by node. */
-export const UNSCHEDULED = ''
 
 export class CachedTenantView implements TenantView {
   readonly tenant: Tenant
@@ -103,18 +91,11 @@ export class CachedTenantView implements TenantView {
     this.kinds = kindsOf(host.rules)
     this.#host = host
     const { client } = tenant
-    this.caches = new TenantCaches(client, host.rules, (kind) => this.offered(kind).length > 0, tenant.mixed)
+    this.caches = new TenantCaches(tenant, host.rules, (kind) => this.offered(kind).length > 0)
     this.informers = this.caches.informers
     this.nodes = new TenantNodes(client, host.nodes, () => host.resources())
     this.namespaces = client.informer(resources.namespaces)
     this.volumes = client.informer(resources.persistentvolumes)
-    this.informers.Pod.addIndex('node', (pod) => [pod['spec'].nodeName ?? UNSCHEDULED])
-    this.informers.Pod.addIndex(RUNTIME_CLASS_INDEX, (pod) =>
-      pod['spec'].runtimeClassName !== undefined && !wasOnHost(pod) ? ['yes'] : [],
-    )
-    this.informers.Pod.addIndex(TOLERATES_ALL_INDEX, (pod) =>
-      (pod['spec'].tolerations ?? []).some((t: Toleration) => isWildcardToleration(t)) ? ['yes'] : [],
-    )
   }
 
   /** Starts the cluster's DNS server, and records its addresses. */
@@ -122,25 +103,24 @@ export class CachedTenantView implements TenantView {
     if (this.nameServers.length === 0) this.nameServers = (await this.tenant.names?.()) ?? []
   }
 
-  get(kind: SyncedKind, namespace: string, name: string): KubeObject | undefined {
-    if (kind === 'NetworkPolicy' && isIsolationPolicyName(name)) {
-      // Either cache may report a new namespace first.
-      const exists = this.namespaces.get('', namespace) !== undefined || this.informers.Pod.list(namespace).length > 0
-      return exists && this.isolation.networkPolicy !== undefined
-        ? createIsolationPolicy(namespace, name, this.tenant.uid)
-        : undefined
-    }
-    return this.informers[kind].get(namespace, name)
+  get<Kind extends SyncedKind>(kind: Kind, namespace: string, name: string): ObjectOf<Kind> | undefined {
+    const { generated } = traitsOf(kind)
+    const object =
+      generated?.has(name) === true ? generated.build(namespace, name, this) : this.informers[kind].get(namespace, name)
+    return object as ObjectOf<Kind> | undefined
   }
 
   /** Whether an object belongs on the host. */
   shouldSync(kind: SyncedKind, object: KubeObject): boolean {
     const { namespace, name } = object.metadata
-    if (kind === 'Pod') return true
-    if (kind === 'Service') return !(namespace === 'default' && name === 'kubernetes') && !isClusterDnsService(object)
-    if (kind === 'PodDisruptionBudget') return isInForce(object)
-    if (!SYNCED_ON_REFERENCE.has(kind)) return this.kinds.of(kind).shouldSync?.(object) ?? true
-    return this.references.has(`${kind}/${namespace!}/${name!}`)
+    const traits = traitsOf(kind)
+    if (traits.isSyncedOnReference === true) return this.references.has(`${kind}/${namespace!}/${name!}`)
+    return traits.shouldSync?.(object) !== false && this.kinds.of(kind).shouldSync?.(object) !== false
+  }
+
+  hasNamespace(name: string): boolean {
+    // Either cache may report a new namespace first.
+    return this.namespaces.get('', name) !== undefined || this.informers.Pod.list(name).length > 0
   }
 
   isTokenUsed(use: TokenUse): boolean {
@@ -228,7 +208,7 @@ export class CachedTenantView implements TenantView {
   }
 
   volume(name: string): KubeObject | undefined {
-    return this.volumes.get('', name) ?? this.caches.contents.get('', name)
+    return this.volumes.get('', name) ?? this.caches.contentsOf('VolumeSnapshot').get('', name)
   }
 
   checkHostnames(ingress: KubeObject, host: KubeObject | undefined): string | undefined {
@@ -247,7 +227,7 @@ export class CachedTenantView implements TenantView {
     return isGranted(this.informers.ReferenceGrant.list(target.namespace), own, target)
   }
 
-  policies(namespace: string): readonly KubeObject[] {
+  policies(namespace: string): readonly NetworkPolicy[] {
     return this.informers.NetworkPolicy.list(namespace)
   }
 

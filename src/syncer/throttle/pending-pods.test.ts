@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { KubeObject } from '../../machinery/object.ts'
 import { tenantPod } from '../fixture.ts'
 import { isProcessedByScheduler, PendingPodLimit } from './pending-pods.ts'
 
@@ -49,7 +48,7 @@ test('PendingPodLimit never exceeds the limit or loses a key', () => {
 })
 
 test('isProcessedByScheduler is true for a bound, unschedulable or gated pod', () => {
-  const pod = (spec: object, status?: object): KubeObject => ({ ...tenantPod(), spec, ...(status && { status }) })
+  const pod = (spec: object, status?: object) => tenantPod({}, { spec, ...(status && { status }) })
   assert.equal(isProcessedByScheduler(pod({}, {})), false)
   assert.equal(
     isProcessedByScheduler(pod({ schedulingGates: [] }, { conditions: [{ type: 'Ready', status: 'False' }] })),

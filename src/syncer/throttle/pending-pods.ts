@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../machinery/object.ts'
+import type { Pod } from '../../machinery/types/generated/kinds.ts'
 
 /**
  * Limits how many new pods of a tenant wait for the host's scheduler at once. The scheduler serves pods in order of
@@ -51,7 +51,7 @@ export class PendingPodLimit {
 }
 
 /** Whether the host's scheduler has processed a pod, or will ignore it until its scheduling gates are removed. */
-export function isProcessedByScheduler(pod: KubeObject): boolean {
-  const scheduled = (pod['status']?.conditions ?? []).some((c: { type: string }) => c.type === 'PodScheduled')
-  return scheduled || pod['spec'].nodeName !== undefined || (pod['spec'].schedulingGates ?? []).length > 0
+export function isProcessedByScheduler(pod: Pod): boolean {
+  const scheduled = (pod.status?.conditions ?? []).some((c) => c.type === 'PodScheduled')
+  return scheduled || pod.spec.nodeName !== undefined || (pod.spec.schedulingGates ?? []).length > 0
 }

@@ -22,7 +22,7 @@ function hostOf(own: Own, host?: KubeObject): KubeObject {
   source.metadata = { ...source.metadata, ...own }
   const desired = { metadata: { name: 'web', namespace: 'h' }, spec: { image: own.image ?? 'a' } }
   const parts = (object: KubeObject) => object['spec'] as Record<string, unknown>
-  return applyMetadata({ kind: 'Pod', parts }, desired, source, view, {}, host).object
+  return applyMetadata({ hostLabels: 'original', parts }, desired, source, view, {}, host).object
 }
 
 const patched = (host: KubeObject, change: object | undefined) =>

@@ -58,7 +58,7 @@ export interface MetadataResult {
  * @param host the host object, if it exists
  */
 export function applyMetadata(
-  descriptor: Pick<Descriptor, 'kind' | 'parts'>,
+  descriptor: Pick<Descriptor, 'hostLabels' | 'parts'>,
   desired: KubeObject,
   source: KubeObject,
   view: TenantView,
@@ -70,13 +70,13 @@ export function applyMetadata(
   const filtered = filterAnnotations(view, source)
   const isLegacy = host !== undefined && isLegacyFormat(host)
   const labels: StringMap = {
-    ...buildHostLabels(view, descriptor.kind, source, host),
-    ...(isLegacy && getLegacyKeys(source.metadata.labels, host, annotations.managedLabels)),
+    ...buildHostLabels(view, descriptor, source, host),
+    ...(isLegacy && getLegacyKeys(descriptor, source.metadata.labels, host, annotations.managedLabels)),
   }
   for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
   const hostAnnotations: StringMap = {
     ...filtered.annotations,
-    ...(isLegacy && getLegacyKeys(source.metadata.annotations, host, annotations.managedAnnotations)),
+    ...(isLegacy && getLegacyKeys(descriptor, source.metadata.annotations, host, annotations.managedAnnotations)),
     ...extra,
   }
   const parts: Record<string, string> = {}
@@ -126,10 +126,15 @@ export function applyMetadata(
 }
 
 /** Returns the tenant's keys that a host object in the legacy format has untranslated. Host tools may rely on them. */
-function getLegacyKeys(own: StringMap | undefined, host: KubeObject, list: string): StringMap {
+function getLegacyKeys(
+  { hostLabels }: Pick<Descriptor, 'hostLabels'>,
+  own: StringMap | undefined,
+  host: KubeObject,
+  list: string,
+): StringMap {
   const out = Object.create(null) as StringMap
   for (const key of host.metadata.annotations?.[list]?.split(',') ?? [])
-    if (own !== undefined && Object.hasOwn(own, key) && (host.kind === 'Pod' || !isOwnershipKey(key)))
+    if (own !== undefined && Object.hasOwn(own, key) && (hostLabels === 'original' || !isOwnershipKey(key)))
       out[key] = own[key]!
   return out
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { tenantPod, tenantView } from '../fixture.ts'
 import { buildHostLabels, translateSelector, translateLabelKey } from './metadata.ts'
+import { descriptors } from '../resources/registry.ts'
 
 const KEYS = [
   'app', 'label.tenantry.dev/app', 'tenantry.dev/uid', 'a.tenantry.dev/uid', 'vcluster.loft.sh/managed-by', 'istio.io/rev',
@@ -33,7 +34,7 @@ for (const mode of ['namespaces', 'single'] as const) {
           matchLabels: { [wanted]: 'v' },
           matchExpressions: [{ key: wanted, operator: 'Exists' }],
         })
-        const labels = buildHostLabels(view, 'Pod', pod)
+        const labels = buildHostLabels(view, descriptors.Pod, pod)
         const [key] = Object.keys(matchLabels!)
         assert.equal(matchExpressions![0]!.key, key)
         assert.equal(Object.hasOwn(labels, key!), Object.hasOwn(pod.metadata.labels, wanted))
@@ -46,7 +47,7 @@ test('single: a pod has the recommended grouping labels with tenant-specific val
   const pod = tenantPod()
   const names = (labels: Record<string, string>) => {
     pod.metadata.labels = labels
-    const host = buildHostLabels(tenantView({ mode: 'single' }), 'Pod', pod)
+    const host = buildHostLabels(tenantView({ mode: 'single' }), descriptors.Pod, pod)
     return [host['app.kubernetes.io/name'], host['app.kubernetes.io/instance']]
   }
   assert.deepEqual(names({}), ['web-x-shop-x-acme', 'web-x-shop-x-acme'])
@@ -64,6 +65,6 @@ test('ConfigMaps and Secrets lose the labels by which host controllers discover 
     ...object.metadata,
     labels: { app: 'web', 'argocd.argoproj.io/secret-type': 'cluster', grafana_dashboard: '1' },
   }
-  assert.deepEqual({ ...buildHostLabels(tenantView(), 'Secret', object) }, { app: 'web' })
-  assert.deepEqual({ ...buildHostLabels(tenantView({ mode: 'single' }), 'Secret', object) }, {})
+  assert.deepEqual({ ...buildHostLabels(tenantView(), descriptors.Secret, object) }, { app: 'web' })
+  assert.deepEqual({ ...buildHostLabels(tenantView({ mode: 'single' }), descriptors.Secret, object) }, {})
 })

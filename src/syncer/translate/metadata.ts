@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import type { TenantView } from '../types.ts'
+import type { Descriptor, TenantView } from '../types.ts'
 import { annotations as markKeys, DOMAIN } from '../identity.ts'
 import { isAllowedAnnotation, isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
@@ -115,13 +115,13 @@ export function lacksRenamedLabels(pod: KubeObject): boolean {
  */
 export function buildHostLabels(
   view: TenantView,
-  kind: string,
+  { hostLabels }: Pick<Descriptor, 'hostLabels'>,
   { metadata }: KubeObject,
   host?: KubeObject,
 ): StringMap {
   const { placement } = view.tenant
   const own = metadata.labels ?? {}
-  if (kind === 'ConfigMap' || kind === 'Secret') {
+  if (hostLabels === 'grouping') {
     // Host controllers discover dashboards, clusters and certificates by label in all namespaces.
     const out = Object.create(null) as StringMap
     if (placement.mode === 'namespaces')
@@ -135,7 +135,7 @@ export function buildHostLabels(
     if (own[INSTANCE_LABEL])
       out[INSTANCE_LABEL] = placement.sealedName(metadata.namespace ?? '', own[INSTANCE_LABEL], MAX_LABEL_VALUE_LENGTH)
     // The immutable affinity terms and downward API paths of running pods use the original keys.
-    if (kind === 'Pod' && host !== undefined)
+    if (hostLabels === 'original' && host !== undefined)
       for (const key of Object.keys(own)) if (hasOriginalLabel(host, key)) out[key] = own[key]!
     return out
   }

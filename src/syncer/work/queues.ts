@@ -22,7 +22,7 @@ export type Work =
   | { readonly what: 'ranges'; readonly session: Session }
   | { readonly what: 'classes'; readonly session: Session }
   /** Marks the end of a tenant's initial sync. */
-  | { readonly what: 'reviewed'; readonly session: Session }
+  | { readonly what: 'initialSyncDone'; readonly session: Session }
   | { readonly what: 'volume'; readonly session: Session; readonly name: string }
   | { readonly what: 'namespace'; readonly session: Session; readonly name: string }
   | { readonly what: 'token'; readonly session: Session; readonly use: TokenUse }
@@ -38,6 +38,9 @@ export type Work =
     }
   /** Work that an API request of the tenant waits for. Never rejects. */
   | { readonly what: 'request'; readonly session: Session; readonly run: () => Promise<void> }
+
+/** Work that fills a projected volume of pods. */
+export type ProjectedWork = Extract<Work, { what: 'token' | 'trust' | 'certificate' }>
 
 /** Delay before a host object that another client has edited is synced. */
 const EDIT_DELAY_MS = 500
@@ -142,7 +145,7 @@ export class Queues {
 
   /** Queues the marker that ends a tenant's initial sync. */
   addInitialSyncMarker(session: Session): void {
-    this.#add(this.#queues.down, session.tenant.uid, 'Reviewed', { what: 'reviewed', session })
+    this.#add(this.#queues.down, session.tenant.uid, 'InitialSyncDone', { what: 'initialSyncDone', session })
   }
 
   /** Queues a check of whether a mirrored volume is still needed. */

@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../../src/machinery/object.ts'
 import { equalJson } from '../../../src/machinery/equality.ts'
 import { getReferences } from '../../../src/syncer/resources/pod/references.ts'
+import type { Pod } from '../../../src/machinery/types/kinds.ts'
 
 type Lists = ReadonlyMap<string, readonly KubeObject[]>
 
@@ -12,13 +13,13 @@ export function findDifferences(cluster: string, tenant: Lists, host: Lists): st
   const out: string[] = []
   const needed = new Set<string>()
   for (const pod of tenant.get('Pod')!) {
-    const { configMaps, secrets } = getReferences(pod)
+    const { configMaps, secrets } = getReferences(pod as Pod)
     for (const name of configMaps) needed.add(`ConfigMap ${pod.metadata.namespace!}/${name}`)
     for (const name of secrets) needed.add(`Secret ${pod.metadata.namespace!}/${name}`)
   }
   const used = new Set<string>()
   for (const pod of host.get('Pod')!)
-    for (const name of getReferences(pod).secrets) used.add(`${pod.metadata.namespace!}/${name}`)
+    for (const name of getReferences(pod as Pod).secrets) used.add(`${pod.metadata.namespace!}/${name}`)
 
   for (const [kind, objects] of tenant) {
     const hostObjects = Map.groupBy(

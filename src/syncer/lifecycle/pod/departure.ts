@@ -7,10 +7,15 @@
  */
 import type { Client } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
-import type { Condition, ContainerStatus, Pod, PodStatus } from '../../../controllers/objects.ts'
+import type {
+  ContainerStateTerminated,
+  ContainerStatus,
+  Pod,
+  PodCondition,
+  PodStatus,
+} from '../../../machinery/types/generated/kinds.ts'
 import { isTerminal } from '../../../controllers/pods.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { identityOf } from '../../identity.ts'
 import { buildPodStatusPatch, toTenantPodStatus } from '../../resources/pod/status.ts'
@@ -21,24 +26,24 @@ const UNKNOWN_EXIT_CODE = 137
 /** The part of a tenant's session that this file needs. */
 interface PodSource {
   readonly tenant: { readonly client: Client }
-  get(kind: 'Pod', namespace: string, name: string): KubeObject | undefined
+  get(kind: 'Pod', namespace: string, name: string): Pod | undefined
 }
 
 export class PodDepartures {
   readonly #now: () => number
   /** The last state of deleted host pods, by `namespace/name` in the tenant, until the status sync has handled the deletion. */
-  readonly #lastStates = new WeakMap<PodSource, Map<string, KubeObject>>()
+  readonly #lastStates = new WeakMap<PodSource, Map<string, Pod>>()
 
   constructor(now: () => number) {
     this.#now = now
   }
 
   /** Keeps the last state of a deleted host pod, which the host cache no longer has. */
-  remember(session: PodSource, hostPod: KubeObject): void {
+  remember(session: PodSource, hostPod: Pod): void {
     const { namespace, name, uid } = identityOf(hostPod)!
     const pod = session.get('Pod', namespace, name)
     if (pod?.metadata.uid !== uid || isTerminal(pod)) return
-    const states = this.#lastStates.get(session) ?? new Map<string, KubeObject>()
+    const states = this.#lastStates.get(session) ?? new Map<string, Pod>()
     this.#lastStates.set(session, states.set(`${namespace}/${name}`, hostPod))
   }
 
@@ -47,12 +52,12 @@ export class PodDepartures {
   }
 
   /** Gives the tenant pod a terminal phase and deletes it. Its finalizers may keep it. */
-  async finish(session: PodSource, pod: KubeObject): Promise<void> {
+  async finish(session: PodSource, pod: Pod): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
     if (!isTerminal(pod)) {
       const last = this.#lastStates.get(session)?.get(`${namespace}/${name}`)
-      const known = last !== undefined && identityOf(last)!.uid === uid ? toTenantPodStatus(pod, last) : pod['status']
-      await this.#writeStatus(session, pod, buildTerminalStatus(pod as Pod, known as PodStatus, this.#timestamp()))
+      const known = last !== undefined && identityOf(last)!.uid === uid ? toTenantPodStatus(pod, last) : pod.status
+      await this.#writeStatus(session, pod, buildTerminalStatus(pod, known, this.#timestamp()))
     }
     await ignoreReplaced(
       session.tenant.client.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0, preconditions: { uid } }),
@@ -60,11 +65,11 @@ export class PodDepartures {
   }
 
   /** Starts the deletion of a tenant pod whose host pod is being deleted by the host. */
-  async evict(session: PodSource, pod: KubeObject, hostPod: KubeObject): Promise<void> {
+  async evict(session: PodSource, pod: Pod, hostPod: Pod): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
     if (!isTerminal(pod)) {
-      const status = (pod as Pod).status ?? {}
-      const reported = (hostPod as Pod).status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
+      const status = pod.status ?? {}
+      const reported = hostPod.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
       await this.#writeStatus(session, pod, addDisruption(status, this.#timestamp(), reported))
     }
     const gracePeriodSeconds = hostPod.metadata.deletionGracePeriodSeconds ?? 0
@@ -73,9 +78,9 @@ export class PodDepartures {
     )
   }
 
-  async #writeStatus({ tenant }: PodSource, pod: KubeObject, status: PodStatus): Promise<void> {
+  async #writeStatus({ tenant }: PodSource, pod: Pod, status: PodStatus): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
-    const body = { metadata: { uid }, status: buildPodStatusPatch(pod['status'] ?? {}, { ...status }) }
+    const body = { metadata: { uid }, status: buildPodStatusPatch(pod.status ?? {}, status) }
     const where = { namespace, subresource: 'status' }
     await ignoreReplaced(tenant.client.patch(resources.pods, name, { type: 'strategic', body }, where))
   }
@@ -90,7 +95,7 @@ function buildTerminalStatus(pod: Pod, known: PodStatus = {}, now: string): PodS
   const isDisrupted = pod.metadata.deletionTimestamp === undefined && known.phase !== 'Succeeded'
   if (known.phase === 'Succeeded' || known.phase === 'Failed') return known
   const status = isDisrupted ? addDisruption(known, now) : known
-  const markNotReady = (condition: Condition): Condition =>
+  const markNotReady = (condition: PodCondition): PodCondition =>
     condition.status === 'True' && (condition.type === 'Ready' || condition.type === 'ContainersReady')
       ? { ...condition, status: 'False', reason: 'PodFailed', lastTransitionTime: now }
       : condition
@@ -110,17 +115,23 @@ function markTerminated(container: ContainerStatus): ContainerStatus {
     exitCode: UNKNOWN_EXIT_CODE,
     reason: 'ContainerStatusUnknown',
     message: 'The container could not be located when the pod was terminated',
-  }
+  } as ContainerStateTerminated
   return { ...container, ready: false, started: false, state: { terminated } }
 }
 
 /** @param reported the host's own condition, which names the cause */
-function addDisruption(status: PodStatus, now: string, reported?: Condition): PodStatus {
+function addDisruption(status: PodStatus, now: string, reported?: PodCondition): PodStatus {
   const conditions = status.conditions ?? []
   if (conditions.some((one) => one.type === 'DisruptionTarget' && one.status === 'True')) return status
   const { reason = 'DeletionByHost', message = 'The host cluster deleted the pod' } =
     reported?.status === 'True' ? reported : {}
-  const disruption: Condition = { type: 'DisruptionTarget', status: 'True', reason, message, lastTransitionTime: now }
+  const disruption = {
+    type: 'DisruptionTarget',
+    status: 'True',
+    reason,
+    message,
+    lastTransitionTime: now,
+  } as PodCondition
   return { ...status, conditions: [...conditions.filter(({ type }) => type !== 'DisruptionTarget'), disruption] }
 }
 

@@ -1,4 +1,6 @@
 /** The lifecycle hooks of pods. */
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import type { Projected } from '../projected/projected.ts'
 import { PodDepartures } from './departure.ts'
 import type { NodeWriter } from '../node-writer.ts'
 import type { HookContext, LifecycleHooks } from '../hooks.ts'
@@ -7,12 +9,12 @@ import { createToHostHooks } from './to-host.ts'
 import { createToTenantHooks } from './to-tenant.ts'
 import { createWatchHooks } from './watch.ts'
 
-export function createPodHooks(context: HookContext, nodes: NodeWriter): LifecycleHooks {
+export function createPodHooks(context: HookContext, nodes: NodeWriter, projected: Projected): LifecycleHooks<Pod> {
   const departures = new PodDepartures(() => context.now())
   return {
     ...createToHostHooks(context, departures),
     ...createToTenantHooks(context, departures, nodes),
-    ...createWatchHooks(context, departures),
+    ...createWatchHooks(context, departures, projected),
     gracefulPurge: createPodPurge(context.host),
   }
 }

@@ -2,7 +2,7 @@
  * A kubelet gives a pod environment variables for the Services that exist when it starts. A new pod therefore waits until the
  * older Services of its namespace are on the host, unless one of them cannot get there.
  */
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod, Service } from '../../../machinery/types/generated/kinds.ts'
 import type { Host } from '../../host/host.ts'
 import type { Session } from '../../tenant/session.ts'
 import type { Pending } from '../../work/tracker.ts'
@@ -13,13 +13,13 @@ const SERVICE_PATIENCE_MS = 30_000
 const RECENT_FAILURE_MS = 5000
 
 /** Returns the Services of the pod's namespace that are at least as old as the pod and have no copy on the host. */
-export function findMissingServices(host: Host, session: Session, pod: KubeObject): KubeObject[] {
+export function findMissingServices(host: Host, session: Session, pod: Pod): Service[] {
   const { namespace = '', creationTimestamp = '' } = pod.metadata
   return session.informers.Service.list(namespace).filter((service) => {
     const { name, deletionTimestamp, creationTimestamp: created = '' } = service.metadata
     // Timestamps have whole seconds, so a tie may be either way.
     if (created > creationTimestamp || deletionTimestamp !== undefined) return false
-    if (service['spec'].type === 'ExternalName' || !session.shouldSync('Service', service)) return false
+    if (service.spec.type === 'ExternalName' || !session.shouldSync('Service', service)) return false
     return host.find('Service', session.tenant, namespace, name!) === undefined
   })
 }

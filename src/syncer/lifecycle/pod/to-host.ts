@@ -1,7 +1,7 @@
 /** What the sync to the host does for pods beyond their translation. */
 import { resources } from '../../../client/resources.ts'
 import { isTerminal } from '../../../controllers/pods.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { BlockedError, delayed, THROTTLED, waitsFor, type Blocker } from '../../work/blocker.ts'
 import type { Outcome } from '../../work/tracker.ts'
 import { ISOLATION_POLICIES } from '../../resources/network-policy.ts'
@@ -20,7 +20,7 @@ import { decideAboutService, findMissingServices } from './service-order.ts'
 const MIN_POLL_MS = 10
 const MAX_POLL_MS = 1000
 
-export function createToHostHooks(context: HookContext, departures: PodDepartures): ToHostHooks {
+export function createToHostHooks(context: HookContext, departures: PodDepartures): ToHostHooks<Pod> {
   const { host, namespaces, queues, recordWarning } = context
   return {
     removeOptions: { gracePeriodSeconds: 0 },
@@ -87,7 +87,7 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
         () => undefined,
       )
       // Ephemeral containers can only be added to an existing pod.
-      if (pod['spec']?.ephemeralContainers !== undefined)
+      if (pod.spec?.ephemeralContainers !== undefined)
         queues.addEdited(session, 'Pod', pod.metadata.namespace!, pod.metadata.name!)
     },
 
@@ -113,7 +113,7 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
 }
 
 /** Returns a blocker while a new pod waits for an older Service. Records a warning when the pod starts without one. */
-function awaitServices(context: HookContext, session: Session, pod: KubeObject): Blocker | undefined {
+function awaitServices(context: HookContext, session: Session, pod: Pod): Blocker | undefined {
   const services = findMissingServices(context.host, session, pod)
   if (services.length === 0) return undefined
   const { namespace = '', name = '' } = pod.metadata
@@ -136,7 +136,7 @@ function awaitServices(context: HookContext, session: Session, pod: KubeObject):
     requeue('Pod', name, Math.min(Math.max(waited, MIN_POLL_MS), MAX_POLL_MS))
     return waitsFor(`Service ${namespace}/${awaited}`)
   }
-  if (skipped.length > 0 && pod['spec'].enableServiceLinks !== false) {
+  if (skipped.length > 0 && pod.spec.enableServiceLinks !== false) {
     const message = `the pod starts without the environment variables of these Services, which are not on the host: ${formatList(skipped)}; see their events, and restart the pod once they are synced`
     void context.recordWarning(session, pod, 'NotCarried', message)
   }

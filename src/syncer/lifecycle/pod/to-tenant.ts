@@ -2,6 +2,7 @@
 import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { NodeWriter } from '../node-writer.ts'
 import { identityOf } from '../../identity.ts'
@@ -15,8 +16,8 @@ export function createToTenantHooks(
   { host, recordWarning }: HookContext,
   departures: PodDepartures,
   nodes: NodeWriter,
-): ToTenantHooks {
-  async function finish(session: Session, pod: KubeObject): Promise<undefined> {
+): ToTenantHooks<Pod> {
+  async function finish(session: Session, pod: Pod): Promise<undefined> {
     await departures.finish(session, pod)
     // A deletion that was remembered during the call above has queued this key again, and finds the pod finished.
     departures.forget(session, pod.metadata.namespace!, pod.metadata.name!)
@@ -37,7 +38,7 @@ export function createToTenantHooks(
     // An unscheduled host pod has not run and is created again. The syncer itself replaces such pods, and kube-apiserver sets
     // a deletionTimestamp first even when it deletes a pod at once.
     async onHostDeleting(session, pod, hostPod) {
-      if (hostPod['spec'].nodeName !== undefined) await departures.evict(session, pod, hostPod)
+      if (hostPod.spec.nodeName !== undefined) await departures.evict(session, pod, hostPod)
     },
 
     async bind(session, pod, hostPod, nodeName) {
@@ -63,7 +64,7 @@ export function createToTenantHooks(
   }
 }
 
-async function createBinding(session: Session, pod: KubeObject, node: string): Promise<void> {
+async function createBinding(session: Session, pod: Pod, node: string): Promise<void> {
   const binding: KubeObject = {
     apiVersion: 'v1',
     kind: 'Binding',

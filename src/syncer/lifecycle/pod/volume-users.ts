@@ -1,8 +1,8 @@
 /** Finds the pods that wait for a token, trust bundle or certificate. */
 import { isTerminal } from '../../../controllers/pods.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { Blocker, Subject } from '../../work/blocker.ts'
-import type { Work } from '../../work/queues.ts'
+import type { ProjectedWork } from '../../work/queues.ts'
 import { certificateKey, certificateUses } from '../../resources/projected/certificate-use.ts'
 import { tokenKey, tokenUses } from '../../resources/projected/token-use.ts'
 import { trustKey, trustUses } from '../../resources/projected/trust-use.ts'
@@ -10,11 +10,8 @@ import { trustKey, trustUses } from '../../resources/projected/trust-use.ts'
 /** Matches the messages that {@link findVolumeUsers} writes. */
 export const VOLUME_PROBLEM = /^the pod's [a-z ]+ is not on the host: /
 
-export function findVolumeUsers(
-  work: Extract<Work, { what: 'token' | 'trust' | 'certificate' }>,
-  { reason, message }: Blocker,
-): Subject[] {
-  const uses = (pod: KubeObject): boolean => {
+export function findVolumeUsers(work: ProjectedWork, { reason, message }: Blocker): Subject[] {
+  const uses = (pod: Pod): boolean => {
     if (work.what === 'token') return tokenUses(pod).some((use) => tokenKey(use) === tokenKey(work.use))
     if (work.what === 'trust') return trustUses(pod).some((use) => trustKey(use) === trustKey(work.use))
     return certificateUses(pod).some((use) => certificateKey(use) === certificateKey(work.use))

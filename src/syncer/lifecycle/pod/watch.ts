@@ -1,19 +1,24 @@
 /** The work that changes of host pods and nodes cause for other objects. */
 import type { InformerEvent } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
-import { listLegacyReferences } from '../../host/host.ts'
+import type { Node, Pod } from '../../../machinery/types/generated/kinds.ts'
+import { listLegacyReferences } from '../../resources/pod/legacy.ts'
 import { identityOf } from '../../identity.ts'
 import { getPodAddresses } from '../../policy/endpoint-addresses.ts'
 import type { PodDepartures } from './departure.ts'
 import type { Session } from '../../tenant/session.ts'
-import { TOLERATES_ALL_INDEX } from '../../tenant/view.ts'
+import { TOLERATES_ALL_INDEX } from './tenant-watch.ts'
 import { isProcessedByScheduler } from '../../throttle/pending-pods.ts'
 import { isLegacyFormat } from '../../translate/last-applied.ts'
 import type { HookContext, WatchHooks } from '../hooks.ts'
 import { releasePendingSlot } from './pending-slots.ts'
+import { queueRenewals, type Projected } from '../projected/projected.ts'
 
-export function createWatchHooks(context: HookContext, departures: PodDepartures): WatchHooks {
+export function createWatchHooks(
+  context: HookContext,
+  departures: PodDepartures,
+  projected: Projected,
+): WatchHooks<Pod> {
   const { host, queues, sessions } = context
   return {
     ignoresHostEdits: true,
@@ -32,8 +37,8 @@ export function createWatchHooks(context: HookContext, departures: PodDepartures
 
     // A host pod lists each taint that it tolerates, so a pod that tolerates all taints needs an update for a new one.
     onHostNodeEvent(event) {
-      const taints = event.object['spec']?.taints ?? []
-      const before = event.type === 'update' ? (event.old['spec']?.taints ?? []) : []
+      const taints = (event.object as Node).spec?.taints ?? []
+      const before = event.type === 'update' ? ((event.old as Node).spec?.taints ?? []) : []
       if (event.type === 'delete' || taints.length === 0 || equalJson(taints, before)) return
       for (const session of sessions.values())
         for (const { metadata } of session.informers.Pod.byIndex(TOLERATES_ALL_INDEX, 'yes'))
@@ -46,12 +51,13 @@ export function createWatchHooks(context: HookContext, departures: PodDepartures
         const pod = host.find('Pod', session.tenant, key.slice(0, slash), key.slice(slash + 1))
         if (pod === undefined || isProcessedByScheduler(pod)) releasePendingSlot(queues, session, key)
       }
+      queueRenewals(projected, queues, session)
     },
   }
 }
 
 /** The owner of a pod address decides which EndpointSlices may list it, so these are synced when the owner changes. */
-function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: InformerEvent): void {
+function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: InformerEvent<Pod>): void {
   const now = event.type === 'delete' ? [] : getPodAddresses(event.object)
   const before = event.type === 'add' ? [] : getPodAddresses(event.type === 'update' ? event.old : event.object)
   if (equalJson(now, before)) return
@@ -60,8 +66,9 @@ function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: I
   }
   const own = sessions.get(identityOf(event.object)?.tenant ?? '')
   for (const address of new Set([...now, ...before])) {
-    for (const { metadata } of own?.caches.endpointsAt(address) ?? []) requeue(own, metadata.namespace!, metadata.name!)
-    for (const slice of host.endpointsAt(address)) {
+    for (const { metadata } of own?.caches.listByAddress('EndpointSlice', address) ?? [])
+      requeue(own, metadata.namespace!, metadata.name!)
+    for (const slice of host.listByAddress('EndpointSlice', address)) {
       const { tenant, namespace, name } = identityOf(slice) ?? { tenant: '', namespace: '', name: '' }
       requeue(sessions.get(tenant), namespace, name)
     }
@@ -69,7 +76,7 @@ function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: I
 }
 
 /** ConfigMaps and Secrets keep a copy under their readable name only while a legacy pod refers to it. */
-function requeueLegacyReferences({ host, queues }: HookContext, session: Session, pod: KubeObject): void {
+function requeueLegacyReferences({ host, queues }: HookContext, session: Session, pod: Pod): void {
   for (const reference of listLegacyReferences(pod)) {
     const [kind, namespace, name] = reference.split('/') as ['ConfigMap' | 'Secret', string, string]
     const identity = identityOf(host.informers[kind].get(namespace, name) ?? { metadata: {} })

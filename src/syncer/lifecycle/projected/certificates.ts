@@ -20,6 +20,7 @@ import {
   parseCertificateKey,
   type CertificateUse,
 } from '../../resources/projected/certificate-use.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 const USE_ANNOTATION = `${DOMAIN}/certificate`
 /** The signer's refresh time, in milliseconds since the epoch. */
@@ -147,12 +148,9 @@ export class Certificates {
   }
 
   /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */
-  async #createRequest(session: Session, use: CertificateUse, pod: KubeObject): Promise<void> {
+  async #createRequest(session: Session, use: CertificateUse, pod: Pod): Promise<void> {
     const { client } = session.tenant
-    const { nodeName, serviceAccountName = 'default' } = pod['spec'] as {
-      nodeName?: string
-      serviceAccountName?: string
-    }
+    const { nodeName, serviceAccountName = 'default' } = pod.spec
     const node = nodeName === undefined ? undefined : session.nodes.get(nodeName)
     if (node === undefined) return
     const asked = findCertificateSource(pod, use)!

@@ -4,12 +4,12 @@
  */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Certificates } from './certificates.ts'
-import type { SyncedKind } from '../../resources/registry.ts'
 import { getGeneratedSecretOwner } from '../generated-secrets.ts'
 import type { Queues } from '../../work/queues.ts'
 import type { Session } from '../../tenant/session.ts'
 import type { Tokens } from './tokens.ts'
 import type { TrustBundles } from './trust-bundles.ts'
+import type { AuxiliaryObjects } from '../hooks.ts'
 
 export interface Projected {
   readonly tokens: Tokens
@@ -17,27 +17,35 @@ export interface Projected {
   readonly certificates: Certificates
 }
 
-/** Whether a host object is a projected or generated one. */
-export function isProjected({ tokens, trust, certificates }: Projected, kind: SyncedKind, host: KubeObject): boolean {
-  if (kind !== 'Secret' && kind !== 'ConfigMap') return false
-  return [tokens.useOf(host), trust.useOf(host), certificates.useOf(host), getGeneratedSecretOwner(host)].some(Boolean)
+export function createAuxiliaryHooks(projected: Projected, queues: Queues): AuxiliaryObjects {
+  const { tokens, trust, certificates } = projected
+  return {
+    has: (host) =>
+      (tokens.useOf(host) ?? trust.useOf(host) ?? certificates.useOf(host) ?? getGeneratedSecretOwner(host)) !==
+      undefined,
+    onChange(session, host, lost) {
+      certificates.onSecretObserved(session, host)
+      if (lost || getGeneratedSecretOwner(host) !== undefined) requeueOwner(projected, queues, session, host)
+    },
+    requeueOwner: (session, host) => requeueOwner(projected, queues, session, host),
+  }
 }
 
 /** Requeues the owner of such an object after it was added or deleted, or after a host controller updated it. */
-export function requeueProjected(
+function requeueOwner(
   { tokens, trust, certificates }: Projected,
   queues: Queues,
   session: Session,
   host: KubeObject,
-) {
+): void {
   const [token, bundle, certificate] = [tokens.useOf(host), trust.useOf(host), certificates.useOf(host)]
   if (token !== undefined) queues.addToken(session, token)
   if (bundle !== undefined) queues.addTrustBundle(session, bundle)
   if (certificate !== undefined) queues.addCertificate(session, certificate)
-  const made = getGeneratedSecretOwner(host)
+  const owner = getGeneratedSecretOwner(host)
   // The annotation may have been edited on the host.
-  if (made !== undefined && session.kinds.custom.includes(made.kind))
-    queues.addObject('up', session, made.kind, made.namespace, made.name)
+  if (owner !== undefined && session.kinds.custom.includes(owner.kind))
+    queues.addObject('up', session, owner.kind, owner.namespace, owner.name)
 }
 
 /** Queues the tokens and certificates that are due for renewal, and all trust bundles. */

@@ -21,6 +21,8 @@ import {
   type PodToken,
   type TokenUse,
 } from '../../resources/projected/token-use.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import { isReferredByLegacyPod } from '../../resources/pod/legacy.ts'
 
 const USE_ANNOTATION = 'tenantry.dev/token'
 /** Expiry time of the token that expires first. */
@@ -93,7 +95,7 @@ export class Tokens {
     const namespace = tenant.placement.namespace(use.namespace)
     const name = tokenSecretName(tenant.uid, use)
     const there = this.#host.informers.Secret.get(namespace, name)
-    if (!session.isTokenUsed(use) && !this.#host.isReferred('Secret', namespace, name)) {
+    if (!session.isTokenUsed(use) && !isReferredByLegacyPod(this.#host.informers, 'Secret', namespace, name)) {
       if (there !== undefined) await this.#host.delete(resources.secrets, there)
       return
     }
@@ -150,7 +152,7 @@ export class Tokens {
   }
 
   /** Returns undefined if the ServiceAccount or the pod no longer exists. */
-  async #issue(session: Session, use: TokenUse, pod: KubeObject | undefined): Promise<Issued | undefined> {
+  async #issue(session: Session, use: TokenUse, pod: Pod | undefined): Promise<Issued | undefined> {
     const shared = { key: 'token', audience: use.audience, seconds: DEFAULT_TOKEN_SECONDS }
     const data: Record<string, string> = {}
     let expires = Infinity

@@ -3,7 +3,7 @@
  * pods.
  */
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { StringMap } from '../../../machinery/object.ts'
 import type {
   LabelSelector,
   LabelSelectorRequirement,
@@ -31,7 +31,7 @@ const HOSTNAME_LABEL = 'kubernetes.io/hostname'
  *
  * @returns an error message if a term cannot be expressed on the host
  */
-export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: KubeObject): string | undefined {
+export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: Pod): string | undefined {
   const { placement } = view.tenant
   const { namespace = '', labels: labelsOf = {} } = metadata
   for (const term of listAffinityTerms(spec)) {
@@ -142,11 +142,8 @@ export function avoidClosedNodes(spec: PodSpec, closed: readonly string[], view:
  * Returns a warning for an unschedulable pod that avoids closed nodes on a host with Karpenter. Karpenter provisions no node for
  * a pod that names nodes, whether by `matchFields` or by the hostname label, and Kubernetes has no third way to exclude a node.
  */
-export function checkScaleUp(
-  pod: KubeObject,
-  view: Pick<TenantView, 'closedNodes' | 'labelledNodes'>,
-): string | undefined {
-  const { spec } = pod as Pod
+export function checkScaleUp(pod: Pod, view: Pick<TenantView, 'closedNodes' | 'labelledNodes'>): string | undefined {
+  const { spec } = pod
   const closed = spec.nodeName === undefined ? view.closedNodes(spec.tolerations ?? []) : []
   if (closed.length === 0) return undefined
   if (view.labelledNodes.nodes().every(({ metadata }) => metadata.labels?.[KARPENTER_NODE_LABEL] === undefined))

@@ -1,6 +1,5 @@
 /** Determines which scheduler places a pod: the host's, unless the pod is bound in the virtual cluster. */
 import { requestedOwnResources, OWN_RESOURCES } from '../../../controllers/scheduler/tenant-resources.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import type { HostRules } from '../../policy/host-rules.ts'
@@ -8,8 +7,8 @@ import type { HostRules } from '../../policy/host-rules.ts'
 const DEFAULT_SCHEDULER = 'default-scheduler'
 
 /** Whether a pod waits for a scheduler that runs in the virtual cluster. */
-export function waitsForScheduler(pod: KubeObject, rules: HostRules): boolean {
-  const { spec } = pod as Pod
+export function waitsForScheduler(pod: Pod, rules: HostRules): boolean {
+  const { spec } = pod
   return spec.nodeName === undefined && hasCustomScheduler(spec) && !rules.schedulers.includes(spec.schedulerName!)
 }
 
@@ -17,9 +16,9 @@ export function waitsForScheduler(pod: KubeObject, rules: HostRules): boolean {
  * Returns the tenant-declared extended resources that an unbound pod requests. The virtual cluster's scheduler must
  * place such a pod.
  */
-export function getAwaitedResources({ metadata, spec }: KubeObject, { ownResources }: TenantView): readonly string[] {
-  if (ownResources.size === 0 || spec.nodeName !== undefined || hasCustomScheduler(spec)) return []
-  return requestedOwnResources({ metadata, spec }, ownResources)
+export function getAwaitedResources(pod: Pod, { ownResources }: TenantView): readonly string[] {
+  if (ownResources.size === 0 || pod.spec.nodeName !== undefined || hasCustomScheduler(pod.spec)) return []
+  return requestedOwnResources(pod, ownResources)
 }
 
 /** Whether a pod names a custom scheduler. The syncer itself binds the tenant pods that the host has scheduled. */
@@ -28,24 +27,24 @@ export function hasCustomScheduler({ schedulerName = DEFAULT_SCHEDULER }: PodSpe
 }
 
 /** Whether a scheduler in the virtual cluster is responsible for placing the pod. */
-export function isScheduledByTenant({ metadata, spec }: KubeObject): boolean {
+export function isScheduledByTenant({ metadata, spec }: Pod): boolean {
   return hasCustomScheduler(spec) || metadata.annotations?.[OWN_RESOURCES] !== undefined
 }
 
 /** Whether the pod was bound to a node in the virtual cluster and has not reached that node yet. */
-export function isBoundByTenant(pod: KubeObject): boolean {
-  const { metadata, spec } = pod as Pod
-  const status: Pod['status'] = pod['status'] ?? {}
+export function isBoundByTenant(pod: Pod): boolean {
+  const { spec } = pod
+  const status = pod.status ?? {}
   if (spec.nodeName === undefined || status.startTime !== undefined || status.hostIP !== undefined) return false
   const conditions = status.conditions ?? []
   const scheduled = conditions.some((c) => c.type === 'PodScheduled' && c.status === 'True')
-  return !scheduled || isScheduledByTenant({ metadata, spec })
+  return !scheduled || isScheduledByTenant(pod)
 }
 
 /**
  * Whether the pod has been assigned to a host node. If its host pod is gone, such a pod is finished and is not
  * recreated.
  */
-export function wasOnHost(pod: KubeObject): boolean {
-  return (pod as Pod).spec.nodeName !== undefined && !isBoundByTenant(pod)
+export function wasOnHost(pod: Pod): boolean {
+  return pod.spec.nodeName !== undefined && !isBoundByTenant(pod)
 }

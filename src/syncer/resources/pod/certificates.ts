@@ -1,11 +1,10 @@
 /** Translates the `podCertificate` sources of projected volumes. */
 import { certificateSecretName, certificateUses, CERTIFICATE_PATH_FIELDS } from '../projected/certificate-use.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
-import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
 /** Replaces each source with a Secret that the syncer fills, because the host's signers do not know the tenant pod. */
-export function projectCertificates(pod: KubeObject, spec: PodSpec, view: TenantView): void {
+export function projectCertificates(pod: Pod, spec: PodSpec, view: TenantView): void {
   for (const use of certificateUses(pod)) {
     const volume = spec.volumes!.find(({ name }) => name === use.volume)!
     const source = volume.projected!.sources![use.source]!

@@ -3,7 +3,6 @@
  */
 import { hash } from 'node:crypto'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import type {
   Container,
   NodeSelectorTerm,
@@ -33,8 +32,8 @@ function getPreferencePart({
  * Returns the parts of a host pod that track the tenant pod. While the tenant leaves a part unchanged, the host's
  * mutations to it (a registry mirror, an added node selector) are preserved.
  */
-export function getPodParts(desired: KubeObject, pod: KubeObject): Readonly<Record<string, unknown>> {
-  const { spec } = desired as Pod
+export function getPodParts(desired: Pod, pod: Pod): Readonly<Record<string, unknown>> {
+  const { spec } = desired
   const parts: Record<string, unknown> = {}
   for (const { name, image, resources } of listContainers(spec)) {
     parts[`image/${name}`] = image
@@ -42,11 +41,11 @@ export function getPodParts(desired: KubeObject, pod: KubeObject): Readonly<Reco
   }
   for (const field of ['activeDeadlineSeconds', 'tolerations', 'schedulingGates', 'resources'] as const)
     if (spec[field] !== undefined) parts[field] = spec[field]
-  const debuggers = (pod as Pod).spec.ephemeralContainers ?? []
+  const debuggers = pod.spec.ephemeralContainers ?? []
   if (debuggers.length > 0) parts['ephemeralContainers'] = debuggers.map(({ name }) => name)
   // Use the tenant's values, so that cordoning or tainting a node does not count as a change to these fields.
   for (const field of ['nodeSelector', 'affinity'] as const)
-    if ((pod as Pod).spec[field] !== undefined) parts[field] = (pod as Pod).spec[field]
+    if (pod.spec[field] !== undefined) parts[field] = pod.spec[field]
   const choice = getNodeConstraints(spec)
   if (choice !== undefined) parts['nodes'] = choice
   // The tenant may remove these items while the pod is gated. A part for each one tells them from those of the host.
@@ -67,8 +66,8 @@ function getNodeConstraints({ nodeSelector, affinity }: PodSpec): unknown {
 /**
  * Whether an unscheduled host pod has outdated node constraints. A pod that has no node yet can be recreated safely.
  */
-export function hasStaleNodeConstraints(desired: PodSpec, host: KubeObject, touched: IsPartChanged): boolean {
-  const { nodeName, schedulingGates = [] } = (host as Pod).spec
+export function hasStaleNodeConstraints(desired: PodSpec, host: Pod, touched: IsPartChanged): boolean {
+  const { nodeName, schedulingGates = [] } = host.spec
   if (nodeName !== undefined || schedulingGates.length > 0 || isLegacyFormat(host)) return false
   return touched('nodes') ?? getNodeConstraints(desired) !== undefined
 }

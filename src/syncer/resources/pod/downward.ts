@@ -1,7 +1,7 @@
 /**
  * Translates the downward API, so that a pod reads its name, labels and annotations as they are in the virtual cluster.
  */
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { StringMap } from '../../../machinery/object.ts'
 import { goQuote } from '../../../machinery/quote.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
@@ -11,12 +11,12 @@ import { translateAnnotationKey, translateLabelKey } from '../../translate/metad
 /**
  * Rewrites field references in a host pod's spec. Returns the annotations that the host pod needs for them to resolve.
  */
-export function translateDownwardApi(pod: KubeObject, spec: PodSpec, view: TenantView): StringMap {
+export function translateDownwardApi(pod: Pod, spec: PodSpec, view: TenantView): StringMap {
   const own: Record<string, string> = {
     'metadata.name': pod.metadata.name!,
     'metadata.namespace': pod.metadata.namespace!,
     'metadata.uid': pod.metadata.uid!,
-    'spec.serviceAccountName': (pod as Pod).spec.serviceAccountName ?? 'default',
+    'spec.serviceAccountName': pod.spec.serviceAccountName ?? 'default',
   }
   const needed: StringMap = {}
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
@@ -51,7 +51,7 @@ export function translateDownwardApi(pod: KubeObject, spec: PodSpec, view: Tenan
 
 const SINGLE_KEY_PATH = /^metadata\.(labels|annotations)\['(.*)'\]$/s
 
-function translateFieldPath(path: string, pod: KubeObject, view: TenantView, needed: StringMap): string {
+function translateFieldPath(path: string, pod: Pod, view: TenantView, needed: StringMap): string {
   const { labels, annotations } = pod.metadata
   if (path === 'metadata.labels' || path === 'metadata.annotations') {
     const key = `${DOMAIN}/all-${path.slice('metadata.'.length)}`

@@ -39,17 +39,18 @@ export function createPodGuard({ isolation, rules, overheads }: PodRules): PodGu
       ...(runtimeClass !== undefined && { runtimeClass }),
       ...(overheads !== undefined && { overheads: Object.fromEntries(offered) }),
     },
-    refusal(pod) {
+    refusal(object) {
+      const pod = object as Pod
       const violations = evaluate(standard, pod)
       // Use the wording of upstream Pod Security admission, which users and tools recognise.
       if (violations.length > 0) {
         const text = violationText(violations)
-        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${getDebugHint(pod as Pod, text, standard.level)}`
+        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${getDebugHint(pod, text, standard.level)}`
       }
       const broken = checkPodSecurity(pod, isolation.podSecurity)
       if (broken !== undefined || wasOnHost(pod)) return broken
       return checkPodHostRules(pod, within) ?? findSelectorConflict(pod, isolation)
     },
-    warning: (pod) => checkCsiDrivers(pod, within),
+    warning: (pod) => checkCsiDrivers(pod as Pod, within),
   }
 }

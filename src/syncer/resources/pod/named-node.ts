@@ -1,8 +1,7 @@
 /** Handles pods that set `spec.nodeName` themselves. */
 import type { Node } from '../../../controllers/objects.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
-import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { getReservedTaints, matches } from '../../policy/host-rules.ts'
 import { isScheduledByTenant } from './binding.ts'
@@ -23,13 +22,13 @@ const OWNERS_KEEPING_FAILED_PODS = new Set(['ReplicaSet', 'ReplicationController
  * @param spec the host pod's spec
  */
 export function canBypassScheduler(
-  { metadata, spec: own }: KubeObject,
+  pod: Pod,
   spec: PodSpec,
   node: Node,
   { isolation, rules }: Pick<TenantView, 'isolation' | 'rules'>,
 ): boolean {
-  if (isolation.podSecurity !== 'privileged' || isScheduledByTenant({ metadata, spec: own })) return false
-  if (metadata.ownerReferences?.some(({ kind }) => OWNERS_KEEPING_FAILED_PODS.has(kind)) === true) return false
+  if (isolation.podSecurity !== 'privileged' || isScheduledByTenant(pod)) return false
+  if (pod.metadata.ownerReferences?.some(({ kind }) => OWNERS_KEEPING_FAILED_PODS.has(kind)) === true) return false
   const claims = (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim !== undefined)
   if (claims || (spec.resourceClaims ?? []).length > 0) return false
   const { nodeSelector = {}, tolerations } = isolation

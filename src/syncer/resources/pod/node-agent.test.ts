@@ -4,6 +4,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { IsolationPolicy } from '../../policy/isolation.ts'
 import { WAIT_CONTAINER_NAME, addWaitContainer, getServiceRoutingLabel } from './node-agent.ts'
 import type { HostRuntimeClass } from '../../types.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 const led: IsolationPolicy = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
 const unled: IsolationPolicy = { podSecurity: 'baseline' }
@@ -29,7 +30,7 @@ function held(
   own: readonly object[] = [{ name: 'first' }],
 ): readonly KubeObject[] {
   const spec = { initContainers: own }
-  addWaitContainer(spec as never, pod(), seenBy(isolation), host)
+  addWaitContainer(spec as never, pod() as Pod, seenBy(isolation), host as Pod)
   return spec.initContainers as readonly KubeObject[]
 }
 
@@ -56,7 +57,7 @@ test('gVisor pods get no node agent init container', () => {
     ['kata', 1],
   ] as const) {
     const spec: { runtimeClassName: string; initContainers?: readonly object[] } = { runtimeClassName }
-    addWaitContainer(spec as never, pod(), seenBy(led))
+    addWaitContainer(spec as never, pod() as Pod, seenBy(led))
     assert.equal(spec.initContainers?.length ?? 0, count, runtimeClassName)
   }
 })
@@ -64,7 +65,7 @@ test('gVisor pods get no node agent init container', () => {
 test('the node agent init container preserves the QoS class', () => {
   const resources = (qosClass: string): unknown => {
     const spec: { initContainers?: { resources?: { requests: object; limits: object } }[] } = {}
-    addWaitContainer(spec as never, pod(qosClass), seenBy(led))
+    addWaitContainer(spec as never, pod(qosClass) as Pod, seenBy(led))
     return spec.initContainers![0]!.resources
   }
   assert.equal(resources('BestEffort'), undefined)
@@ -84,7 +85,7 @@ test('the routing label is set while the node agent routes, and unlabelled objec
 test('the init container names a user id only if it would otherwise inherit root from the pod', () => {
   const userOf = (securityContext?: object) => {
     const spec: KubeObject['spec'] = { securityContext }
-    addWaitContainer(spec as never, pod(), seenBy(led))
+    addWaitContainer(spec as never, pod() as Pod, seenBy(led))
     return spec.initContainers[0].securityContext.runAsUser
   }
   assert.deepEqual([userOf(), userOf({ runAsUser: 1000 }), userOf({ runAsUser: 0 })], [undefined, undefined, 65_532])

@@ -2,8 +2,8 @@
  * Support for the node agent, which routes Service traffic (dataplane/contract.ts): the label by which it finds pods
  * and Services, and the init container that delays a pod until its routes exist.
  */
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
-import type { Container, Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { StringMap } from '../../../machinery/object.ts'
+import type { Container, Pod, PodSpec, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import { DOMAIN } from '../../identity.ts'
 import type { TenantView } from '../../types.ts'
 import type { IsolationPolicy } from '../../policy/isolation.ts'
@@ -19,7 +19,7 @@ export const ROUTED_BY_NODE_AGENT = 'node'
 export const WAIT_CONTAINER_NAME = 'tenantry-services'
 
 /** @param host the existing host object, whose label may need to be reset */
-export function getServiceRoutingLabel({ services }: IsolationPolicy, host?: KubeObject): StringMap {
+export function getServiceRoutingLabel({ services }: IsolationPolicy, host?: Pick<Pod, 'metadata'>): StringMap {
   if (services === ROUTED_BY_NODE_AGENT) return { [SERVICE_ROUTING_LABEL]: ROUTED_BY_NODE_AGENT }
   return host?.metadata.labels?.[SERVICE_ROUTING_LABEL] === undefined ? {} : { [SERVICE_ROUTING_LABEL]: 'host' }
 }
@@ -37,22 +37,21 @@ const GVISOR_PATTERN = /runsc|gvisor/i
  */
 export function addWaitContainer(
   spec: PodSpec,
-  pod: KubeObject,
+  pod: Pod,
   view: Pick<TenantView, 'isolation' | 'runtimes'>,
-  host?: KubeObject,
+  host?: Pod,
 ): void {
   const own = spec.initContainers ?? []
   const isGate = (container: Container): boolean => container.name === WAIT_CONTAINER_NAME
   if (own.some(isGate)) return
-  const container =
-    host === undefined ? chooseWaitContainer(spec, pod, view) : (host as Pod).spec.initContainers?.find(isGate)
+  const container = host === undefined ? chooseWaitContainer(spec, pod, view) : host.spec.initContainers?.find(isGate)
   // It runs first, because other init containers may need Services.
   if (container !== undefined) spec.initContainers = [container, ...own]
 }
 
 function chooseWaitContainer(
   { runtimeClassName = '', securityContext }: PodSpec,
-  pod: KubeObject,
+  pod: Pod,
   view: Pick<TenantView, 'isolation' | 'runtimes'>,
 ): Container | undefined {
   const { services, gate } = view.isolation
@@ -60,13 +59,13 @@ function chooseWaitContainer(
   const handler = view.runtimes().find(({ name }) => name === runtimeClassName)?.handler
   return GVISOR_PATTERN.test(`${runtimeClassName} ${handler}`)
     ? undefined
-    : buildWaitContainer(gate, (pod as Partial<Pod>).status?.qosClass, securityContext?.runAsUser === 0)
+    : buildWaitContainer(gate, pod.status?.qosClass, securityContext?.runAsUser === 0)
 }
 
 /** Equal requests and limits keep a pod in the Guaranteed QoS class. */
 const GUARANTEED_RESOURCES = { cpu: '250m', memory: '128Mi' }
 
-function buildWaitContainer(image: string, qosClass: unknown, podRunsAsRoot: boolean): Container {
+function buildWaitContainer(image: string, qosClass: PodStatus['qosClass'], podRunsAsRoot: boolean): Container {
   return {
     name: WAIT_CONTAINER_NAME,
     image,

@@ -3,11 +3,13 @@ import { test } from 'node:test'
 import { checkClaimLimits, OutdatedPods } from './outdated.ts'
 import { defaultRules } from '../../policy/host-rules.ts'
 import type { IsolationPolicy } from '../../policy/isolation.ts'
+import type { PersistentVolumeClaim, Pod } from '../../../machinery/types/generated/kinds.ts'
 
-const pod = (spec: object) => ({
-  metadata: { namespace: 'default', name: 'p' },
-  spec: { containers: [{ name: 'c' }], ...spec },
-})
+const pod = (spec: object) =>
+  ({
+    metadata: { namespace: 'default', name: 'p' },
+    spec: { containers: [{ name: 'c' }], ...spec },
+  }) as Pod
 
 test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const pods = new OutdatedPods()
@@ -43,7 +45,10 @@ test('OutdatedPods warns once per pod and counts it while it runs', () => {
 test('checkClaimLimits warns about a claim above a new maximum', () => {
   const claim = { metadata: { name: 'data' }, spec: { resources: { requests: { storage: '10Gi' } } } }
   const check = (storage: string) =>
-    checkClaimLimits(claim, { podSecurity: 'baseline', limits: [{ type: 'PersistentVolumeClaim', max: { storage } }] })
+    checkClaimLimits(claim as unknown as PersistentVolumeClaim, {
+      podSecurity: 'baseline',
+      limits: [{ type: 'PersistentVolumeClaim', max: { storage } }],
+    })
   assert.equal(check('10Gi'), undefined)
   assert.match(check('1Gi')!, /maximum storage usage per PersistentVolumeClaim is 1Gi/)
 })

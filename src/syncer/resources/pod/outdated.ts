@@ -1,7 +1,6 @@
 /** Tracks running pods that the current rules would reject. Tightening the rules never stops a pod. */
 import { claimProblems, podProblems } from '../../../apiserver/admission/limit-ranger.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
-import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import type { PersistentVolumeClaim, Pod } from '../../../machinery/types/generated/kinds.ts'
 import { checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
 import type { IsolationPolicy } from '../../policy/isolation.ts'
@@ -14,28 +13,28 @@ export class OutdatedPods {
   }
 
   /** Checks a pod and its host pod. Returns a warning only when the pod newly becomes outdated. */
-  check(pod: KubeObject, host: KubeObject, isolation: IsolationPolicy, rules: HostRules): string | undefined {
+  check(pod: Pod, host: Pod, isolation: IsolationPolicy, rules: HostRules): string | undefined {
     const key = getPodKey(pod)
-    const why = findOutdatedReason(pod as Pod, host as Pod, isolation, rules)
+    const why = findOutdatedReason(pod, host, isolation, rules)
     if (why === undefined) this.#keys.delete(key)
     if (why === undefined || this.#keys.has(key)) return undefined
     this.#keys.add(key)
     return `the pod keeps running, but would be rejected today: ${why}`
   }
 
-  forget(pod: KubeObject): void {
+  forget(pod: Pod): void {
     this.#keys.delete(getPodKey(pod))
   }
 }
 
 /** Returns a warning about an existing claim that the limits would reject today. */
-export function checkClaimLimits(claim: KubeObject, { limits }: IsolationPolicy): string | undefined {
+export function checkClaimLimits(claim: PersistentVolumeClaim, { limits }: IsolationPolicy): string | undefined {
   const exceeded = limits === undefined ? [] : claimProblems(claim, limits)
   if (exceeded.length === 0) return undefined
   return `the claim stays, but would be rejected today: spec.isolation.limits: ${exceeded.join('; ')}`
 }
 
-const getPodKey = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
+const getPodKey = ({ metadata }: Pod): string => `${metadata.namespace!}/${metadata.name!}`
 
 function findOutdatedReason(pod: Pod, host: Pod, isolation: IsolationPolicy, rules: HostRules): string | undefined {
   if (host.status?.phase === 'Succeeded' || host.status?.phase === 'Failed') return undefined

@@ -4,7 +4,6 @@
  */
 import { ownResourcesOf } from '../../../controllers/scheduler/tenant-resources.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { isBoundByTenant } from './binding.ts'
@@ -13,12 +12,7 @@ import { isBoundByTenant } from './binding.ts'
  * Removes tenant-declared resources from a host pod's spec. An existing host pod keeps its set of resources, which is
  * immutable.
  */
-export function dropOwnResources(
-  spec: PodSpec,
-  pod: KubeObject,
-  { ownResources }: TenantView,
-  host?: KubeObject,
-): void {
+export function dropOwnResources(spec: PodSpec, pod: Pod, { ownResources }: TenantView, host?: Pod): void {
   // Includes resources whose declaration was removed after the pod was placed.
   const own = new Set([...ownResourcesOf(pod), ...(isBoundByTenant(pod) ? ownResources : [])])
   for (const list of ['containers', 'initContainers'] as const)
@@ -27,7 +21,7 @@ export function dropOwnResources(
         const amounts = resources?.[field]
         const extended = Object.keys(amounts ?? {}).filter((name) => isExtended(name))
         if (extended.length === 0) continue
-        const there = ((host as Pod | undefined)?.spec[list] ?? []).find((one) => one.name === container)
+        const there = (host?.spec[list] ?? []).find((one) => one.name === container)
         for (const name of extended)
           if (there === undefined ? own.has(name) : there.resources?.[field]?.[name] === undefined)
             delete amounts![name]

@@ -2,7 +2,6 @@
  * Checks a tenant's pod against its Pod Security Standard, and for references to the host's own objects. The syncer
  * always enforces this, because tenants do not trust each other and the host's admission may be disabled.
  */
-import type { KubeObject } from '../../../machinery/object.ts'
 import { evaluate } from '../../../machinery/podsecurity/evaluate.ts'
 import type { Level } from '../../../machinery/podsecurity/policy.ts'
 import type { Container, Pod, PodSecurityContext, SecurityContext } from '../../../machinery/types/generated/kinds.ts'
@@ -33,8 +32,8 @@ const findRejectedPrivilegedFields = compileFieldCheck(allowFields(POD_FIELDS, N
  *
  * @param level the Pod Security Standard that the pod must meet
  */
-export function findViolations(pod: KubeObject, level: Level = 'baseline'): string[] {
-  const { spec } = pod as Pod
+export function findViolations(pod: Pick<Pod, 'metadata' | 'spec'>, level: Level = 'baseline'): string[] {
+  const { spec } = pod
   if (level === 'privileged') return findRejectedPrivilegedFields(spec, 'spec')
   const out = findRejectedFields(spec, 'spec')
   if (spec.securityContext !== undefined) checkPodContext(spec.securityContext, out)

@@ -3,13 +3,14 @@ import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantPod, tenantView } from '../../fixture.ts'
 import { pods } from './pod.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 const view = tenantView()
 const condition = (type: string, status: string, more: object = {}) => ({ type, status, ...more })
 
 /** Builds a host pod with this spec and status. */
-function hostPod(spec: object = {}, status: object = {}, metadata: object = {}): KubeObject {
-  const made = pods.toHost(tenantPod(), view) as { object: KubeObject }
+function hostPod(spec: object = {}, status: object = {}, metadata: object = {}): Pod {
+  const made = pods.toHost(tenantPod(), view) as { object: Pod }
   return {
     ...made.object,
     metadata: { ...made.object.metadata, ...metadata },
@@ -19,7 +20,7 @@ function hostPod(spec: object = {}, status: object = {}, metadata: object = {}):
 }
 
 function change(tenantSpec: Record<string, unknown>, hostSpec: object) {
-  const desired = pods.toHost(tenantPod(tenantSpec), view) as { object: KubeObject }
+  const desired = pods.toHost(tenantPod(tenantSpec), view) as { object: Pod }
   return pods.buildPatch(desired.object, hostPod(hostSpec))
 }
 
@@ -132,11 +133,10 @@ test('toTenant omits containers that the host injected', () => {
   )
   assert.deepEqual(pods.toTenant!(tenantPod(), host, view).status, {
     containerStatuses: [state('c')],
-    qosClass: undefined,
   })
 })
 
-test('statusChange syncs readiness gate conditions but no kubelet conditions', () => {
+test('buildStatusPatch syncs readiness gate conditions but no kubelet conditions', () => {
   const pod = tenantPod(gated, {
     status: { conditions: [condition('example.com/a', 'True', { observedGeneration: 4 }), condition('Ready', 'True')] },
   })

@@ -43,15 +43,16 @@ import { translatePodAnnotations } from '../publishing/pod-annotations.ts'
 import { inlineTenantVolumes } from '../storage/tenant-volumes.ts'
 import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
 
-export const pods: Descriptor = {
+export const pods: Descriptor<Pod> = {
   kind: 'Pod',
   resource: resources.pods,
   paired: true,
+  hostLabels: 'original',
 
   toHost(pod, view, host): Translation {
     const { placement } = view.tenant
-    const tenantSpec = (pod as Pod).spec
-    const hostSpec = (host as Pod | undefined)?.spec
+    const tenantSpec = pod.spec
+    const hostSpec = host?.spec
     const refused = host === undefined ? validateNewPod(pod, view) : undefined
     if (refused !== undefined) return { refused }
     // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
@@ -153,19 +154,19 @@ export const pods: Descriptor = {
   parts: getPodParts,
 
   buildPatch(desired, host, touched = () => undefined) {
-    const spec = diffPodSpec(desired['spec'], host['spec'], touched)
+    const spec = diffPodSpec(desired.spec, host.spec, touched)
     return Object.keys(spec).length === 0 ? undefined : { type: 'strategic', body: { spec } }
   },
 
-  needsRecreate: (desired, host, touched) => hasStaleNodeConstraints(desired['spec'], host, touched),
+  needsRecreate: (desired, host, touched) => hasStaleNodeConstraints(desired.spec, host, touched),
 
-  subresources: (desired, host, touched) => diffPodSubresources(desired['spec'], host['spec'], touched),
+  subresources: (desired, host, touched) => diffPodSubresources(desired.spec, host.spec, touched),
 
   buildStatusPatch(pod, host) {
     const gates = getReadinessGates(pod)
     if (gates.size === 0) return undefined
-    const there = (host as Partial<Pod>).status?.conditions ?? []
-    const conditions = ((pod as Partial<Pod>).status?.conditions ?? [])
+    const there = host.status?.conditions ?? []
+    const conditions = (pod.status?.conditions ?? [])
       .filter((c) => gates.has(c.type))
       .filter((c) => {
         const now = there.find((h) => h.type === c.type)
@@ -178,16 +179,16 @@ export const pods: Descriptor = {
 
   toTenant(pod, host, view): TenantUpdate {
     const out: { bind?: string; status?: object; statusPatch?: object } = {}
-    const { nodeName } = (host as Pod).spec
-    if (nodeName !== undefined && (pod as Pod).spec.nodeName === undefined) out.bind = nodeName
+    const { nodeName } = host.spec
+    if (nodeName !== undefined && pod.spec.nodeName === undefined) out.bind = nodeName
     // The binding already sets PodScheduled. The kubelet's first status follows soon and is synced immediately.
     if (out.bind !== undefined && isOnlyScheduled(host)) return out
     const status = toTenantPodStatus(pod, host)
     translateClaimStatuses(status, pod, view.tenant.placement)
     translateConfigErrors(status, host, pod, view.tenant)
-    if (!equalJson(status, pod['status'])) {
+    if (!equalJson(status, pod.status)) {
       if (canReplaceStatus(pod, host)) out.status = status
-      else out.statusPatch = buildPodStatusPatch(pod['status'], status)
+      else out.statusPatch = buildPodStatusPatch(pod.status, status)
     }
     return out
   },

@@ -1,18 +1,24 @@
 /** A pod informer for a virtual cluster with private nodes. It hides the pods that run on those nodes from the syncer. */
 import { isBoundToOwnNodes } from '../../../apiserver/mixed-nodes.ts'
 import type { Informer, InformerEvent } from '../../../client/contract.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import { resources } from '../../../client/resources.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import type { Tenant } from '../../types.ts'
 
-export class PodsOnHost implements Informer {
-  readonly #pods: Informer
+export function hidePodsOnPrivateNodes(pods: Informer<Pod>, { client, mixed }: Tenant): Informer<Pod> {
+  return mixed === true ? new PodsOnHost(pods, client.informer(resources.nodes)) : pods
+}
+
+class PodsOnHost implements Informer<Pod> {
+  readonly #pods: Informer<Pod>
   readonly #nodes: Informer
 
-  constructor(pods: Informer, nodes: Informer) {
+  constructor(pods: Informer<Pod>, nodes: Informer) {
     this.#pods = pods
     this.#nodes = nodes
   }
 
-  readonly #has = (pod: KubeObject): boolean => !isBoundToOwnNodes(pod, (name) => this.#nodes.get('', name))
+  readonly #has = (pod: Pod): boolean => !isBoundToOwnNodes(pod, (name) => this.#nodes.get('', name))
 
   /** The filter needs the node cache too. */
   async ready(): Promise<void> {
@@ -23,25 +29,25 @@ export class PodsOnHost implements Informer {
     return this.#pods.synced && this.#nodes.synced
   }
 
-  get(namespace: string, name: string): KubeObject | undefined {
+  get(namespace: string, name: string): Pod | undefined {
     const pod = this.#pods.get(namespace, name)
     return pod !== undefined && this.#has(pod) ? pod : undefined
   }
 
-  list(namespace?: string): KubeObject[] {
+  list(namespace?: string): Pod[] {
     return this.#pods.list(namespace).filter(this.#has)
   }
 
-  byIndex(index: string, value: string): KubeObject[] {
+  byIndex(index: string, value: string): Pod[] {
     return this.#pods.byIndex(index, value).filter(this.#has)
   }
 
-  addIndex(index: string, of: (object: KubeObject) => readonly string[]): void {
+  addIndex(index: string, of: (object: Pod) => readonly string[]): void {
     this.#pods.addIndex(index, of)
   }
 
   /** A pod that is bound to a private node is reported as deleted, which removes it from the host. */
-  onEvent(handler: (event: InformerEvent) => void): () => void {
+  onEvent(handler: (event: InformerEvent<Pod>) => void): () => void {
     return this.#pods.onEvent((event) => {
       const is = this.#has(event.object)
       if (event.type !== 'update') {

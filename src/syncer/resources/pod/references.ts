@@ -1,8 +1,7 @@
 /**
  * Finds the objects that a pod refers to by name. Only ConfigMaps and Secrets that a pod needs are synced to the host.
  */
-import type { KubeObject } from '../../../machinery/object.ts'
-import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
 export interface References {
   readonly configMaps: ReadonlySet<string>
@@ -55,10 +54,10 @@ function rename<Holder extends object>(
 }
 
 /** Returns the ConfigMaps and Secrets that a pod refers to, without modifying the pod. */
-export function getReferences(pod: KubeObject): References {
+export function getReferences(pod: Pod): References {
   const configMaps = new Set<string>()
   const secrets = new Set<string>()
-  renameReferences(pod['spec'], (kind, name) => {
+  renameReferences(pod.spec, (kind, name) => {
     if (kind === 'ConfigMap') configMaps.add(name)
     else if (kind === 'Secret') secrets.add(name)
     return name

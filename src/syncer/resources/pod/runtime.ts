@@ -1,5 +1,4 @@
 /** Maps a pod's `runtimeClassName` to one of the host's runtime classes. */
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView, HostRuntimeClass } from '../../types.ts'
 
@@ -9,8 +8,8 @@ type RuntimeClassLookup = Pick<TenantView, 'runtimes' | 'class'>
  * Returns the allowed class with the pod's class name. A class that the tenant created maps to the allowed class with
  * the same handler; its other fields never reach the host.
  */
-export function resolveRuntimeClass(pod: KubeObject, view: RuntimeClassLookup): HostRuntimeClass | undefined {
-  const name = (pod as Pod).spec.runtimeClassName
+export function resolveRuntimeClass(pod: Pod, view: RuntimeClassLookup): HostRuntimeClass | undefined {
+  const name = pod.spec.runtimeClassName
   if (name === undefined) return undefined
   const offered = view.runtimes()
   const named = offered.find((one) => one.name === name)
@@ -20,8 +19,8 @@ export function resolveRuntimeClass(pod: KubeObject, view: RuntimeClassLookup): 
 }
 
 /** Returns an error message if the pod's runtime class maps to no allowed class. */
-export function checkRuntimeClass(pod: KubeObject, view: RuntimeClassLookup): string | undefined {
-  const name = (pod as Pod).spec.runtimeClassName
+export function checkRuntimeClass(pod: Pod, view: RuntimeClassLookup): string | undefined {
+  const name = pod.spec.runtimeClassName
   if (name === undefined || resolveRuntimeClass(pod, view) !== undefined) return undefined
   const handler = view.class('RuntimeClass', name)?.['handler'] as string | undefined
   const asked = handler === undefined ? '' : ` with the handler ${handler}`

@@ -1,11 +1,10 @@
 /** Translates the `serviceAccountToken` sources of projected volumes. */
-import type { KubeObject } from '../../../machinery/object.ts'
-import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { locateToken, tokenSecretName } from '../projected/token-use.ts'
 
 /** Replaces each source with a Secret that the syncer fills with tokens from the tenant's API server. */
-export function projectTokens(pod: KubeObject, spec: PodSpec, view: TenantView): void {
+export function projectTokens(pod: Pod, spec: PodSpec, view: TenantView): void {
   for (const volume of spec.volumes ?? []) {
     for (const source of volume.projected?.sources ?? []) {
       if (source.serviceAccountToken === undefined) continue

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
-import { tenantView } from '../../fixture.ts'
+import { tenantPod, tenantView } from '../../fixture.ts'
 import { projectTrust } from './trust.ts'
 
 test('projectTrust keeps the path and the owner of the projected file', () => {
@@ -10,7 +10,7 @@ test('projectTrust keeps the path and the owner of the projected file', () => {
     { clusterTrustBundle: { name: 'a', path: 'plain.pem' } },
   ]
   const spec: PodSpec = { containers: [], volumes: [{ name: 'trust', projected: { sources } }] }
-  projectTrust({ metadata: { name: 'web', namespace: 'shop' } }, spec, tenantView())
+  projectTrust(tenantPod(), spec, tenantView())
   assert.deepEqual(
     spec.volumes?.[0]?.projected?.sources?.map((source) => source.configMap?.items),
     [[{ key: 'ca.crt', path: 'owned.pem', user: 1000 }], [{ key: 'ca.crt', path: 'plain.pem' }]],

@@ -1,11 +1,10 @@
 /** Translates the `clusterTrustBundle` sources of projected volumes. */
-import type { KubeObject } from '../../../machinery/object.ts'
-import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { TRUST_KEY, trustMapName, trustUse } from '../projected/trust-use.ts'
 
 /** Replaces each source with a ConfigMap that the syncer fills, because the host has different ClusterTrustBundles. */
-export function projectTrust(pod: KubeObject, spec: PodSpec, view: TenantView): void {
+export function projectTrust(pod: Pod, spec: PodSpec, view: TenantView): void {
   for (const volume of spec.volumes ?? []) {
     for (const source of volume.projected?.sources ?? []) {
       const bundle = source.clusterTrustBundle

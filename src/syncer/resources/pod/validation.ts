@@ -1,5 +1,4 @@
 /** Checks whether a pod may be created on the host. */
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { Level } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec, Volume } from '../../../machinery/types/generated/kinds.ts'
 import { findViolations } from './pod-security.ts'
@@ -13,7 +12,7 @@ import { checkRuntimeClass } from './runtime.ts'
  * Returns an error message if the pod violates the isolation rules. Objects that only such a pod refers to are not
  * synced either.
  */
-export function checkPodSecurity(pod: KubeObject, level?: Level): string | undefined {
+export function checkPodSecurity(pod: Pod, level?: Level): string | undefined {
   const problems = findViolations(pod, level)
   if (problems.length > 0) return `the pod breaks the host's isolation rules: ${problems.join('; ')}`
   return undefined
@@ -23,13 +22,13 @@ interface CachedResult {
   readonly level: Level | undefined
   readonly why: string | undefined
 }
-const resultCache = new WeakMap<KubeObject, CachedResult>()
+const resultCache = new WeakMap<Pod, CachedResult>()
 
 /**
  * Caches `checkPodSecurity` for a stored pod, which is immutable. Each pod is checked on arrival and again when it is
  * synced.
  */
-export function checkStoredPodSecurity(pod: KubeObject, level?: Level): string | undefined {
+export function checkStoredPodSecurity(pod: Pod, level?: Level): string | undefined {
   let found = resultCache.get(pod)
   if (found === undefined || found.level !== level)
     resultCache.set(pod, (found = { level, why: checkPodSecurity(pod, level) }))
@@ -38,7 +37,7 @@ export function checkStoredPodSecurity(pod: KubeObject, level?: Level): string |
 
 /** Returns why a new pod, and the objects that it refers to, cannot be synced to the host. */
 export function validateNewPod(
-  pod: KubeObject,
+  pod: Pod,
   view: Pick<TenantView, 'isolation' | 'rules' | 'runtimes' | 'class'>,
 ): string | undefined {
   const { isolation, rules } = view
@@ -58,8 +57,8 @@ const EXTERNAL_VOLUME_TYPES = POD_FIELDS['Volume']!.offered!.split(' ').filter(
 /**
  * Returns an error message if the pod needs devices, external storage or a DaemonSet that the host rules do not allow.
  */
-export function checkPodHostRules(pod: KubeObject, rules: HostRules): string | undefined {
-  const { resourceClaims = [], volumes = [] } = (pod as Pod).spec
+export function checkPodHostRules(pod: Pod, rules: HostRules): string | undefined {
+  const { resourceClaims = [], volumes = [] } = pod.spec
   if (resourceClaims.length > 0 && rules.deviceClasses.length === 0)
     return 'spec.resourceClaims requests devices, but the host administrator allows no device class (rule deviceClasses): request extended resources instead'
   for (const [i, volume] of volumes.entries()) {
@@ -74,8 +73,8 @@ export function checkPodHostRules(pod: KubeObject, rules: HostRules): string | u
  * Returns a message if an inline CSI volume's driver is not allowed. The pod waits, as it would on a node without that
  * driver.
  */
-export function checkCsiDrivers(pod: KubeObject, { csiDrivers }: HostRules): string | undefined {
-  const volumes = (pod as Pod).spec.volumes ?? []
+export function checkCsiDrivers(pod: Pod, { csiDrivers }: HostRules): string | undefined {
+  const volumes = pod.spec.volumes ?? []
   const at = volumes.findIndex(({ csi }) => csi !== undefined && !csiDrivers.includes(csi.driver))
   if (at < 0) return undefined
   return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!.csi!.driver}, which the host administrator does not allow (rule csiDrivers); ${formatAllowed(csiDrivers)}`

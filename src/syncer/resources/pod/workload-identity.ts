@@ -4,7 +4,6 @@
  */
 import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { Tenant } from '../../types.ts'
 
@@ -30,8 +29,8 @@ const lastLookup = new WeakMap<Tenant, Lookup>()
  *
  * @param now steady milliseconds
  */
-export function checkWorkloadIdentity(tenant: Tenant, pod: KubeObject, now: number): Promise<string | undefined> {
-  const [namespace, name] = [pod.metadata.namespace!, (pod as Pod).spec.serviceAccountName ?? 'default']
+export function checkWorkloadIdentity(tenant: Tenant, pod: Pod, now: number): Promise<string | undefined> {
+  const [namespace, name] = [pod.metadata.namespace!, pod.spec.serviceAccountName ?? 'default']
   const key = `${namespace}/${name}`
   let lookup = lastLookup.get(tenant)
   if (lookup?.key !== key || now - lookup.at > REUSE_MS)

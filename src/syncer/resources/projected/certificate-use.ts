@@ -2,7 +2,6 @@
  * Identifies the certificates that a tenant's pods use. Each `podCertificate` volume source has its own host Secret.
  */
 import { hash } from 'node:crypto'
-import type { KubeObject } from '../../../machinery/object.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
@@ -38,19 +37,19 @@ export function certificateSecretName(cluster: string, { pod, volume, source }: 
   return `tenantry-certificate-${hash('sha256', JSON.stringify([cluster, pod.uid, volume, source])).slice(0, 24)}`
 }
 
-export function certificateUses(pod: KubeObject): CertificateUse[] {
+export function certificateUses(pod: Pod): CertificateUse[] {
   const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
   const out: CertificateUse[] = []
-  for (const volume of (pod as Pod).spec.volumes ?? [])
+  for (const volume of pod.spec.volumes ?? [])
     for (const [source, { podCertificate }] of (volume.projected?.sources ?? []).entries())
       if (podCertificate !== undefined) out.push({ namespace, pod: { name, uid }, volume: volume.name, source })
   return out
 }
 
 /** Returns the volume source for a use, or undefined if this pod does not have it. */
-export function findCertificateSource(pod: KubeObject, { pod: { uid }, volume, source }: CertificateUse) {
+export function findCertificateSource(pod: Pod, { pod: { uid }, volume, source }: CertificateUse) {
   if (pod.metadata.uid !== uid) return undefined
-  const found = ((pod as Pod).spec.volumes ?? []).find(({ name }) => name === volume)
+  const found = (pod.spec.volumes ?? []).find(({ name }) => name === volume)
   return found?.projected?.sources?.[source]?.podCertificate as PodCertificate | undefined
 }
 

@@ -4,11 +4,12 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantPod, tenantView } from '../../fixture.ts'
 import { pods } from '../pod/pod.ts'
 import { parseTokenKey, tokenKey, listPodTokens, tokenUses } from './token-use.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 const view = tenantView()
 const usual = { path: 'token', expirationSeconds: 3607 }
 
-function podWith(account: string | undefined, ...tokens: object[]): KubeObject {
+function podWith(account: string | undefined, ...tokens: object[]): Pod {
   const sources = tokens.map((serviceAccountToken) => ({ serviceAccountToken }))
   return tenantPod({
     ...(account && { serviceAccountName: account }),
@@ -16,7 +17,7 @@ function podWith(account: string | undefined, ...tokens: object[]): KubeObject {
   })
 }
 
-function projected(pod: KubeObject): { name: string; items: { key: string; path: string }[] }[] {
+function projected(pod: Pod): { name: string; items: { key: string; path: string }[] }[] {
   const made = pods.toHost(pod, view) as { object: KubeObject }
   return made.object['spec'].volumes[0].projected.sources.map((source: KubeObject) => source['secret'])
 }

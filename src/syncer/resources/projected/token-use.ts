@@ -6,7 +6,6 @@
  * permissions by default, and most pods never use its token.
  */
 import { hash } from 'node:crypto'
-import type { KubeObject } from '../../../machinery/object.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
@@ -46,15 +45,15 @@ export function tokenSecretName(cluster: string, { namespace, account, audience,
 }
 
 /** Returns the Secret and the key that hold the token for a volume source. */
-export function locateToken(pod: KubeObject, source: Source): { readonly use: TokenUse; readonly key: string } {
+export function locateToken(pod: Pod, source: Source): { readonly use: TokenUse; readonly key: string } {
   const use = getTokenUse(pod, source)
   const { audience, seconds } = getTokenRequest(source)
   const own = use.pod && listPodTokens(pod).find((token) => token.audience === audience && token.seconds === seconds)
   return { use, key: own?.key ?? FIRST_TOKEN_KEY }
 }
 
-function getTokenUse(pod: KubeObject, source: Source): TokenUse {
-  const account = (pod as Pod).spec.serviceAccountName ?? DEFAULT_ACCOUNT
+function getTokenUse(pod: Pod, source: Source): TokenUse {
+  const account = pod.spec.serviceAccountName ?? DEFAULT_ACCOUNT
   const { audience, seconds } = getTokenRequest(source)
   const { name, namespace, uid } = pod.metadata as { name: string; namespace: string; uid: string }
   if (account === DEFAULT_ACCOUNT && seconds === DEFAULT_TOKEN_SECONDS) return { namespace, account, audience }
@@ -66,12 +65,12 @@ function getTokenRequest({ audience, expirationSeconds = DEFAULT_TOKEN_SECONDS }
 }
 
 /** Returns the use for each token source in a tenant pod's volumes. */
-export function tokenUses(pod: KubeObject): TokenUse[] {
+export function tokenUses(pod: Pod): TokenUse[] {
   return listTokenSources(pod).map((source) => getTokenUse(pod, source))
 }
 
 /** Returns the distinct tokens that are stored in the pod's own Secret. */
-export function listPodTokens(pod: KubeObject): PodToken[] {
+export function listPodTokens(pod: Pod): PodToken[] {
   const out: PodToken[] = []
   for (const source of listTokenSources(pod)) {
     const asked = getTokenRequest(source)
@@ -82,9 +81,9 @@ export function listPodTokens(pod: KubeObject): PodToken[] {
   return out
 }
 
-function listTokenSources(pod: KubeObject): Source[] {
+function listTokenSources(pod: Pod): Source[] {
   const out: Source[] = []
-  for (const volume of (pod as Pod).spec.volumes ?? [])
+  for (const volume of pod.spec.volumes ?? [])
     for (const { serviceAccountToken } of volume.projected?.sources ?? [])
       if (serviceAccountToken !== undefined) out.push(serviceAccountToken)
   return out

@@ -1,6 +1,5 @@
 /** Identifies the trust bundles that a tenant's pods use, and the host ConfigMaps that hold them. */
 import { createHash } from 'node:crypto'
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import type { ClusterTrustBundleProjection, Pod } from '../../../machinery/types/generated/kinds.ts'
@@ -62,9 +61,9 @@ export function trustUse(namespace: string, projection: ClusterTrustBundleProjec
   }
 }
 
-export function trustUses(pod: KubeObject): TrustUse[] {
+export function trustUses(pod: Pod): TrustUse[] {
   const out: TrustUse[] = []
-  for (const volume of (pod as Pod).spec.volumes ?? [])
+  for (const volume of pod.spec.volumes ?? [])
     for (const source of volume.projected?.sources ?? [])
       if (source.clusterTrustBundle !== undefined)
         out.push(trustUse(pod.metadata.namespace!, source.clusterTrustBundle))

@@ -1,0 +1,257 @@
+/** Wires the syncer's caches, fair queues, reconcilers and workers together. */
+import type { Clock } from '../../client/clock.ts'
+import type { Client } from '../../client/contract.ts'
+import type { FairQueue } from '../../client/queue.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { syncServiceCidrs } from '../from-host/service-cidrs.ts'
+import { ServiceRanges } from '../from-host/service-ranges.ts'
+import { Host } from '../host/host.ts'
+import { HostNamespaces } from '../host/namespaces.ts'
+import type { HookContext } from '../lifecycle/hooks.ts'
+import { HostContext } from '../lifecycle/host-context.ts'
+import { Lifecycle } from '../lifecycle/registry.ts'
+import { notifyAddressesChange } from '../lifecycle/tenant-hooks.ts'
+import type { HostRules } from '../policy/host-rules.ts'
+import type { Session, SessionEvents } from '../tenant/session.ts'
+import { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
+import type { Tenant } from '../types.ts'
+import type { Blocker } from '../work/blocker.ts'
+import { Queues, type Direction, type Work } from '../work/queues.ts'
+import { PendingTracker, type Outcome } from '../work/tracker.ts'
+import type { RecordWarning } from '../work/warning-events.ts'
+import { HostWatch } from './host-watch.ts'
+import { EventRecorder } from './pending/recorder.ts'
+import { describeFailure, findSubjects, isTracked, type TrackedWork } from './pending/subjects.ts'
+import { Purger } from './purge.ts'
+import { PeriodicResync } from './resync.ts'
+import { watchTenant } from './tenant-watch.ts'
+import { ToHostReconciler } from './to-host.ts'
+import { ToTenantReconciler } from './to-tenant.ts'
+import { Workers, type WorkerOptions } from './workers.ts'
+
+export interface EngineOptions extends WorkerOptions {
+  readonly host: Client
+  newQueue(): FairQueue<Work>
+  /** Called when the pod overheads of the host's RuntimeClasses may have changed. */
+  onOverheads?(): void
+  /** Called when a virtual cluster is no longer synced. */
+  onRemove?(tenant: Tenant): void
+}
+
+export class Engine {
+  /** By tenant uid. */
+  readonly sessions = new Map<string, Session>()
+  readonly host: Host
+  readonly hostContext: HostContext
+  readonly queues: Queues
+  readonly ranges: ServiceRanges
+  readonly lifecycle: Lifecycle
+  readonly purger: Purger
+  readonly resync: PeriodicResync
+  readonly #options: EngineOptions
+  readonly #clock: Clock
+  readonly #limiter: ConcurrencyLimiter
+  readonly #namespaces: HostNamespaces
+  readonly #pending: PendingTracker<TrackedWork>
+  readonly #recorder: EventRecorder
+  readonly #toHost: ToHostReconciler
+  readonly #toTenant: ToTenantReconciler
+  readonly #watch: HostWatch
+  readonly #workers: Workers
+
+  constructor(options: EngineOptions, rules: HostRules, clock: Clock) {
+    const { host: client } = options
+    const { sessions } = this
+    const steady = (): number => clock.steady()
+    const logError = (message: string) => (error: unknown) => options.onError?.(message, { error: String(error) })
+    this.#options = options
+    this.#clock = clock
+    const limiter = (this.#limiter = new ConcurrencyLimiter({ steady }))
+    const host = (this.host = new Host({ client, limiter, clock, rules }))
+    const namespaces = (this.#namespaces = new HostNamespaces(host, steady))
+    const pending = (this.#pending = new PendingTracker({ clock, report: (...blocked) => this.#report(...blocked) }))
+    const queues = (this.queues = new Queues(
+      () => options.newQueue(),
+      (key, work) => {
+        if (isTracked(work) && !work.session.stopped) pending.noteQueued(work.session.tenant.uid, key, work)
+      },
+    ))
+    this.#recorder = new EventRecorder(clock, logError('event was not written'))
+    this.ranges = new ServiceRanges(client, () => {
+      for (const session of sessions.values()) queues.addServiceCidrs(session)
+    })
+    const context: HookContext = {
+      host,
+      namespaces,
+      queues,
+      sessions,
+      now: () => clock.now(),
+      steady,
+      recordWarning: ({ tenant }, ...warning) => this.#recorder.record(tenant.client, ...warning),
+      sync: (...key) => this.#toHost.sync(...key),
+      getPending: ({ tenant }, kind, namespace, name) => pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
+    }
+    const recordWarning: RecordWarning = (...warning) => void context.recordWarning(...warning)
+    const { hooksOf } = (this.lifecycle = new Lifecycle(context, this.ranges, clock))
+    const hostContext = (this.hostContext = new HostContext({
+      client,
+      host,
+      rules,
+      queues,
+      sessions,
+      ranges: () => this.ranges.known.flat(),
+      onClasses: () => options.onOverheads?.(),
+      warn: (message) => options.onError?.(message, {}),
+      steady,
+    }))
+    this.purger = new Purger(host, hooksOf)
+    const onChange = (object: KubeObject, gone: boolean): void => this.#onHostChange(object, gone)
+    const watch = (this.#watch = new HostWatch({ client, host, queues, sessions, hooksOf, onChange }))
+    const onError = logError('periodic resync failed')
+    this.resync = new PeriodicResync({ host, hooksOf, hostContext, watch, queues, sessions, onError })
+    this.#toHost = new ToHostReconciler({
+      host,
+      namespaces,
+      hooksOf,
+      recordWarning,
+      resolveAddresses: ({ tenant }, addresses) => hostContext.resolveAddresses(tenant, addresses),
+      beforeWithdraw: ({ tenant }, object, current) => hostContext.keepHostNames(tenant, object, current),
+    })
+    this.#toTenant = new ToTenantReconciler(host, hooksOf, recordWarning)
+    this.#workers = new Workers(options, {
+      queues,
+      limiter,
+      pending,
+      sessions,
+      run: (direction, work) => this.#run(direction, work),
+      describeFailure: (work, error) => describeFailure(host, work, error),
+    })
+  }
+
+  /** Fills the host caches and starts the workers. @param resyncIntervalMs 0 disables periodic resyncs */
+  async start(resyncIntervalMs: number): Promise<void> {
+    await Promise.all([this.host.ready(), this.hostContext.ready()])
+    await this.ranges.start().catch((error: unknown) => {
+      this.#options.onError?.("cannot determine the host's Service CIDRs yet", { error: String(error) })
+    })
+    this.#watch.start()
+    this.lifecycle.start()
+    this.hostContext.start()
+    this.#workers.start()
+    if (resyncIntervalMs > 0) this.resync.start(resyncIntervalMs, this.#clock.after.bind(this.#clock))
+  }
+
+  async stop(): Promise<void> {
+    this.resync.stop()
+    this.#watch.stop()
+    this.lifecycle.stop()
+    this.hostContext.stop()
+    this.ranges.stop()
+    for (const session of this.sessions.values()) session.stop()
+    this.queues.close()
+    this.#pending.stop()
+    this.#limiter.close()
+    await this.#workers.waitForExit()
+  }
+
+  /** Starts or restarts the sync of a tenant. @param isNew false queues its existing objects at low priority */
+  async add(tenant: Tenant, isNew: boolean): Promise<void> {
+    this.remove(tenant.uid)
+    const { queues } = this
+    const session = this.hostContext.createSession(tenant)
+    this.sessions.set(tenant.uid, session)
+    queues.setWeight(tenant.uid, tenant.weight)
+    this.lifecycle.serviceRequests.notifyStarted(tenant.uid)
+    await session.ready()
+    if (session.stopped) return
+    const startSync = (): void => {
+      watchTenant(session, this.#createEvents(session))
+      this.#watch.enqueueAll(session)
+      notifyAddressesChange(session)
+      if (this.ranges.known.length > 0) queues.addServiceCidrs(session)
+      queues.addInitialSyncMarker(session)
+    }
+    if (isNew) startSync()
+    else queues.withLowPriority(startSync)
+  }
+
+  remove(uid: string): void {
+    const session = this.sessions.get(uid)
+    session?.stop()
+    this.sessions.delete(uid)
+    this.hostContext.forget(uid)
+    if (session !== undefined) this.#options.onRemove?.(session.tenant)
+    this.queues.remove(uid)
+    this.#pending.removeTenant(uid)
+  }
+
+  #createEvents(session: Session): SessionEvents {
+    const { queues } = this
+    return {
+      down: (kind, namespace, name) => queues.addObject('down', session, kind, namespace, name),
+      token: (use) => queues.addToken(session, use),
+      trust: (use) => queues.addTrustBundle(session, use),
+      certificate: (use) => queues.addCertificate(session, use),
+      node: (name, delay) => queues.addNodeAfter(session, name, delay),
+      nodes: (delay) => {
+        for (const { metadata } of this.host.nodes.list()) queues.addNodeAfter(session, metadata.name!, delay)
+      },
+      namespace: (name) => queues.addNamespace(session, name),
+      volume: (name) => queues.addVolume(session, name),
+      ownVolume: (volume) => this.lifecycle.checkOwnVolume(session, volume),
+      classes: () => queues.addClasses(session),
+    }
+  }
+
+  #onHostChange(object: KubeObject, gone: boolean): void {
+    this.purger.notifyChange(object)
+    if (!gone) return
+    this.#namespaces.forgetHostObject(object)
+    this.#toHost.forgetHostObject(object)
+  }
+
+  async #run(direction: Direction, work: Work): Promise<Outcome | void> {
+    const { session } = work
+    switch (work.what) {
+      case 'object': {
+        const { kind, namespace, name } = work
+        const delay = this.lifecycle.hooksOf(kind).getSyncDelay?.(session, namespace, name) ?? 0
+        if (Number.isFinite(delay) && delay > 0) this.queues.addAfter(direction, work, delay)
+        if (delay > 0) return
+        if (direction === 'down') return this.#toHost.sync(session, kind, namespace, name)
+        if ((await this.#toTenant.sync(session, kind, namespace, name)) === 'down')
+          this.queues.addObject('down', session, kind, namespace, name)
+        return
+      }
+      case 'event':
+        return this.#toTenant.syncEvent(session, work.event, work.about, work.kind)
+      case 'ranges':
+        return syncServiceCidrs(session.tenant.client, this.ranges.known)
+      case 'classes':
+        return this.hostContext.syncClasses(session)
+      case 'initialSyncDone':
+        session.isInitialSyncDone = true
+        return
+      case 'request':
+        return work.run()
+      case 'namespace': {
+        const delay = await this.#namespaces.deleteIfUnused(session, work.name)
+        if (delay !== undefined) this.queues.addNamespace(session, work.name, delay)
+        return
+      }
+      default:
+        return this.lifecycle.run(work)
+    }
+  }
+
+  /** Records a blocker on the tenant objects that it affects. */
+  async #report(work: TrackedWork, blocker: Blocker, repeated: boolean): Promise<void> {
+    const { client, uid } = work.session.tenant
+    try {
+      for (const { object, reason, message } of findSubjects(this.host, this.lifecycle, work, blocker))
+        await this.#recorder.record(client, object, reason, message, !repeated)
+    } catch (error) {
+      this.#options.onError?.('event was not written', { tenant: uid, error: String(error) })
+    }
+  }
+}

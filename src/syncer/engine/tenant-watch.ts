@@ -1,0 +1,85 @@
+/** Turns the events of one tenant's informers into work for the syncer. */
+import type { Informer, InformerEvent } from '../../client/contract.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import { CLASS_KINDS } from '../from-host/classes.ts'
+import { isCopiedFromHost } from '../identity.ts'
+import { notifyClassesChange, tenantHooksOf } from '../lifecycle/tenant-hooks.ts'
+import { copiesCrds } from '../policy/host-rules.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { needsSync } from '../tenant/changes.ts'
+import type { Session, SessionEvents } from '../tenant/session.ts'
+import type { ClassKind } from '../types.ts'
+
+/** Reports all existing objects, and then every change until the session stops. The caches must be filled. */
+export function watchTenant(session: Session, events: SessionEvents): void {
+  session.events = events
+  for (const kind of session.kinds.all) watchObjects(session, kind, events)
+  watchClasses(session, events)
+  session.isReplayDone = true
+  watchNamespaces(session, events)
+  watchNodes(session, events)
+}
+
+function watchObjects(session: Session, kind: SyncedKind, events: SessionEvents): void {
+  const { watch, onEvent } = tenantHooksOf(kind)
+  const informer: Informer = session.informers[kind]
+  session.onStop(
+    ...(watch?.(session, events) ?? []),
+    informer.onEvent((event) =>
+      onEvent === undefined ? handleObjectEvent(session, kind, event, events) : onEvent(session, event, events),
+    ),
+  )
+}
+
+function handleObjectEvent(session: Session, kind: SyncedKind, event: InformerEvent, events: SessionEvents): void {
+  const { object } = event
+  const old = event.type === 'update' ? event.old : undefined
+  if (old !== undefined && !needsSync(kind, old, object)) return
+  if (isCopiedFromHost(object) || (old !== undefined && isCopiedFromHost(old))) events.classes()
+  session.updateUses(kind, object, event.type === 'delete', events)
+  if (!session.shouldSync(kind, object) && (old === undefined || !session.shouldSync(kind, old))) return
+  events.down(kind, object.metadata.namespace ?? '', object.metadata.name!)
+  tenantHooksOf(kind).afterChange?.(session, object, events)
+}
+
+function watchClasses(session: Session, events: SessionEvents): void {
+  const { classes } = session.caches
+  const hasAny = (kind: ClassKind): boolean => session.offered(kind).length + classes[kind].list().length > 0
+  if (copiesCrds(session.rules) || CLASS_KINDS.some(hasAny)) events.classes()
+  const onEvent = ({ type }: InformerEvent): void => {
+    if (type === 'add' && !session.isReplayDone) return
+    events.classes()
+    notifyClassesChange(session)
+  }
+  for (const kind of CLASS_KINDS) session.onStop(classes[kind].onEvent(onEvent))
+}
+
+function watchNamespaces(session: Session, events: SessionEvents): void {
+  session.onStop(
+    session.namespaces.onEvent((event) => {
+      const { name, labels } = event.object.metadata
+      if (event.type === 'delete') {
+        for (const kind of session.kinds.all) tenantHooksOf(kind).onNamespaceDeleted?.(session, name!, events)
+        events.namespace(name!)
+      }
+      if (event.type === 'add' && session.rules.fromHost.length > 0) events.classes()
+      if (event.type === 'update' && equalJson(event.old.metadata.labels, labels)) return
+      for (const kind of session.kinds.all) tenantHooksOf(kind).onNamespaceLabelsChange?.(session, events)
+    }),
+  )
+}
+
+function watchNodes(session: Session, events: SessionEvents): void {
+  session.onStop(
+    session.nodes.watch({
+      node(name, delay) {
+        events.node(name, delay)
+        for (const kind of session.kinds.all) tenantHooksOf(kind).onNodeChange?.(session, name, events)
+      },
+      all: events.nodes,
+      choice() {
+        for (const kind of session.kinds.all) tenantHooksOf(kind).onNodeChoiceChange?.(session, events)
+      },
+    }),
+  )
+}

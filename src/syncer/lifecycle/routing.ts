@@ -1,0 +1,53 @@
+/** The tenant hooks of Ingresses, Gateways and routes, whose translations depend on classes, hostnames and grants. */
+import type { KubeObject } from '../../machinery/object.ts'
+import { getHostNameKeys } from '../host/ingress-hosts.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { queueObjects, type Session, type SessionEvents } from '../tenant/session.ts'
+import type { TenantView } from '../types.ts'
+import { waitsFor, type Blocker } from '../work/blocker.ts'
+import type { TenantHooks } from './hooks.ts'
+
+/** Index of objects by their hostnames: see {@link getHostNameKeys}. */
+const HOSTNAME_INDEX = 'host'
+
+const createHooks = (kind: SyncedKind): TenantHooks => ({
+  indexes: { [HOSTNAME_INDEX]: getHostNameKeys },
+  onClassesChange(session, events) {
+    for (const object of session.informers[kind].list()) {
+      session.updateUses(kind, object, false, events)
+      events.down(kind, object.metadata.namespace!, object.metadata.name!)
+    }
+  },
+})
+
+const createRouteHooks = (kind: SyncedKind): TenantHooks => ({
+  ...createHooks(kind),
+  // A listener may select the namespaces of its routes by label.
+  onNamespaceLabelsChange: (session, events) => queueObjects(events, kind, session.informers[kind].list()),
+  findDependency: findGateway,
+})
+
+export const routingHooks = {
+  Ingress: createHooks('Ingress'),
+  Gateway: createHooks('Gateway'),
+  HTTPRoute: createRouteHooks('HTTPRoute'),
+  GRPCRoute: createRouteHooks('GRPCRoute'),
+  TLSRoute: createRouteHooks('TLSRoute'),
+  TCPRoute: createRouteHooks('TCPRoute'),
+} as const
+
+/** Queues the objects that have a hostname with this index key. */
+export function queueHostnameUsers(session: Session, key: string, events: SessionEvents): void {
+  for (const kind of Object.keys(routingHooks) as SyncedKind[])
+    queueObjects(events, kind, session.informers[kind].byIndex(HOSTNAME_INDEX, key))
+}
+
+function findGateway(view: TenantView, route: KubeObject): Blocker | undefined {
+  const parents: readonly { namespace?: string; name: string }[] = route['spec']?.parentRefs ?? []
+  for (const { namespace = route.metadata.namespace!, name } of parents) {
+    const gateway = view.gateway(namespace, name)
+    if (gateway === undefined || view.classOf('GatewayClass', gateway['spec'].gatewayClassName) === 'own') continue
+    if (view.hostName('Gateway', namespace, name) === undefined) return waitsFor(`Gateway ${namespace}/${name}`)
+  }
+  return undefined
+}

@@ -1,0 +1,56 @@
+/** The tenant hooks of claims and snapshots. Mirrored volumes and snapshot contents are created and deleted with them. */
+import type { InformerEvent } from '../../client/contract.ts'
+import { isMirrored } from '../resources/classes.ts'
+import { contentName, getDefaultVolumeName } from '../resources/storage/mirrored-volume.ts'
+import { getBoundVolumeName } from '../resources/storage/objects.ts'
+import { findTenantVolume } from '../resources/storage/tenant-volumes.ts'
+import { queueObjects, type Session, type SessionEvents } from '../tenant/session.ts'
+import type { TenantHooks } from './hooks.ts'
+
+export const claimHooks: TenantHooks = {
+  watch: (session, events) => [
+    session.informers.PersistentVolumeClaim.onEvent((event) => handleClaimEvent(session, event, events)),
+    session.volumes.onEvent((event) => handleVolumeEvent(event, events)),
+  ],
+
+  onClassesChange(session, events) {
+    const unbound = session.informers.PersistentVolumeClaim.list().filter(
+      (one) => getBoundVolumeName(one) === undefined,
+    )
+    queueObjects(events, 'PersistentVolumeClaim', unbound)
+  },
+}
+
+export const snapshotHooks: TenantHooks = {
+  watch: (session, events) => [
+    session.informers.VolumeSnapshot.onEvent(({ type, object }) => {
+      if (type === 'delete') events.volume(getBoundVolumeName(object) ?? contentName(object))
+    }),
+    session.caches.contentsOf('VolumeSnapshot').onEvent((event) => handleVolumeEvent(event, events)),
+  ],
+
+  onClassesChange(session, events) {
+    const unbound = session.informers.VolumeSnapshot.list().filter((one) => getBoundVolumeName(one) === undefined)
+    queueObjects(events, 'VolumeSnapshot', unbound)
+  },
+}
+
+function handleVolumeEvent({ type, object }: InformerEvent, events: SessionEvents): void {
+  if (type === 'add' && !isMirrored(object)) events.ownVolume(object)
+  events.volume(object.metadata.name!)
+}
+
+function handleClaimEvent(session: Session, event: InformerEvent, events: SessionEvents): void {
+  const { type, object: claim } = event
+  const volumeName = getBoundVolumeName(claim)
+  if (type === 'delete' || (type === 'update' && getBoundVolumeName(event.old) !== volumeName))
+    events.volume(volumeName ?? getDefaultVolumeName(claim))
+  if (type !== 'update' || findTenantVolume(event.old, session) !== undefined) return
+  if (findTenantVolume(claim, session) === undefined) return
+  // Pods wait until their claim is bound to a tenant-created volume.
+  const { namespace, name } = claim.metadata
+  const users = session.informers.Pod.list(namespace!).filter(({ spec }) =>
+    (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim?.claimName === name),
+  )
+  queueObjects(events, 'Pod', users)
+}

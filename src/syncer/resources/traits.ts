@@ -1,0 +1,168 @@
+/** Declares how the sync engine caches, names and compares the objects of each synced kind. */
+import type { Informer, Resource } from '../../client/contract.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { allowsGateways, type HostRules } from '../policy/host-rules.ts'
+import type { ClassKind, Placement, StorageKind, Tenant, TenantView } from '../types.ts'
+import { hasBudgetChange, isInForce } from './disruption-budget.ts'
+import { isolationPolicies } from './network-policy.ts'
+import { isReferredByLegacyPod, LEGACY_POD_INDEXES } from './pod/legacy.ts'
+import { hidePodsOnPrivateNodes } from './pod/pods-on-host.ts'
+import { hasPodChange } from './pod/tenant-changes.ts'
+import type { Informers, ObjectOf, SyncedKind } from './registry.ts'
+import { allocatedServiceFields, hasServiceChange, isTenantService, SERVICE_INDEXES } from './service/traits.ts'
+import { HostStorage } from './storage/host-storage.ts'
+import { volumeSnapshotContents } from './storage/snapshot-api.ts'
+
+/** Index functions by index name. */
+export type Indexes<T extends KubeObject = KubeObject> = Readonly<
+  Record<string, { index(object: T): readonly string[] }['index']>
+>
+
+export function addIndexes(informer: Informer, indexes: Indexes = {}): void {
+  for (const [name, index] of Object.entries(indexes)) informer.addIndex(name, index)
+}
+
+/** All members are optional, and a kind without traits is synced by its descriptor alone. */
+export interface KindTraits<T extends KubeObject = KubeObject> {
+  /** Whether the host rules enable the sync of the kind. @default always */
+  isEnabled?(rules: HostRules): boolean
+  /** Whether every host serves the kind and permits the syncer to watch it. */
+  readonly isRequiredOnHost?: true
+  /** Whether a virtual cluster serves the kind only while a CRD is installed. */
+  readonly needsCrd?: true
+  /** The class that only this kind uses. Virtual clusters are watched for it only if the kind is enabled. */
+  readonly classKind?: ClassKind
+  /** Whether a virtual cluster is checked for the kind's API only while the host offers a class of `classKind`. */
+  readonly needsOfferedClass?: true
+  /** The cluster-scoped resource whose objects describe the data behind objects of the kind. */
+  readonly contentResource?: Resource
+  /** Whether host objects are read without managed fields, which saves CPU. */
+  readonly omitsManagedFields?: true
+  readonly hostIndexes?: Indexes<T>
+  /** Hides objects that are not the syncer's concern from a tenant's informer. */
+  filterTenantInformer?(informer: Informer<T>, tenant: Tenant): Informer<T>
+
+  /** Whether an object is synced only while a synced object refers to it. */
+  readonly isSyncedOnReference?: true
+  /** Excludes objects from the sync, in addition to the descriptor's `shouldSync`. */
+  shouldSync?(object: T): boolean
+  /** Whether a change outside the metadata needs a sync to the host. @default any change but that of the status */
+  hasRelevantChange?(old: T, now: T): boolean
+  readonly generated?: GeneratedObjects
+
+  /** Whether the usual host name is the sealed one, because pods or claims refer to the object by name. */
+  readonly hasSealedName?: true
+  /** The maximum length of a sealed host name. @default 253 */
+  readonly maxNameLength?: number
+  /** Whether a copy under the fallback name is needed in addition to the one under the usual name. */
+  needsFallbackCopy?(host: Informers, kind: SyncedKind, hostNamespace: string, hostName: string): boolean
+  /** Set if the host name does not follow from the tenant object's name. */
+  createLocator?(host: Informers): HostLocator
+
+  /** Whether the descriptor writes single fields and knows which ones the tenant changed, so no three-way merge is needed. */
+  readonly patchesSingleFields?: true
+  /** Whether the three-way merge tracks values too, because host operators may change any of them. */
+  readonly tracksValues?: true
+  /** Maps of the body whose keys are independent, so that the host's keys outlive the tenant's last one. */
+  readonly independentMaps?: readonly string[]
+  readonly allocatedFields?: AllocatedFields<T>
+}
+
+/** Objects that the syncer generates as if the tenant had written them. They get no events, and keep no host additions. */
+export interface GeneratedObjects {
+  has(name: string): boolean
+  /** Returns the object, or undefined while it is not needed. */
+  build(namespace: string, name: string, view: TenantView): KubeObject | undefined
+  getHostName(placement: Placement, namespace: string, name: string, isFallback: boolean): string
+}
+
+export interface HostLocator {
+  find(tenant: Tenant, namespace: string, name: string): KubeObject | undefined
+  /** Returns the name that the host object has, or gets when it is created. */
+  chooseName(tenant: Tenant, namespace: string, name: string, uid: string): string
+}
+
+/** Fields that are synced in both directions by the rules of the descriptor, and take no part in the three-way merge. */
+export interface AllocatedFields<T extends KubeObject = KubeObject> {
+  /** Returns the body of an object without these fields. */
+  omit(object: T): Record<string, unknown>
+  /** Copies these fields from `desired` into a merged body. */
+  restore(body: Record<string, unknown>, desired: T): void
+}
+
+const MOUNTED_DATA: KindTraits = {
+  isRequiredOnHost: true,
+  isSyncedOnReference: true,
+  hasSealedName: true,
+  needsFallbackCopy: isReferredByLegacyPod,
+  independentMaps: ['data', 'binaryData'],
+}
+const GATEWAY_API: KindTraits = { isEnabled: allowsGateways, needsCrd: true }
+const CUSTOM_RESOURCE: KindTraits = { needsCrd: true, tracksValues: true }
+
+function createStorageTraits(kind: StorageKind): KindTraits {
+  return {
+    hasSealedName: true,
+    patchesSingleFields: true,
+    createLocator(informers) {
+      const storage = new HostStorage(informers)
+      return {
+        find: (tenant, namespace, name) => storage.find(kind, tenant, namespace, name),
+        chooseName: (tenant, namespace, name, uid) => storage.chooseName(kind, tenant, namespace, name, uid),
+      }
+    },
+  }
+}
+
+const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
+  Object.entries({
+    Pod: {
+      isRequiredOnHost: true,
+      omitsManagedFields: true,
+      hostIndexes: LEGACY_POD_INDEXES,
+      filterTenantInformer: hidePodsOnPrivateNodes,
+      hasRelevantChange: hasPodChange,
+      patchesSingleFields: true,
+    },
+    Service: {
+      isRequiredOnHost: true,
+      hostIndexes: SERVICE_INDEXES,
+      shouldSync: isTenantService,
+      hasRelevantChange: hasServiceChange,
+      maxNameLength: 63,
+      allocatedFields: allocatedServiceFields,
+    },
+    ConfigMap: MOUNTED_DATA,
+    Secret: MOUNTED_DATA,
+    PersistentVolumeClaim: createStorageTraits('PersistentVolumeClaim'),
+    PodDisruptionBudget: { shouldSync: isInForce, hasRelevantChange: hasBudgetChange },
+    EndpointSlice: {},
+    NetworkPolicy: { generated: isolationPolicies },
+    Ingress: {},
+    Gateway: { ...GATEWAY_API, classKind: 'GatewayClass' },
+    HTTPRoute: GATEWAY_API,
+    GRPCRoute: GATEWAY_API,
+    TLSRoute: GATEWAY_API,
+    TCPRoute: GATEWAY_API,
+    ReferenceGrant: GATEWAY_API,
+    VolumeSnapshot: {
+      ...createStorageTraits('VolumeSnapshot'),
+      isEnabled: ({ volumeSnapshotClasses }) => volumeSnapshotClasses.length > 0,
+      needsCrd: true,
+      classKind: 'VolumeSnapshotClass',
+      needsOfferedClass: true,
+      contentResource: volumeSnapshotContents,
+    },
+    ResourceClaim: {
+      isEnabled: ({ deviceClasses }) => deviceClasses.length > 0,
+      classKind: 'DeviceClass',
+      hasSealedName: true,
+      patchesSingleFields: true,
+    },
+  } satisfies { [K in SyncedKind]: KindTraits<ObjectOf<K>> }),
+)
+
+export const traitsOf = (kind: SyncedKind): KindTraits => TRAITS.get(kind) ?? CUSTOM_RESOURCE
+
+/** Whether the host rules enable the sync of a kind. */
+export const isKindEnabled = (kind: SyncedKind, rules: HostRules): boolean => traitsOf(kind).isEnabled?.(rules) ?? true
