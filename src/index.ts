@@ -25,15 +25,16 @@ import { isReason } from './machinery/status.ts'
 import type { HostRules } from './syncer/policy/host-rules.ts'
 import type { Manager } from './manager/manager.ts'
 import { quoteQuantities } from './manager/api/quantities.ts'
-import { KUBECONFIG_KEY, type VirtualCluster, type VirtualClusterSpec } from './manager/api/virtual-cluster.ts'
+import type { VirtualClusterSpec } from './manager/api/public-types.ts'
+import { KUBECONFIG_KEY, type VirtualCluster } from './manager/api/virtual-cluster.ts'
 
 export { resources } from './client/resources.ts'
 export { StatusError } from './machinery/status.ts'
 export type { Client, Informer, InformerEvent, Resource, WatchEvent } from './client/contract.ts'
 export type { EgressOptions, EgressOptions as ReachOptions } from './apiserver/dial/egress-policy.ts'
 export type { KubeObject, KubeList, ObjectMeta } from './machinery/object.ts'
-export { defaultRules, type HostRules } from './syncer/policy/host-rules.ts'
-export type { VirtualCluster, VirtualClusterSpec } from './manager/api/virtual-cluster.ts'
+export { defaultRules } from './syncer/policy/host-rules.ts'
+export type { HostRules, VirtualCluster, VirtualClusterSpec } from './manager/api/public-types.ts'
 
 export interface CreateClusterOptions {
   /** The number of simulated nodes. @default 3 */

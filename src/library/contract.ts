@@ -17,8 +17,7 @@ import type {
   WriteQuery,
 } from '../client/contract.ts'
 import type { KubeObject, ObjectMeta } from '../machinery/object.ts'
-import type { VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
-import type { HostRules } from '../syncer/policy/host-rules.ts'
+import type { HostRules, VirtualCluster, VirtualClusterSpec } from '../manager/api/public-types.ts'
 
 /** An object literal with the fields that the server may add. Interfaces and classes declare their own fields. */
 type Extended<T> = T extends readonly (infer Item)[]
@@ -27,8 +26,8 @@ type Extended<T> = T extends readonly (infer Item)[]
     ? { [Field in keyof T]: Extended<T[Field]> } & Record<string, KubeObject[string]>
     : T
 
-/** The result of a write: the type `T` if the caller names or expects one, else the type of the object that was sent. */
-type Written<T, Sent> = [T] extends [never]
+/** The result of a write: the type `T` if the caller expects one, else the type of the object that was sent. */
+type Written<T, Sent> = [keyof T] extends [never]
   ? Sent extends Record<string, unknown>
     ? { metadata: ObjectMeta } & Extended<Sent> & Sent & KubeObject
     : Sent
@@ -49,16 +48,23 @@ export interface Client {
     query?: WatchQuery,
   ): AsyncIterable<WatchEvent<T & KubeObject>>
   /** With a subresource (`binding`, `eviction`, `token`), `name` identifies the parent object. */
-  create<T extends object = never, Sent extends object = T | KubeObject>(
+  create<T extends object, Sent extends object>(
     resource: Resource,
     object: Sent,
     query?: WriteQuery & { readonly name?: string },
   ): Promise<Written<T, Sent>>
-  update<T extends object = never, Sent extends object = T | KubeObject>(
+  /** With one type argument, the result is exactly that type, even if it is itself a type parameter. */
+  create<T extends object>(
+    resource: Resource,
+    object: T | KubeObject,
+    query?: WriteQuery & { readonly name?: string },
+  ): Promise<T>
+  update<T extends object, Sent extends object>(
     resource: Resource,
     object: Sent,
     query?: WriteQuery,
   ): Promise<Written<T, Sent>>
+  update<T extends object>(resource: Resource, object: T | KubeObject, query?: WriteQuery): Promise<T>
   /** The field manager of an apply patch is `tenantry` unless `query` names one. */
   patch<T extends object = KubeObject>(resource: Resource, name: string, patch: Patch, query?: WriteQuery): Promise<T>
   /** Returns the object if it still exists because of finalizers or a grace period, else undefined. */

@@ -28,11 +28,11 @@ import { connectManager } from './remote-manager.ts'
 export { HostCluster } from './contract.ts'
 export { resources } from '../client/resources.ts'
 export { StatusError } from '../machinery/status.ts'
-export { defaultRules, type HostRules } from '../syncer/policy/host-rules.ts'
+export { defaultRules } from '../syncer/policy/host-rules.ts'
 export type { Informer, InformerEvent, Resource, WatchEvent } from '../client/contract.ts'
 export type { EgressOptions, EgressOptions as ReachOptions } from '../apiserver/dial/egress-policy.ts'
 export type { KubeObject, KubeList, ObjectMeta } from '../machinery/object.ts'
-export type { VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
+export type { HostRules, VirtualCluster, VirtualClusterSpec } from '../manager/api/public-types.ts'
 export type {
   AddedUser,
   Client,
