@@ -123,7 +123,7 @@ suite('on an embedded host', () => {
     await succeed(`top own ${asDeveloper}`)
     await succeed(`connect own --print ${asDeveloper}`)
     const explained = await cli.run(`explain pod/absent --cluster own ${asDeveloper}`)
-    assert.match(explained.stderr, /"own" has no Pod "absent"/)
+    assert.match(explained.stderr, /cannot list resource "pods".*\n.*run "kubectl describe" in the virtual cluster/)
     assert.match((await cli.run(`explain pod/absent ${asDeveloper}`)).stderr, /several virtual clusters: dev\/mine, /)
     await succeed(`delete own ${asDeveloper}`)
 

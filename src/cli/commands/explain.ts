@@ -1,5 +1,6 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { isReason } from '../../machinery/status.ts'
 import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { addAliases } from '../../syncer/explain/explanation.ts'
 import { explainOnPrivateNodes } from '../../syncer/explain/private-nodes.ts'
@@ -16,6 +17,9 @@ import { openHost, type OpenHost } from '../host.ts'
 import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
 import { getVirtualCluster } from '../virtual-clusters.ts'
+
+const PERMISSION_HINT =
+  '"tenantry explain" reads all namespaces of the host. Without that permission, run "kubectl describe" in the virtual cluster: its events name the same blockers.'
 
 export const command: Command = {
   name: 'explain',
@@ -88,7 +92,8 @@ export const command: Command = {
       const whole = { ...explanation, holds: [...(pod?.blockers ?? []), ...explanation.holds] }
       print(readString(input, 'output'), addAliases(whole), () => formatExplanation(whole, Date.now()))
     } catch (error) {
-      throw toCliError(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)
+      const failure = toCliError(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)
+      throw isReason(error, 'Forbidden') ? new CliError(failure.message, failure.code, PERMISSION_HINT) : failure
     }
     return exitCodes.ok
   },
