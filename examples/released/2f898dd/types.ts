@@ -20,7 +20,12 @@ export async function addTenant(host: HostCluster, { client }: TestCluster): Pro
     namespace: 'default',
     name: 'a',
     client,
-    placement: { mode: 'single', namespace: () => 'default', name: (from, name) => `${from}-${name}`, labels: () => ({}) },
+    placement: {
+      mode: 'single',
+      namespace: () => 'default',
+      name: (from, name) => `${from}-${name}`,
+      labels: () => ({}),
+    },
     nodeView: 'all',
     weight: 1,
     api: { host: '127.0.0.1', port: 443 },
