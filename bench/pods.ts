@@ -47,9 +47,9 @@ async function steady(): Promise<void> {
   const warm = all.map((t) => new PodTarget(t.client))
   await atRate(warm, 100, 50)
   for (const place of warm) await place.clear()
-  const straight = new PodTarget(host.client)
-  const alone = await atRate([straight], 500, 50)
-  await straight.clear()
+  const direct = new PodTarget(host.client)
+  const alone = await atRate([direct], 500, 50)
+  await direct.clear()
   const places = all.map((t) => new PodTarget(t.client))
   const through = await atRate(places, 500, 50)
   for (const place of places) await place.clear()
@@ -89,9 +89,9 @@ async function burstOn(
 }
 
 async function burst(count: number, over: number): Promise<void> {
-  const straight = new PodTarget(host.client)
-  const alone = await burstOn([straight], count)
-  await straight.clear()
+  const direct = new PodTarget(host.client)
+  const alone = await burstOn([direct], count)
+  await direct.clear()
   const all = await tenants(over, `burst${count}`)
   const places = all.map((t) => new PodTarget(t.client))
   const through = await burstOn(places, count)
@@ -161,7 +161,7 @@ async function greedy(does: string, create: (tenant: TestVirtualCluster) => Prom
   const started = performance.now()
   const created = create(greedy)
   while (hog.list('default').length < 20) await pause(5)
-  const comparison = await measure('beside')
+  const underLoad = await measure('beside')
   const meanwhile = hog.list('default').length
   await created
   while (running() < 2000) await pause(50)
@@ -171,14 +171,14 @@ async function greedy(does: string, create: (tenant: TestVirtualCluster) => Prom
   const alone = [...before, ...(await measure('after'))]
   report({
     name: `nine tenants while a tenth ${does}: create → Running, mean relative to alone`,
-    value: mean(comparison) / mean(alone),
+    value: mean(underLoad) / mean(alone),
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
-    comparison: `${mean(comparison).toFixed(1)} ms, alone ${mean(alone).toFixed(1)} ms`,
+    comparison: `${mean(underLoad).toFixed(1)} ms, alone ${mean(alone).toFixed(1)} ms`,
   })
   report({
     name: `nine tenants while a tenth ${does}: create → Running, max`,
-    value: Math.max(...comparison),
+    value: Math.max(...underLoad),
     unit: 'ms',
     comparison: `alone ${Math.max(...alone).toFixed(1)} ms`,
   })

@@ -30,7 +30,7 @@ const NODES = 100
 const AT_ONCE = 64
 const ALONE = 30
 /** The largest burst, in pods, for which the baseline is measured. Each run takes minutes. */
-const FLOORED = 2000
+const MAX_BASELINE_PODS = 2000
 const at = { namespace: 'tenantry' }
 const given = process.argv.slice(2)
 const bursts = (given.length > 0 ? given : ['500/1', '2000/1', '10000/100']).map((text) => text.split('/').map(Number))
@@ -136,33 +136,33 @@ async function one(through: Client, name: string): Promise<void> {
     await place.clear()
     return place.latencies.slice(ALONE / 3)
   }
-  const [straight, virtual] = [await times(host), await times(through)]
+  const [direct, virtual] = [await times(host), await times(through)]
   report({
     name: `${name}, real control plane: added create → Running, p50`,
-    value: percentile(virtual, 0.5) - percentile(straight, 0.5),
+    value: percentile(virtual, 0.5) - percentile(direct, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 5 },
-    comparison: `tenant mean ${mean(virtual).toFixed(1)} ms, host mean ${mean(straight).toFixed(1)} ms`,
+    comparison: `tenant mean ${mean(virtual).toFixed(1)} ms, host mean ${mean(direct).toFixed(1)} ms`,
   })
 }
 
 async function burst(count: number, clients: readonly Client[], copies: PodTargetOptions): Promise<void> {
-  const straight = await measurePods(count, [host])
-  const baseline = count > FLOORED ? undefined : await measurePods(count, [host], copies)
+  const direct = await measurePods(count, [host])
+  const baseline = count > MAX_BASELINE_PODS ? undefined : await measurePods(count, [host], copies)
   const before = cpuTime(manager.pid!)
   const through = await measurePods(count, clients)
   const ours = cpuTime(manager.pid!) - before
   const name = `burst of ${count} pods in ${clients.length} ${clients.length === 1 ? 'tenant' : 'tenants'}, real control plane`
   report({
     name: `${name}: pods/s relative to pods created directly on the host`,
-    value: through.rate / straight.rate,
+    value: through.rate / direct.rate,
     unit: 'ratio',
     goal: { sign: '>=', value: 0.95 },
-    comparison: `${through.rate.toFixed(0)} /s, straight ${straight.rate.toFixed(0)} /s with our simulated nodes`,
+    comparison: `${through.rate.toFixed(0)} /s, straight ${direct.rate.toFixed(0)} /s with our simulated nodes`,
   })
   report({
     name: `${name}: start → Running p99, added`,
-    value: (through.p99 - straight.p99) / 1000,
+    value: (through.p99 - direct.p99) / 1000,
     unit: 's',
     goal: { sign: '<=', value: 1 },
   })
@@ -171,15 +171,15 @@ async function burst(count: number, clients: readonly Client[], copies: PodTarge
     value: ours / count,
     unit: 'ms',
     goal: { sign: '<=', value: 1 },
-    comparison: `of the control plane ${through.plane.toFixed(1)} ms, for a straight one ${straight.plane.toFixed(1)} ms`,
+    comparison: `of the control plane ${through.plane.toFixed(1)} ms, for a straight one ${direct.plane.toFixed(1)} ms`,
   })
   if (baseline === undefined) return
-  const added = (baseline.p99 - straight.p99) / 1000
+  const added = (baseline.p99 - direct.p99) / 1000
   report({
     name: `${name}: pods/s relative to the baseline`,
     value: through.rate / baseline.rate,
     unit: 'ratio',
-    comparison: `baseline: ${(baseline.rate / straight.rate).toFixed(2)} of direct pods/s, p99 + ${added.toFixed(1)} s, ${baseline.plane.toFixed(1)} ms of control plane CPU`,
+    comparison: `baseline: ${(baseline.rate / direct.rate).toFixed(2)} of direct pods/s, p99 + ${added.toFixed(1)} s, ${baseline.plane.toFixed(1)} ms of control plane CPU`,
   })
 }
 

@@ -99,12 +99,12 @@ for (const name of serverKinds.filter((n) => n !== 'real')) {
     report({ name: `${what}, ${name}`, value: own / real, unit: '× real', goal, comparison })
   }
   const idle = average(name, 'idle')
-  const beside = serverKinds.includes('real') ? `real ${average('real', 'idle').toPrecision(3)} %` : ''
+  const idleComparison = serverKinds.includes('real') ? `real ${average('real', 'idle').toPrecision(3)} %` : ''
   report({
     name: `idle CPU, ${name}`,
     value: idle,
     unit: '% core',
     goal: { sign: '<=', value: 0.1 },
-    comparison: beside,
+    comparison: idleComparison,
   })
 }

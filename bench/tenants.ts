@@ -40,7 +40,7 @@ try {
 /** From the create call until a GET over TLS succeeds. */
 async function one(): Promise<void> {
   const times: number[] = []
-  const floors: number[] = []
+  const baselines: number[] = []
   const timeGet = async (kubeconfig: string, since: number, into: number[]): Promise<void> => {
     const client = new HttpsClient(parseKubeconfig(kubeconfig))
     await client.get(resources.namespaces, 'default')
@@ -51,14 +51,14 @@ async function one(): Promise<void> {
     const started = performance.now()
     await using tenant = await createVirtualCluster({ host, name: `one-${i}` })
     await timeGet(tenant.kubeconfig, started, times)
-    await timeGet(tenant.kubeconfig, performance.now(), floors)
+    await timeGet(tenant.kubeconfig, performance.now(), baselines)
   }
   report({
     name: 'virtual cluster created → first get response, packed, p50 of 200',
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 10 },
-    comparison: `baseline, a new client's get from a running cluster: ${percentile(floors, 0.5).toFixed(1)} ms; the first cluster ${times[0]!.toFixed(0)} ms`,
+    comparison: `baseline, a new client's get from a running cluster: ${percentile(baselines, 0.5).toFixed(1)} ms; the first cluster ${times[0]!.toFixed(0)} ms`,
   })
   report({
     name: 'virtual cluster created → first get response, packed, slowest',

@@ -2,7 +2,7 @@
 import type { ClusterRow, Used } from '../src/ui/contract.ts'
 import { Events } from './events.tsx'
 import { Age, Bar, Command, State } from './parts.tsx'
-import { clusters, host, search, findTrouble } from './state.ts'
+import { clusters, host, search, findClusterProblem } from './state.ts'
 import { order, Table, type Column } from './table.tsx'
 import { bytes, cores, seconds, wholeCores } from './units.ts'
 
@@ -38,7 +38,7 @@ function Tiles() {
   const all = clusters.value
   const sum = (of: (row: ClusterRow) => number) => all.reduce((total, row) => total + of(row), 0)
   const [running, waiting, failed] = [sum((row) => row.running), sum((row) => row.waiting), sum((row) => row.failed)]
-  const wrong = all.filter((row) => findTrouble(row) !== undefined).length
+  const wrong = all.filter((row) => findClusterProblem(row) !== undefined).length
   const serving = all.filter((row) => row.phase === 'Running').length
   const { metrics = false, capacity = { cpu: 0, memory: 0 } } = host.value ?? {}
   const amount = (what: keyof Used) => sum((row) => (metrics ? row.used : row.requested)?.[what] ?? 0)
@@ -212,9 +212,9 @@ const Name = ({ row }: { row: ClusterRow }) => (
 )
 
 export const Trouble = ({ row }: { row: ClusterRow }) => {
-  const trouble = findTrouble(row)
-  const text = trouble ?? row.problem
-  return text === undefined ? null : <div class={trouble === undefined ? 'quiet small' : 'problem'}>{text}</div>
+  const problemText = findClusterProblem(row)
+  const text = problemText ?? row.problem
+  return text === undefined ? null : <div class={problemText === undefined ? 'quiet small' : 'problem'}>{text}</div>
 }
 
 /** A bar with one segment for each pod phase. */

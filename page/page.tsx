@@ -2,7 +2,7 @@ import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { Cluster } from './cluster.tsx'
 import { Overview } from './overview.tsx'
-import { chosen, clusters, openEventStream, host, link, findTrouble } from './state.ts'
+import { chosen, clusters, openEventStream, host, link, findClusterProblem } from './state.ts'
 
 function Page() {
   return (
@@ -60,7 +60,7 @@ const Mark = () => (
 )
 
 effect(() => {
-  const wrong = clusters.value.filter((row) => findTrouble(row) !== undefined).length
+  const wrong = clusters.value.filter((row) => findClusterProblem(row) !== undefined).length
   const name = chosen.value.split('/').at(-1)
   document.title = `${wrong > 0 ? `(${wrong}) ` : ''}${name ? `${name} · ` : ''}Tenantry`
 })

@@ -7,10 +7,11 @@ import { age } from './units.ts'
 const GOOD = new Set(['Running', 'Succeeded'])
 const BAD = new Set(['Failed', 'Unknown'])
 /** Phases that the user requested, which are shown in a neutral colour. */
-const CALM = new Set(['Pausing', 'Paused'])
+const NEUTRAL = new Set(['Pausing', 'Paused'])
 
 export function State({ phase, problem }: { phase: string; problem?: boolean }) {
-  const how = BAD.has(phase) || problem === true ? 'bad' : GOOD.has(phase) ? 'good' : CALM.has(phase) ? 'calm' : 'soon'
+  const how =
+    BAD.has(phase) || problem === true ? 'bad' : GOOD.has(phase) ? 'good' : NEUTRAL.has(phase) ? 'calm' : 'soon'
   return <span class={`state ${how}`}>{phase}</span>
 }
 

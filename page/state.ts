@@ -18,7 +18,7 @@ export const now = signal(Date.now())
 
 export const host = computed<HostRow | undefined>(() => tables.value.host.get('host'))
 /** Clusters that need attention come first. */
-export const clusters = computed(() => sortRows(tables.value.clusters, (row) => findTrouble(row) !== undefined))
+export const clusters = computed(() => sortRows(tables.value.clusters, (row) => findClusterProblem(row) !== undefined))
 /** Undefined while the pods are loading. */
 export const pods = computed(() =>
   fresh.value ? sortRows(tables.value.pods, (pod) => pod.problem !== undefined) : undefined,
@@ -38,13 +38,13 @@ function sortRows<Row extends ClusterRow | PodRow>(
 }
 
 /** Returns why a virtual cluster needs attention. Being paused is intentional and does not count. */
-export function findTrouble({ phase, problem, ailing, quota = [] }: ClusterRow): string | undefined {
+export function findClusterProblem({ phase, problem, podProblems, quota = [] }: ClusterRow): string | undefined {
   if (problem !== undefined) return phase === 'Paused' || phase === 'Pausing' ? undefined : problem
-  if (ailing === undefined) {
+  if (podProblems === undefined) {
     const full = quota.filter((row) => row.full).map(({ resource, used, limit }) => `${resource} ${used!} of ${limit}`)
     return full.length === 0 ? undefined : `Quota is full: ${full.join(', ')}`
   }
-  const { count, first } = ailing
+  const { count, first } = podProblems
   return count === 1 ? first : `${first} (and ${count - 1} more)`
 }
 

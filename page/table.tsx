@@ -17,7 +17,7 @@ export interface Column<Row> {
 }
 
 /** The sort column, and whether its order is reversed. Undefined keeps the order of the rows. */
-type Order = Signal<{ readonly column: string; readonly turned: boolean } | undefined>
+type Order = Signal<{ readonly column: string; readonly reversed: boolean } | undefined>
 
 export const order = (): Order => signal(undefined)
 
@@ -71,23 +71,23 @@ export function Table<Row>(props: {
 function Head<Row>({ column, order }: { column: Column<Row>; order: Order }) {
   const { name, title, by, number } = column
   const now = order.value?.column === name ? order.value : undefined
-  const falls = isDescending(column) !== (now?.turned === true)
+  const sortsDescending = isDescending(column) !== (now?.reversed === true)
   const next = () => {
     order.value =
-      now === undefined ? { column: name, turned: false } : now.turned ? undefined : { ...now, turned: true }
+      now === undefined ? { column: name, reversed: false } : now.reversed ? undefined : { ...now, reversed: true }
   }
   return (
     <th
       class={number === true ? 'number' : undefined}
       title={title}
-      aria-sort={now === undefined ? undefined : falls ? 'descending' : 'ascending'}
+      aria-sort={now === undefined ? undefined : sortsDescending ? 'descending' : 'ascending'}
     >
       {by === undefined ? (
         name
       ) : (
         <button type="button" onClick={next}>
           {name}
-          <span class="arrow">{now === undefined ? '' : falls ? ' ↓' : ' ↑'}</span>
+          <span class="arrow">{now === undefined ? '' : sortsDescending ? ' ↓' : ' ↑'}</span>
         </button>
       )}
     </th>
@@ -98,11 +98,12 @@ function sortRows<Row>(rows: readonly Row[], columns: readonly Column<Row>[], or
   const column = columns.find(({ name }) => name === order?.column)
   const { by } = column ?? {}
   if (by === undefined) return rows
-  const direction = isDescending(column!) === order!.turned ? 1 : -1
+  const direction = isDescending(column!) === order!.reversed ? 1 : -1
   return rows.toSorted((a, b) => direction * compare(by(a), by(b)))
 }
 
-const isDescending = <Row,>({ descending: falls, number = false }: Column<Row>): boolean => falls ?? number
+const isDescending = <Row,>({ descending: sortsDescending, number = false }: Column<Row>): boolean =>
+  sortsDescending ?? number
 
 function compare(a: string | number, b: string | number): number {
   return typeof a === 'number' && typeof b === 'number'

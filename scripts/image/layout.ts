@@ -83,7 +83,7 @@ function compressed(archive: Buffer): Uint8Array {
   const name = `${sha256(archive)}.pako-${pako.version}`
   const known = readCached(name)
   if (known !== undefined) return known
-  const made = gzip(archive)
-  writeCached(name, made)
-  return made
+  const gzipped = gzip(archive)
+  writeCached(name, gzipped)
+  return gzipped
 }

@@ -44,7 +44,7 @@ interface Flow<K> extends RoundsFlow<Key<K>> {
 }
 
 interface Waiter<K> {
-  give(taken: Taken<K> | undefined): void
+  deliver(taken: Taken<K> | undefined): void
 }
 
 /** Weights are clamped to this interval. The lower bound keeps `take` O(1). */
@@ -90,11 +90,11 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#maxDelay = options.maxDelay ?? 30_000
     this.#retryRate = options.retryRate ?? 50
     this.#retryBurst = options.retryBurst ?? 100
-    const most = options.flowConcurrency ?? Infinity
+    const maxConcurrency = options.flowConcurrency ?? Infinity
     const weightOf = (flow: string): number => this.#weights.get(flow) ?? 1
-    this.#new = new DeficitRoundRobin(0, most, weightOf)
+    this.#new = new DeficitRoundRobin(0, maxConcurrency, weightOf)
     // Old keys get half of a flow's concurrency, which leaves capacity for new ones.
-    this.#old = new DeficitRoundRobin(1, Math.max(1, Math.floor(most / 2)), weightOf)
+    this.#old = new DeficitRoundRobin(1, Math.max(1, Math.floor(maxConcurrency / 2)), weightOf)
   }
 
   add(flow: string, name: string, item: K): void {
@@ -149,9 +149,9 @@ class DeficitQueue<K> implements FairQueue<K> {
     const taken = this.#next()
     if (taken !== undefined) return Promise.resolve(taken)
     return new Promise((resolve) => {
-      const abort = (): void => waiter.give(undefined)
+      const abort = (): void => waiter.deliver(undefined)
       const waiter: Waiter<K> = {
-        give: (given) => {
+        deliver: (given) => {
           this.#waiters.delete(waiter)
           signal?.removeEventListener('abort', abort)
           resolve(given)
@@ -206,7 +206,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#old.clear()
     this.#heap.length = 0
     this.#waiting = 0
-    for (const waiter of this.#waiters) waiter.give(undefined)
+    for (const waiter of this.#waiters) waiter.deliver(undefined)
     for (const name of this.#settling.keys()) this.#settle(name)
   }
 
@@ -272,7 +272,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     for (const waiter of this.#waiters) {
       const taken = this.#next()
       if (taken === undefined) return
-      waiter.give(taken)
+      waiter.deliver(taken)
     }
   }
 

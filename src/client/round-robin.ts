@@ -35,9 +35,9 @@ export class DeficitRoundRobin<K extends RoundsKey<K>> {
   #ring: RoundsFlow<K>[] = []
   #head = 0
 
-  constructor(rank: number, most: number, weightOf: (flow: string) => number) {
+  constructor(rank: number, maxConcurrency: number, weightOf: (flow: string) => number) {
     this.#rank = rank
-    this.#maxConcurrency = most
+    this.#maxConcurrency = maxConcurrency
     this.#weightOf = weightOf
   }
 

@@ -26,7 +26,7 @@ export function renderIptables(rules: Rules, client: string, family: 4 | 6): str
       targets!.push(`-A ${chain} -p ${protocol}${chance} -j DNAT --to-destination ${target}`)
     }
   }
-  const gate = `-A OUTPUT -d ${ROUTING_PROBE.address}/32 -p tcp -m tcp --dport ${ROUTING_PROBE.port} -j REJECT --reject-with icmp-host-prohibited`
+  const probeRule = `-A OUTPUT -d ${ROUTING_PROBE.address}/32 -p tcp -m tcp --dport ${ROUTING_PROBE.port} -j REJECT --reject-with icmp-host-prohibited`
   return [
     '*nat',
     ':PREROUTING ACCEPT [0:0]',
@@ -44,7 +44,7 @@ export function renderIptables(rules: Rules, client: string, family: 4 | 6): str
     ':INPUT ACCEPT [0:0]',
     ':FORWARD ACCEPT [0:0]',
     ':OUTPUT ACCEPT [0:0]',
-    ...(family === 4 ? [gate] : []),
+    ...(family === 4 ? [probeRule] : []),
     ...rejects!,
     'COMMIT',
     '',

@@ -75,12 +75,12 @@ export class NodeAgent {
         this.#model.setSlice(name, object && parseSlice(object, node)),
       )
     }
-    const mine = {
+    const podsOnNode = {
       labelSelector: `${SERVICE_ROUTING_LABEL}=${ROUTED_BY_NODE_AGENT}`,
       fieldSelector: `spec.nodeName=${node}`,
     }
     const uids = new Map<string, string>()
-    this.#watch(resources.pods, mine, (name, pod) => {
+    this.#watch(resources.pods, podsOnNode, (name, pod) => {
       const before = uids.get(name)
       const uid = pod?.metadata.uid
       if (before !== undefined && before !== uid) this.#removePod(before)
@@ -134,11 +134,11 @@ export class NodeAgent {
   #updatePod(name: string, { metadata, spec, status }: KubeObject): void {
     const uid = metadata.uid!
     const tenant = metadata.annotations?.[annotations.cluster]
-    const over = status?.phase === 'Succeeded' || status?.phase === 'Failed'
-    if (tenant === undefined || spec.hostNetwork === true || over) return this.#removePod(uid)
-    const gate = status?.initContainerStatuses?.find((one: KubeObject) => one['name'] === WAIT_CONTAINER_NAME)
+    const isTerminated = status?.phase === 'Succeeded' || status?.phase === 'Failed'
+    if (tenant === undefined || spec.hostNetwork === true || isTerminated) return this.#removePod(uid)
+    const waitContainer = status?.initContainerStatuses?.find((one: KubeObject) => one['name'] === WAIT_CONTAINER_NAME)
     const held = spec.initContainers?.some((one: KubeObject) => one['name'] === WAIT_CONTAINER_NAME) === true
-    const settled = !held || gate?.state?.terminated?.exitCode === 0
+    const settled = !held || waitContainer?.state?.terminated?.exitCode === 0
     const pod = this.#pods.get(uid)
     if (pod === undefined) this.#pods.set(uid, { tenant, name, settled, busy: false, failures: 0 })
     else pod.settled = settled

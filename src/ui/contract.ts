@@ -60,7 +60,7 @@ export interface ClusterRow {
   /** The message of the first condition that is False. */
   readonly problem?: string
   /** The number of host pods with a problem, and the problem of the first one. */
-  readonly ailing?: { readonly count: number; readonly first: string }
+  readonly podProblems?: { readonly count: number; readonly first: string }
   /** Stored data and its limit, as quantities. */
   readonly store?: { readonly used: string; readonly limit: string }
   /** Absent when the virtual cluster has no quota. */

@@ -177,7 +177,7 @@ export class LiveState {
     const wrong = status?.conditions?.find((condition) => condition.status === 'False')
     const wait = status?.waitMilliseconds
     const used = this.#usedBy(pods)
-    const ailing = summarizePodProblems(pods)
+    const podProblems = summarizePodProblems(pods)
     const quota = listQuotaUsage(object)
     return {
       ...namesOf(object),
@@ -198,7 +198,7 @@ export class LiveState {
       ...(used !== undefined && { used }),
       ...(wait !== undefined && { wait: wait / 1000 }),
       ...(wrong !== undefined && { problem: wrong.message }),
-      ...(ailing !== undefined && { ailing }),
+      ...(podProblems !== undefined && { podProblems }),
       ...(status?.store !== undefined && { store: status.store }),
       ...(quota.length > 0 && { quota }),
     }
@@ -247,13 +247,15 @@ export class LiveState {
   }
 }
 
-function summarizePodProblems(pods: readonly KubeObject[]): ClusterRow['ailing'] {
+function summarizePodProblems(pods: readonly KubeObject[]): ClusterRow['podProblems'] {
   // A terminating pod is not a problem.
-  const ill = pods.filter(({ metadata, status }) => !metadata.deletionTimestamp && findProblem(status) !== undefined)
-  const [first] = ill
+  const unhealthy = pods.filter(
+    ({ metadata, status }) => !metadata.deletionTimestamp && findProblem(status) !== undefined,
+  )
+  const [first] = unhealthy
   if (first === undefined) return undefined
   const { namespace, name } = identityOf(first) ?? namesOf(first)
-  return { count: ill.length, first: `Pod ${namespace}/${name}: ${findProblem(first['status'])!}` }
+  return { count: unhealthy.length, first: `Pod ${namespace}/${name}: ${findProblem(first['status'])!}` }
 }
 
 /** An error response also shows that the host is reachable. */

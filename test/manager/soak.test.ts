@@ -147,8 +147,8 @@ test(`${DAYS} days without a restart`, async () => {
 
     for (const text of [kubeconfig, await kubeconfigOf(name)]) {
       const { ca, clientCertificate } = parseKubeconfig(text)
-      const shown = await certificateOf(text)
-      for (const certificate of [shown, new X509Certificate(ca!), new X509Certificate(clientCertificate!)]) {
+      const presented = await certificateOf(text)
+      for (const certificate of [presented, new X509Certificate(ca!), new X509Certificate(clientCertificate!)]) {
         assert.ok(certificate.validFromDate.getTime() <= now(), `${certificate.subject} is not good yet on day ${day}`)
         assert.ok(certificate.validToDate.getTime() > now() + 300 * DAY, `${certificate.subject} ends after day ${day}`)
       }

@@ -19,14 +19,14 @@ const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'admission/an
 >
 const all = scenarios()
 let cluster: HostCluster
-let answers: Record<string, readonly StepResult[]>
+let results: Record<string, readonly StepResult[]>
 
 before(async () => {
   // As in the recording, no controller changes the scenarios' objects.
   cluster = await createCluster({ nodes: 0, controllers: 'none' })
   using sendRaw = createRawSender(cluster.kubeconfig)
-  answers = await runScenarios(sendRaw, all)
+  results = await runScenarios(sendRaw, all)
 })
 after(() => cluster[Symbol.asyncDispose]())
 
-for (const { name } of all) test(name, () => assert.deepEqual(answers[name], recorded[name]))
+for (const { name } of all) test(name, () => assert.deepEqual(results[name], recorded[name]))

@@ -8,7 +8,7 @@ import { startCluster } from '../../src/cluster/cluster.ts'
 import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
-import { absent, mayDiffer, unseen } from './metrics/absent.ts'
+import { explainAbsence, mayDiffer, unseen } from './metrics/absent.ts'
 import { shape } from './metrics/exposition.ts'
 import { readGolden } from './metrics/golden.ts'
 import { runStory, type MetricsResult } from './metrics/story.ts'
@@ -39,7 +39,7 @@ describe('metrics as upstream’s', () => {
   it('names, types, stability, labels, buckets', () => {
     const own = new Map([...result.families].map(([name, family]) => [name, shape(family)]))
     for (const [name, line] of golden.shapes) {
-      const reason = absent(name)
+      const reason = explainAbsence(name)
       if (reason === undefined) assert.equal(own.get(name), line)
       else assert.ok(!own.has(name), `${name} is there, take it out of absent.ts: ${reason}`)
     }
@@ -62,7 +62,7 @@ describe('metrics as upstream’s', () => {
       const own = result.counted[i]!.grown
       const kept = (series: string): boolean => {
         const family = series.slice(0, series.indexOf('{'))
-        if (absent(family) !== undefined || mayDiffer(request, series)) return false
+        if (explainAbsence(family) !== undefined || mayDiffer(request, series)) return false
         // This server does not call plugins that do not apply to a resource.
         return !family.startsWith('apiserver_admission_controller') || own.has(series)
       }

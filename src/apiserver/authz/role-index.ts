@@ -62,13 +62,13 @@ const compiled = new WeakMap<readonly KeyedObject[], BootstrapRoleIndex>()
 
 /** Compiles bootstrap objects. The same array yields the same index. */
 export function getBootstrapRoleIndex(objects: readonly KeyedObject[]): BootstrapRoleIndex {
-  let book = compiled.get(objects)
-  if (book === undefined) {
-    book = emptyPages()
-    for (const { key, object } of objects) enter(book, key, object)
-    compiled.set(objects, book)
+  let index = compiled.get(objects)
+  if (index === undefined) {
+    index = emptyPages()
+    for (const { key, object } of objects) enter(index, key, object)
+    compiled.set(objects, index)
   }
-  return book
+  return index
 }
 
 export class RoleIndex {

@@ -1,6 +1,6 @@
 /** Tracks a cluster's usage of its cluster-wide quota: one sum over all namespaces, exact at each write. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { charge, written } from '../../machinery/quota/charge.ts'
+import { charge, formatAmounts } from '../../machinery/quota/charge.ts'
 import { countedBy, evaluatorFor, MEASURED, type Evaluator } from '../../machinery/quota/usage.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { quantities, type Quantities } from '../../machinery/pod-resources.ts'
@@ -101,10 +101,10 @@ export class QuotaLedger {
     const { evaluator } = tally
     // Retained volumes are costly to count, and most updates of claims leave the usage as it is.
     if (old !== undefined && findRetainable(resource.prefix) !== undefined)
-      if (equalJson(written(evaluator.usage(object, ANY_TIME)), written(evaluator.usage(old, ANY_TIME))))
+      if (equalJson(formatAmounts(evaluator.usage(object, ANY_TIME)), formatAmounts(evaluator.usage(old, ANY_TIME))))
         return undefined
     const judge = (used: Quantities): string | undefined => {
-      const status = { hard: this.#quota.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
+      const status = { hard: this.#quota.quota, used: formatAmounts(this.#withRetained(resource.prefix, used, object)) }
       const quota: KubeObject = { metadata: { name: CLUSTER_QUOTA_NAME }, status }
       const result = charge([quota], tally.evaluator, object, old, ANY_TIME)
       return 'rejected' in result ? result.rejected : undefined
@@ -126,7 +126,7 @@ export class QuotaLedger {
 
   /** The usage of each limited resource. */
   get used(): Amounts {
-    const parts = [...this.#tallies].map(([prefix, { exact }]) => written(this.#withRetained(prefix, exact)))
+    const parts = [...this.#tallies].map(([prefix, { exact }]) => formatAmounts(this.#withRetained(prefix, exact)))
     return Object.assign({}, ...parts) as Amounts
   }
 
@@ -146,5 +146,5 @@ function mostOf(all: readonly Amounts[]): Amounts {
     const known = most.get(name)
     if (known === undefined || compareQuantities(amount, known) > 0) most.set(name, amount)
   }
-  return written(most)
+  return formatAmounts(most)
 }

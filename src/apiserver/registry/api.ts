@@ -35,7 +35,7 @@ import { createServiceAllocator } from './services/allocator.ts'
 import type { ServiceHost } from './services/host.ts'
 import { hostedServices } from './services/host.ts'
 import { StoreLimiter, type StoreLimits } from './store-limit.ts'
-import { synthetic } from './stored.ts'
+import { buildUnstoredResult } from './stored.ts'
 import type { Created } from './subresource.ts'
 import { updateObject } from './write/update.ts'
 import { watchObjects } from './read/watch.ts'
@@ -132,7 +132,7 @@ export function createApi(options: ApiOptions): Registry {
       const found = got instanceof Promise ? await got : got
       if (part?.view === undefined) return found
       const { key, revision, created } = found.entry
-      return synthetic(part.view(found.object, target), key, revision, created)
+      return buildUnstoredResult(part.view(found.object, target), key, revision, created)
     },
     async list(call, target, query) {
       enter(call, 'list', target, nameIn(query.fieldSelector), query.fieldSelector)

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { objectOf } from '../contract.ts'
 import type { ClusterState } from '../admission/contract.ts'
 import type { Core } from './core.ts'
-import { newest } from './core.ts'
+import { readLatest } from './core.ts'
 import { prefixOf } from './key.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -52,7 +52,7 @@ export function stateOf(core: Core): ClusterState {
       },
       find(group, resource, namespace, name) {
         if (namespace.includes('/') || name.includes('/')) return undefined
-        const entry = newest(core.range, group, resource, namespace, name)
+        const entry = readLatest(core.range, group, resource, namespace, name)
         return entry === undefined ? undefined : objectOf(entry)
       },
       list(group, resource, namespace) {

@@ -69,7 +69,7 @@ export function groupKind(served: ServedResource): { group: string; kind: string
 }
 
 /** Returns the latest state of an object, including a write whose commit is in flight. */
-export function newest(
+export function readLatest(
   range: Range,
   group: string,
   resource: string,
@@ -80,7 +80,7 @@ export function newest(
 }
 
 /** The same error with another message. */
-export function reworded({ status }: StatusError, message: string): StatusError {
+export function withMessage({ status }: StatusError, message: string): StatusError {
   return new StatusError({ ...status, message })
 }
 
@@ -99,7 +99,7 @@ export function yieldIfLarge(call: Call, entry?: Entry): Promise<void> | undefin
 }
 
 /** Releases the caller's seat while waiting for an external party, such as a webhook. */
-export function outside<T>(call: Call, wait: Promise<T>): Promise<T> {
+export function waitWithoutSeat<T>(call: Call, wait: Promise<T>): Promise<T> {
   return call.seat === undefined ? wait : call.seat.without(() => wait)
 }
 
@@ -110,7 +110,7 @@ const COMMIT_WAIT = 10_000
  * Resolves once `entry` is committed. A response must not expose state that a crash could roll back.
  * @throws StatusError 504 when the write does not commit
  */
-export async function committed(range: Range, entry: Entry): Promise<void> {
+export async function waitForCommit(range: Range, entry: Entry): Promise<void> {
   if (entry.revision <= range.revision) return
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const prefix = entry.key.slice(0, entry.key.indexOf('/', entry.key.indexOf('/') + 1) + 1)

@@ -119,7 +119,7 @@ export function sideWrites(writes: readonly SideWrite[]): Write[] {
 }
 
 /** A result that is not in the store: a dry run, a Scale, a view in another version. */
-export function synthetic(object: KubeObject, key: string, revision: number, created: number): StoredObject {
+export function buildUnstoredResult(object: KubeObject, key: string, revision: number, created: number): StoredObject {
   const bytes = ownBytes(textCache.has(object) ? textOf(object) : JSON.stringify(object))
   textCache.delete(object)
   const entry: Entry = { key, bytes, revision, created, object }

@@ -8,7 +8,7 @@ import { errors, isReason } from '../../machinery/status.ts'
 import { changeObject } from '../registry/write/change.ts'
 import { admitCommand } from '../registry/command.ts'
 import type { Core } from '../registry/core.ts'
-import { newest, reworded } from '../registry/core.ts'
+import { readLatest, withMessage } from '../registry/core.ts'
 import { deleteObject } from '../registry/delete/delete.ts'
 import { checkPreconditions } from '../registry/delete/deletion.ts'
 import type { Created, Subresource } from '../registry/subresource.ts'
@@ -47,7 +47,7 @@ async function evictPod(core: Core, call: Call, target: Target, request: KubeObj
 }
 
 async function attemptEviction(core: Core, call: Call, target: Target, options: DeleteOptions): Promise<void> {
-  const entry = newest(core.range, '', 'pods', target.namespace, target.name)
+  const entry = readLatest(core.range, '', 'pods', target.namespace, target.name)
   if (entry === undefined) throw errors.notFound({ group: '', resource: 'pods' }, target.name)
   const pod = objectOf(entry)
   const revision = String(entry.revision)
@@ -92,7 +92,7 @@ function budgetOf(core: Core, target: Target, pod: KubeObject): KubeObject | und
   })
   if (matching.length > 1) {
     const text = 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.'
-    throw reworded(errors.internal(text), text)
+    throw withMessage(errors.internal(text), text)
   }
   return matching[0]
 }

@@ -16,7 +16,7 @@ async function until(what: string, check: () => boolean): Promise<void> {
   }
 }
 
-const story = ({ type, object }: InformerEvent) => `${type} ${object.metadata.name}`
+const describeEvent = ({ type, object }: InformerEvent) => `${type} ${object.metadata.name}`
 const namesOf = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name ?? '').toSorted()
 
 /** `open` returns a client of a cluster in which nothing else writes ConfigMaps with the suite's labels. */
@@ -80,9 +80,9 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
         const cached = informer.get(namespace, event.object.metadata.name!)
         // The cached object may be newer than the event, but never older.
         const version = Number(cached?.metadata.resourceVersion ?? Number.POSITIVE_INFINITY)
-        if (version < Number(event.object.metadata.resourceVersion)) wrong.push(story(event))
+        if (version < Number(event.object.metadata.resourceVersion)) wrong.push(describeEvent(event))
         const from = event.type === 'update' ? ` from ${event.old.metadata.labels?.['app'] ?? '-'}` : ''
-        seen.push(`${story(event)}${from}`)
+        seen.push(`${describeEvent(event)}${from}`)
       })
       await create('a')
       await label('a', 'x')
@@ -101,11 +101,11 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       const informer = await start()
       const early: string[] = []
       const late: string[] = []
-      const stop = informer.onEvent((event) => void early.push(story(event)))
+      const stop = informer.onEvent((event) => void early.push(describeEvent(event)))
       assert.deepEqual(early, ['add a'])
       await create('b')
       await until('b', () => early.length === 2)
-      informer.onEvent((event) => void late.push(story(event)))
+      informer.onEvent((event) => void late.push(describeEvent(event)))
       assert.deepEqual(late.toSorted(), ['add a', 'add b'])
       stop()
       stop()
@@ -122,7 +122,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       informer.onEvent(() => {
         if (added) return
         added = true
-        informer.onEvent((event) => void inner.push(story(event)))
+        informer.onEvent((event) => void inner.push(describeEvent(event)))
       })
       await create('a')
       await create('b')
@@ -155,7 +155,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       await create('other', 'y')
       const informer = await start()
       const seen: string[] = []
-      informer.onEvent((event) => void seen.push(story(event)))
+      informer.onEvent((event) => void seen.push(describeEvent(event)))
       await create('a', 'x')
       await label('other', 'x')
       await label('a', null)

@@ -164,14 +164,14 @@ export class Reflector<T extends KubeObject> {
     return true
   }
 
-  /** @param least the milliseconds that the server asked the client to wait */
-  async #pause(signal: AbortSignal, least = 0): Promise<void> {
-    const [first, most] = this.#options.backoff
-    const base = Math.min(most, first * 2 ** this.#failures)
+  /** @param minMs the milliseconds that the server asked the client to wait */
+  async #pause(signal: AbortSignal, minMs = 0): Promise<void> {
+    const [first, maxMs] = this.#options.backoff
+    const base = Math.min(maxMs, first * 2 ** this.#failures)
     this.#failures = Math.min(this.#failures + 1, 30)
     // Jitter of 0.5 to 1.5 keeps clients from reconnecting at the same time.
     try {
-      await this.#options.sleep(Math.max(least, base * (0.5 + this.#options.random())), signal)
+      await this.#options.sleep(Math.max(minMs, base * (0.5 + this.#options.random())), signal)
     } catch (error) {
       if (!signal.aborted) throw error
     }

@@ -86,14 +86,14 @@ export async function runNodeTunnel(options: NodeTunnelOptions, signal: AbortSig
 
 /** @throws Error if the API server is unreachable or rejects the tunnel */
 async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: AbortSignal): Promise<Duplex> {
-  const late = new AbortController()
-  const cancel = clock.after(CONNECT_TIMEOUT_MS, () => late.abort(new Error('the API server did not respond')))
+  const timeout = new AbortController()
+  const cancel = clock.after(CONNECT_TIMEOUT_MS, () => timeout.abort(new Error('the API server did not respond')))
   try {
     const result = await server.open({
       method: 'GET',
       path: NODE_TUNNELS_PATH + encodeURIComponent(node),
       headers: { connection: 'Upgrade', upgrade: TUNNEL_PROTOCOL },
-      signal: AbortSignal.any([signal, late.signal]),
+      signal: AbortSignal.any([signal, timeout.signal]),
     })
     const { response, socket } = result
     if (socket === undefined)

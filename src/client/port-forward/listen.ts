@@ -121,18 +121,18 @@ class Listener {
     await closed
   }
 
-  /** Calls `late` if there is no response at the time `until`. */
-  async #open(target: ForwardTarget, gone: AbortSignal, late: () => void, until: number): Promise<Duplex> {
+  /** Calls `onSlow` if there is no response at the time `until`. */
+  async #open(target: ForwardTarget, clientClosed: AbortSignal, onSlow: () => void, until: number): Promise<Duplex> {
     const attempt = new AbortController()
     const timers = [
       setTimeout(
         () => attempt.abort(new Error(`no response within ${ATTEMPT_TIMEOUT_MS / 1000} s`)),
         ATTEMPT_TIMEOUT_MS,
       ),
-      setTimeout(late, Math.max(0, until - performance.now())),
+      setTimeout(onSlow, Math.max(0, until - performance.now())),
     ]
     try {
-      const signal = AbortSignal.any([this.#closed.signal, gone, attempt.signal])
+      const signal = AbortSignal.any([this.#closed.signal, clientClosed, attempt.signal])
       return await this.#forwarder.open(target, { signal, ping: this.#times.ping })
     } catch (error) {
       throw attempt.signal.aborted ? attempt.signal.reason : error

@@ -81,13 +81,13 @@ export function endpointOf(
   return {
     addresses,
     conditions: { ready, serving, terminating },
-    ...behind(service, pod),
+    ...describeTargetPod(service, pod),
     ...(zone === undefined || zone === '' ? {} : { zone }),
   }
 }
 
 /** The fields of an address that describe its pod. */
-export function behind(service: Service, pod: Pod): Pick<Endpoint, 'hostname' | 'nodeName' | 'targetRef'> {
+export function describeTargetPod(service: Service, pod: Pod): Pick<Endpoint, 'hostname' | 'nodeName' | 'targetRef'> {
   const { namespace, name, uid } = pod.metadata
   return {
     ...(hasHostname(service, pod) && { hostname: pod.spec.hostname! }),

@@ -1,7 +1,15 @@
 /** Computes the subsets of an Endpoints object: groups of addresses that share their ports. Pure. */
 import type { Pod, Service } from '../objects.ts'
 import { isReady } from '../pods.ts'
-import { addressesOf, addressTypeOf, addressTypes, type EndpointPort, behind, isEndpoint, portsOf } from './endpoint.ts'
+import {
+  addressesOf,
+  addressTypeOf,
+  addressTypes,
+  type EndpointPort,
+  describeTargetPod,
+  isEndpoint,
+  portsOf,
+} from './endpoint.ts'
 
 /** Maximum number of addresses in an Endpoints object. */
 export const CAPACITY = 1000
@@ -53,7 +61,7 @@ function addressOf(service: Service, pod: Pod): EndpointAddress | undefined {
   const [family] = addressTypes(service)
   const ip = addressesOf(pod).find((one) => addressTypeOf(one) === family)
   if (ip === undefined) return undefined
-  return { ip, ...behind(service, pod) }
+  return { ip, ...describeTargetPod(service, pod) }
 }
 
 function byAddress(a: EndpointAddress, b: EndpointAddress): number {

@@ -30,7 +30,7 @@ import {
 } from './objects.ts'
 import { planFor } from './plan.ts'
 import { jobPod } from './template.ts'
-import { finished, settle, track } from './tracking.ts'
+import { buildTerminalStatus, countFinalizedPods, track } from './tracking.ts'
 import { jobCondition, summarizeJob, type JobSummary } from './summary.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -247,9 +247,11 @@ class JobController implements Controller {
     } catch (error) {
       failure = error
     }
-    let last = settle(status, tracking.tracked)
+    let last = countFinalizedPods(status, tracking.tracked)
     const end =
-      tracking.finish === undefined || failure !== undefined ? undefined : finished(last, tracking.finish, terminating)
+      tracking.finish === undefined || failure !== undefined
+        ? undefined
+        : buildTerminalStatus(last, tracking.finish, terminating)
     if (end !== undefined) last = end
     if (!sameValue(last, job.status)) {
       const written = await this.#write(job, last)

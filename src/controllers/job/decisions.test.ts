@@ -8,7 +8,7 @@ import { Indexes } from './indexes.ts'
 import { COMPLETION_INDEX, TRACKING_FINALIZER, type Job, type JobSpec } from './objects.ts'
 import { planFor } from './plan.ts'
 import { metSuccessPolicy } from './success-policy.ts'
-import { finished, settle, track } from './tracking.ts'
+import { buildTerminalStatus, countFinalizedPods, track } from './tracking.ts'
 import { jobPod } from './template.ts'
 import { summarizeJob } from './summary.ts'
 
@@ -151,7 +151,7 @@ test('a pod is noted, freed and counted, each once', () => {
   const again = view(job({}, first.status), pods)
   assert.deepEqual([again.succeeded, again.failed], [1, 1])
   assert.deepEqual(track(again, first.status, undefined, NOW).status, first.status)
-  const counted = settle(first.status, new Set(['runs']))
+  const counted = countFinalizedPods(first.status, new Set(['runs']))
   assert.deepEqual([counted.succeeded, counted.failed, counted.uncountedTerminatedPods], [1, 1, {}])
   const released = summarizeJob(job({}, counted), pods, new Set(['won', 'lost']), NO_FAILURES, NOW)
   assert.deepEqual([released.succeeded, released.failed], [1, 1])
@@ -169,11 +169,11 @@ test('a Job announces its outcome first, and finishes when all pods are counted 
   )
   assert.deepEqual(tracking.status.uncountedTerminatedPods, { failed: ['a', 'b'] })
   assert.equal(tracking.finish?.type, 'Failed')
-  assert.equal(finished(tracking.status, tracking.finish!, 0), undefined)
-  const counted = settle(tracking.status, new Set())
-  assert.equal(finished(counted, tracking.finish!, 1), undefined)
+  assert.equal(buildTerminalStatus(tracking.status, tracking.finish!, 0), undefined)
+  const counted = countFinalizedPods(tracking.status, new Set())
+  assert.equal(buildTerminalStatus(counted, tracking.finish!, 1), undefined)
   assert.deepEqual(
-    finished(counted, tracking.finish!, 0)?.conditions?.map(({ type }) => type),
+    buildTerminalStatus(counted, tracking.finish!, 0)?.conditions?.map(({ type }) => type),
     ['FailureTarget', 'Failed'],
   )
   assert.equal(counted.failed, 2)

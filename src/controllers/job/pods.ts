@@ -69,7 +69,7 @@ function lastFinish(pod: Pod): number | undefined {
 }
 
 /** Restarts of the containers of pods that still run. */
-export function restarts(pods: readonly Pod[]): number {
+export function countRestarts(pods: readonly Pod[]): number {
   let total = 0
   for (const { status } of pods) {
     if (status?.phase !== 'Running' && status?.phase !== 'Pending') continue

@@ -7,7 +7,7 @@ import { failuresAfter, type Failures } from './backoff.ts'
 import { matchFailurePolicy } from './failure-policy.ts'
 import { Indexes } from './indexes.ts'
 import { isFailed, isIndexed, isSuspended, isTracked, type Job } from './objects.ts'
-import { absoluteFailureCount, failureCount, finishedAt, indexOf, restarts, validIndexOf } from './pods.ts'
+import { absoluteFailureCount, failureCount, finishedAt, indexOf, countRestarts, validIndexOf } from './pods.ts'
 import { metSuccessPolicy } from './success-policy.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -143,7 +143,7 @@ function ending(
       if (message !== undefined) return fail('PodFailurePolicy', message)
     }
   }
-  const again = template.spec.restartPolicy === 'OnFailure' ? restarts(pods) : 0
+  const again = template.spec.restartPolicy === 'OnFailure' ? countRestarts(pods) : 0
   if (failed > backoffLimit || (again > 0 && again >= backoffLimit)) {
     return fail('BackoffLimitExceeded', 'Job has reached the specified backoff limit')
   }

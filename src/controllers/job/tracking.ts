@@ -34,7 +34,7 @@ export function track(view: JobSummary, base: JobStatus, finish: Condition | und
   for (const pod of view.pods) {
     if (isTracked(pod) && !released.has(pod.metadata.uid!)) tracked.add(pod.metadata.uid!)
   }
-  const settled = settle(base, tracked)
+  const settled = countFinalizedPods(base, tracked)
   const won = [...(settled.uncountedTerminatedPods?.succeeded ?? [])]
   const lost = [...(settled.uncountedTerminatedPods?.failed ?? [])]
   const indexes: number[] = []
@@ -73,7 +73,7 @@ export function track(view: JobSummary, base: JobStatus, finish: Condition | und
 }
 
 /** Moves the recorded uids of pods without a finalizer into the counters. */
-export function settle(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
+export function countFinalizedPods(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
   const won = succeeded.filter((uid) => tracked.has(uid))
   const lost = failed.filter((uid) => tracked.has(uid))
@@ -91,7 +91,7 @@ export function settle(status: JobStatus, tracked: ReadonlySet<string>): JobStat
 }
 
 /** The status with the terminal condition; undefined while pods are uncounted or still terminating. */
-export function finished(status: JobStatus, finish: Condition, terminating: number): JobStatus | undefined {
+export function buildTerminalStatus(status: JobStatus, finish: Condition, terminating: number): JobStatus | undefined {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
   if (succeeded.length + failed.length > 0 || terminating > 0) return undefined
   const conditions = [...(status.conditions ?? []).filter(({ type }) => type !== finish.type), finish]

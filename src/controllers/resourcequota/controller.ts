@@ -7,7 +7,7 @@ import type { Informer, Resource } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { written } from '../../machinery/quota/charge.ts'
+import { formatAmounts } from '../../machinery/quota/charge.ts'
 import { scopesOf } from '../../machinery/quota/scopes.ts'
 import { countedBy, evaluatorFor, type Evaluator } from '../../machinery/quota/usage.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'
@@ -73,7 +73,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       const hard = quota.spec?.hard ?? {}
       if (!sameValue(quota.status?.hard ?? {}, hard)) settling.set(key, context.steady())
       const used = await usedOf(quota, Object.keys(hard))
-      const status = { ...quota.status, hard, used: written(used) }
+      const status = { ...quota.status, hard, used: formatAmounts(used) }
       if (sameValue(status, quota.status)) return
       settling.set(key, context.steady())
       const where = { namespace, subresource: 'status' }

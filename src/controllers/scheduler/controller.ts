@@ -14,7 +14,7 @@ import { createRecorder, type EventRecorder } from '../recorder.ts'
 import type { Budget } from '../disruption/budget.ts'
 import { evict } from '../eviction/evict.ts'
 import { chooseNode, type Choice, type SchedulingContext } from './decision.ts'
-import { failed, SchedulingQueue, type QueuedPod } from './queue.ts'
+import { recordFailedAttempt, SchedulingQueue, type QueuedPod } from './queue.ts'
 import { NodeState } from './node-state.ts'
 import { requestedOwnResources, OWN_RESOURCES, ownResourcesOf } from './tenant-resources.ts'
 import { getPodInfo, type PodInfo } from './pod-info.ts'
@@ -313,7 +313,7 @@ class Scheduler implements Controller {
   }
 
   #tryLater(waiting: QueuedPod): void {
-    this.#context.enqueue(keyOf(waiting.pod), failed(waiting))
+    this.#context.enqueue(keyOf(waiting.pod), recordFailedAttempt(waiting))
   }
 
   #nominate(facts: PodInfo, node: NodeState, victims: ReadonlySet<string>): void {

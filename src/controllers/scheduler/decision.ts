@@ -1,5 +1,5 @@
 /** Selects a node for a pod by filtering and then scoring. Pure. */
-import { isCordoned, preference, findUntoleratedTaint, selectsNode, tolerates } from './node-affinity.ts'
+import { isCordoned, scoreNodeAffinity, findUntoleratedTaint, selectsNode, tolerates } from './node-affinity.ts'
 import type { Node } from '../objects.ts'
 import type { NodeState } from './node-state.ts'
 import type { PodInfo } from './pod-info.ts'
@@ -68,7 +68,7 @@ function problemsWithNominatedPods(facts: PodInfo, state: NodeState, view: Topol
 
 /** Why a pod does not fit a node: the reasons of the first failing filter. */
 export function problemsOf(facts: PodInfo, state: NodeState, view: TopologyView): string[] {
-  const never = unsuitable(facts, state)
+  const never = findNodeMismatch(facts, state)
   if (never !== undefined) return [never]
   if (facts.hostPorts.some((port) => state.hasPort(port))) {
     return ["node(s) didn't have free ports for the requested pod ports"]
@@ -80,7 +80,7 @@ export function problemsOf(facts: PodInfo, state: NodeState, view: TopologyView)
 }
 
 /** Returns why a pod cannot run on a node, regardless of the other pods there. */
-export function unsuitable(facts: PodInfo, state: NodeState): string | undefined {
+export function findNodeMismatch(facts: PodInfo, state: NodeState): string | undefined {
   const { spec } = facts.pod
   const node = state.node!
   if (spec.nodeName !== undefined && spec.nodeName !== state.name) return "node(s) didn't match the requested node name"
@@ -122,7 +122,7 @@ function best(facts: PodInfo, states: readonly NodeState[], view: TopologyView, 
     add(WEIGHTS.taints, (state) => softTaints(facts, state), true)
   }
   if (spec.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution !== undefined) {
-    add(WEIGHTS.nodeAffinity, (state) => preference(spec, state.node!))
+    add(WEIGHTS.nodeAffinity, (state) => scoreNodeAffinity(spec, state.node!))
   }
   if (view.scores) {
     add(WEIGHTS.podAffinity, (state) => view.affinityScore(state))

@@ -9,7 +9,7 @@
 import { type LabelSelector, matchesLabels } from '../../machinery/selector/labels.ts'
 import { findCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
-import { problemsOf, rivalsOf, type SchedulingContext, unsuitable } from './decision.ts'
+import { problemsOf, rivalsOf, type SchedulingContext, findNodeMismatch } from './decision.ts'
 import type { NodeState } from './node-state.ts'
 import type { PodInfo } from './pod-info.ts'
 import { topologyView } from './topology.ts'
@@ -47,7 +47,7 @@ const EFFORT = 1_000_000
 export function mayPreempt(facts: PodInfo, nomination: Nomination | undefined): boolean {
   if (facts.pod.spec.preemptionPolicy === 'Never') return false
   if (nomination === undefined || nomination.node.node === undefined) return true
-  if (unsuitable(facts, nomination.node) !== undefined) return true
+  if (findNodeMismatch(facts, nomination.node) !== undefined) return true
   for (const other of nomination.node.pods.values()) {
     if (other.priority < facts.priority && (nomination.victims.has(other.uid) || isGoing(other))) return false
   }
@@ -80,7 +80,7 @@ export function planPreemption(
   const effort = { left: EFFORT }
   for (let i = 0; i < states.length && found < CANDIDATES && effort.left > 0; i++) {
     const state = states[(offset + i) % states.length]!
-    if (!state.hasBelow(facts.priority) || unsuitable(facts, state) !== undefined) continue
+    if (!state.hasBelow(facts.priority) || findNodeMismatch(facts, state) !== undefined) continue
     known ??= guards()
     const candidate = victimsOn(facts, state, around, known, effort)
     if (candidate === undefined) continue

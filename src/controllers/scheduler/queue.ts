@@ -14,7 +14,7 @@ export interface QueuedPod {
 }
 
 /** Counts a failed attempt, and returns the backoff in milliseconds. */
-export function failed(waiting: QueuedPod): number {
+export function recordFailedAttempt(waiting: QueuedPod): number {
   waiting.attempts++
   return Math.min(LAST_RETRY, FIRST_RETRY * 2 ** (waiting.attempts - 1))
 }
@@ -62,7 +62,7 @@ export class SchedulingQueue {
 
   /** Marks a dequeued pod as unschedulable. */
   park(waiting: QueuedPod, now: number): void {
-    waiting.notBefore = now + failed(waiting)
+    waiting.notBefore = now + recordFailedAttempt(waiting)
     this.#unfit.set(waiting.pod.metadata.uid!, waiting)
   }
 

@@ -5,7 +5,7 @@ import { annotation, controllerOf, keyOf } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { claimsOf } from '../protection/uses.ts'
-import { candidates, indexByClaim, ofClaim } from '../volumes/lookup.ts'
+import { listCandidateVolumes, indexByClaim, ofClaim } from '../volumes/lookup.ts'
 import { findVolume, isAccessibleFrom } from '../volumes/matching.ts'
 import {
   classNameOf,
@@ -121,7 +121,7 @@ export class Volumes {
       const selected = annotation(claim, VOLUME_ANNOTATIONS.node)
       // The volume is being provisioned for another node.
       if (selected !== undefined && selected !== node.metadata.name) return undefined
-      const volume = findVolume(claim, candidates(this.#volumes, claim), { node, taken })
+      const volume = findVolume(claim, listCandidateVolumes(this.#volumes, claim), { node, taken })
       if (volume === undefined && !this.#canBeProvisioned(claim, node)) return undefined
       if (volume !== undefined) taken.add(volume.metadata.name!)
       plan.set(claim, volume ?? 'new')

@@ -12,7 +12,7 @@ import { AddressPool, nodeAddress, podCidr } from './addresses.ts'
 import { isSimulatedBy, podRangeOf, type Simulator } from './annotations.ts'
 import { ConfigWaits, isWaiting } from './config-waits.ts'
 import { HostPorts } from './host-ports.ts'
-import { type Placement, rejected, statusAt, stopped, terminationTime } from './status.ts'
+import { type Placement, buildRejectedStatus, statusAt, buildStoppedStatus, terminationTime } from './status.ts'
 import { hostPortsOf } from '../scheduler/pod-info.ts'
 
 /** Milliseconds before a pod is rejected, which limits a controller that recreates it to about one try per second. */
@@ -143,7 +143,7 @@ class SimulatedKubelet implements Controller {
       this.#context.enqueue(key, wait)
       return false
     }
-    const status = rejected(pod, now)
+    const status = buildRejectedStatus(pod, now)
     await this.#write(pod, status)
     this.#recorder.event(pod, 'Warning', status.reason!, status.message!.replace('Pod was rejected: ', ''))
     return false
@@ -183,7 +183,7 @@ class SimulatedKubelet implements Controller {
     if (!isTerminal(pod) && (pod.metadata.finalizers ?? []).length > 0) {
       const pool = this.#pools.get(pod.spec.nodeName!)!
       const place = this.#placementOf(pod, pool)
-      if (place !== undefined) await this.#write(pod, stopped(pod, place, now))
+      if (place !== undefined) await this.#write(pod, buildStoppedStatus(pod, place, now))
     }
     // The pod is already deleted, and only its finalizers keep it.
     if (pod.metadata.deletionGracePeriodSeconds === 0 && (pod.metadata.finalizers ?? []).length > 0) return

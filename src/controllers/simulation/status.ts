@@ -291,7 +291,7 @@ function conditionsOf(pod: Pod, summary: Summary, now: number): Condition[] {
 function afterDeadline(pod: Pod, place: Placement, now: number): Simulated {
   return {
     next: Infinity,
-    status: stopped(pod, place, now, {
+    status: buildStoppedStatus(pod, place, now, {
       phase: 'Failed',
       reason: 'DeadlineExceeded',
       message: 'Pod was active on the node longer than the specified deadline',
@@ -311,7 +311,7 @@ export function terminationTime(pod: Pod, grace: number): number {
 }
 
 /** The status of a pod that is rejected because its host ports are in use. */
-export function rejected(pod: Pod, now: number): PodStatus {
+export function buildRejectedStatus(pod: Pod, now: number): PodStatus {
   const { generation } = pod.metadata
   const why = "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports"
   return {
@@ -325,7 +325,7 @@ export function rejected(pod: Pod, now: number): PodStatus {
 }
 
 /** The status after all containers were killed (exit code 137). */
-export function stopped(
+export function buildStoppedStatus(
   pod: Pod,
   place: Placement,
   now: number,

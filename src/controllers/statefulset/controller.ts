@@ -29,7 +29,7 @@ import {
   type Layout,
   type Version,
 } from './pods.ts'
-import { completed, outdated, statusOf, type Revisions } from './status.ts'
+import { completeRollout, selectOutdatedPods, statusOf, type Revisions } from './status.ts'
 
 export function statefulSetController(context: ControllerContext): Controller {
   return new StatefulSetController(context)
@@ -97,7 +97,7 @@ class StatefulSetController implements Controller {
     }
     const now = this.#context.now()
     // A renumbered revision is now the newest, regardless of its position in the list.
-    await this.#write(set, completed(set, statusOf(set, pass.pods(), names, now)))
+    await this.#write(set, completeRollout(set, statusOf(set, pass.pods(), names, now)))
     if (failure !== undefined) throw failure
     const inUse = new Set([names.current, names.update, ...pods.map(revisionOf)])
     const limit = set.spec.revisionHistoryLimit ?? 10
@@ -180,7 +180,7 @@ class ReconcilePass {
     if (await this.#each(replicas, (pod, i) => this.#replica(pod, i, ordered, now))) return
     for (const pod of condemned) await this.#keepClaims(pod)
     if (await this.#each(condemned, (pod) => this.#condemned(pod, ordered, firstUnhealthy, now))) return
-    for (const pod of outdated(this.#set, replicas, this.#update.name, now)) await this.#delete(pod)
+    for (const pod of selectOutdatedPods(this.#set, replicas, this.#update.name, now)) await this.#delete(pod)
   }
 
   /** Runs the steps in order until one stops, or all at once. Returns whether this reconcile is finished. */

@@ -5,7 +5,7 @@ import type { Pod } from '../objects.ts'
 import { claimOwners, isStale, mustWaitFor } from './claims.ts'
 import type { Claim, StatefulSet } from './objects.ts'
 import { layoutOf, ordinalOf } from './pods.ts'
-import { outdated } from './status.ts'
+import { selectOutdatedPods } from './status.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 
@@ -29,7 +29,7 @@ function pod(ordinal: number, what: string): Pod {
 }
 
 const next = (spec: Partial<StatefulSet['spec']>, ...pods: string[]): number[] =>
-  outdated(
+  selectOutdatedPods(
     set(spec),
     pods.map((what, i) => pod(i, what)),
     'new',

@@ -39,7 +39,7 @@ export function statusOf(set: StatefulSet, pods: readonly Pod[], revisions: Revi
 }
 
 /** Builds the API status: a completed rollout makes the update revision current, and zeros are omitted. */
-export function completed(set: StatefulSet, status: StatefulSetStatus): StatefulSetStatus {
+export function completeRollout(set: StatefulSet, status: StatefulSetStatus): StatefulSetStatus {
   const wanted = replicasOf(set)
   const done = status.updatedReplicas === wanted && status.readyReplicas === wanted && status.replicas === wanted
   const next: StatefulSetStatus = { ...status }
@@ -54,7 +54,7 @@ export function completed(set: StatefulSet, status: StatefulSetStatus): Stateful
 }
 
 /** The pods of the old revision that may be deleted now without exceeding `maxUnavailable`, highest ordinal first. */
-export function outdated(set: StatefulSet, replicas: readonly Pod[], update: string, now: number): Pod[] {
+export function selectOutdatedPods(set: StatefulSet, replicas: readonly Pod[], update: string, now: number): Pod[] {
   const { type = 'RollingUpdate', rollingUpdate } = set.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return []
   const partition = rollingUpdate?.partition ?? 0

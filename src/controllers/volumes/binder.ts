@@ -9,7 +9,7 @@ import type { Controller, ControllerContext } from '../contract.ts'
 import { annotation, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../protection/uses.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
-import { candidates, indexByClaim, ofClaim } from './lookup.ts'
+import { listCandidateVolumes, indexByClaim, ofClaim } from './lookup.ts'
 import { findVolume, isReservedFor, findMismatch } from './matching.ts'
 import {
   classNameOf,
@@ -163,7 +163,7 @@ class Binder implements Controller {
   async #syncOwn(claim: Claim): Promise<void> {
     const className = classNameOf(claim)
     if (isView(this.#classes.get('', className))) return
-    const own = candidates(this.#volumes, claim).filter((one) => !isView(one))
+    const own = listCandidateVolumes(this.#volumes, claim).filter((one) => !isView(one))
     const volume = findVolume(claim, own)
     if (volume !== undefined) await this.#bind(volume, claim)
   }
@@ -172,7 +172,7 @@ class Binder implements Controller {
     const className = classNameOf(claim)
     const storageClass = this.#classes.get('', className)
     const waits = waitsForPod(storageClass)
-    const volume = findVolume(claim, candidates(this.#volumes, claim), { meant: waits })
+    const volume = findVolume(claim, listCandidateVolumes(this.#volumes, claim), { meant: waits })
     if (volume !== undefined) return this.#bind(volume, claim)
     if (await this.#chooseClass(claim)) return
     if (waits && annotation(claim, VOLUME_ANNOTATIONS.node) === undefined) this.#reportWaiting(claim)

@@ -20,7 +20,7 @@ export const ofClaim = <T extends Volume | Pod>(objects: Informer<T>, key: strin
   objects.byIndex(BY_CLAIM, key)
 
 /** The volumes that are pre-bound to a claim, and the available volumes of its class. */
-export const candidates = (volumes: Informer<Volume>, claim: Claim): readonly Volume[] => [
+export const listCandidateVolumes = (volumes: Informer<Volume>, claim: Claim): readonly Volume[] => [
   ...ofClaim(volumes, keyOf(claim)),
   ...volumes.byIndex(FREE, `=${classNameOf(claim)}`),
 ]

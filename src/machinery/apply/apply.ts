@@ -10,10 +10,10 @@ import { KUBECTL, lastAppliedFields, withLastApplied } from './last-applied.ts'
 import type { Manager, Managers } from './managed.ts'
 import { managerId } from './managed.ts'
 import { merge } from './merge.ts'
-import { reconciled, removeOwnership } from './ownership.ts'
+import { reconcileManagers, removeOwnership } from './ownership.ts'
 import { prune } from './prune.ts'
 import type { Tracking } from './update.ts'
-import { nameOf, stripped, updateManagers } from './update.ts'
+import { nameOf, stripServerFields, updateManagers } from './update.ts'
 import type { Typed } from './versions.ts'
 import { TypedError } from './walk.ts'
 
@@ -95,7 +95,7 @@ function withoutOwn(conflicts: readonly Conflict[], live: Typed): readonly Confl
 
 function attempt(live: Typed, config: KubeObject, start: Managers, applying: ApplyOptions): ApplyResult {
   const { versions, ignored } = applying
-  const managers = reconciled(start, live, versions)
+  const managers = reconcileManagers(start, live, versions)
   const name = nameOf(applying, 'Apply', live.apiVersion)
   const id = managerId(name)
   const last = managers.get(id)
@@ -110,7 +110,7 @@ function attempt(live: Typed, config: KubeObject, start: Managers, applying: App
 
   const unchanged = equalJson(live.object, now.object)
   const out = new Map(taken)
-  const kept = stripped(taken.get(id)?.fields ?? fields)
+  const kept = stripServerFields(taken.get(id)?.fields ?? fields)
   if (kept.isEmpty) out.delete(id)
   else {
     const time = unchanged ? last?.time : applying.now

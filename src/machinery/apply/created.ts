@@ -4,12 +4,12 @@ import type { FieldSet } from './fieldset/fieldset.ts'
 import type { FieldFilter } from './filter.ts'
 import type { ManagedFieldsEntry, ManagerName } from './managed.ts'
 import { encodeManagers, managerId, NO_MANAGERS } from './managed.ts'
-import { tracked } from './ownership.ts'
+import { compareTracked } from './ownership.ts'
 import type { Schema } from './schema.ts'
 import type { Shape } from './shape.ts'
 import { hasShape, shapeOf } from './shape.ts'
 import type { Tracking } from './update.ts'
-import { nameOf, stripped } from './update.ts'
+import { nameOf, stripServerFields } from './update.ts'
 import type { Typed } from './versions.ts'
 
 /** The fields of new objects, and the manager list that was last built from them. */
@@ -94,10 +94,10 @@ function knownOf({ object, schema }: Typed, filter: FieldFilter | undefined): Kn
 }
 
 function fieldsOf(empty: Typed, now: Typed, tracking: Tracking): FieldSet {
-  const { modified, added } = tracked(empty, now, tracking.ignored)
+  const { modified, added } = compareTracked(empty, now, tracking.ignored)
   const filter = tracking.ignored(now.apiVersion)
   const fields = modified.union(added)
-  return stripped(filter === undefined ? fields : filter(fields))
+  return stripServerFields(filter === undefined ? fields : filter(fields))
 }
 
 function remembered(one: Own, now: Typed, tracking: Tracking): Managed {

@@ -4,6 +4,6 @@ import type { FieldSet } from './fieldset/fieldset.ts'
 export type FieldFilter = (set: FieldSet) => FieldSet
 
 /** Removes these fields and their descendants. */
-export function without(excluded: FieldSet): FieldFilter {
+export function excludeFields(excluded: FieldSet): FieldFilter {
   return (set) => set.recursiveDifference(excluded)
 }

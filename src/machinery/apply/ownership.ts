@@ -12,7 +12,7 @@ import type { Typed, Versions } from './versions.ts'
 export type Ignored = (apiVersion: string) => FieldFilter | undefined
 
 /** The difference between two objects in one version, excluding untracked fields. */
-export function tracked(old: Typed, now: Typed, ignored: Ignored): Difference {
+export function compareTracked(old: Typed, now: Typed, ignored: Ignored): Difference {
   const difference = compare(old.object, now.object, now.schema)
   const filter = ignored(now.apiVersion)
   if (filter === undefined) return difference
@@ -21,7 +21,7 @@ export function tracked(old: Typed, now: Typed, ignored: Ignored): Difference {
 }
 
 /** Fits every manager's fields to the current schemas. Managers of removed versions are dropped. */
-export function reconciled(managers: Managers, live: Typed, versions: Versions): Managers {
+export function reconcileManagers(managers: Managers, live: Typed, versions: Versions): Managers {
   let out: Map<string, Manager> | undefined
   for (const [id, manager] of managers) {
     const typed = manager.apiVersion === live.apiVersion ? live : versions.convert(live, manager.apiVersion)
@@ -48,7 +48,7 @@ export function removeOwnership(
   ignored: Ignored,
   force: boolean,
 ): { readonly managers: Managers; readonly difference: Difference } {
-  const difference = tracked(old, now, ignored)
+  const difference = compareTracked(old, now, ignored)
   const byVersion = new Map<string, Difference | undefined>([[now.apiVersion, difference]])
   const conflicts: Conflict[] = []
   let out: Map<string, Manager> | undefined
@@ -86,5 +86,5 @@ function inVersion(
 ): Difference | undefined {
   const before = versions.convert(old, apiVersion)
   const after = versions.convert(now, apiVersion)
-  return before === undefined || after === undefined ? undefined : tracked(before, after, ignored)
+  return before === undefined || after === undefined ? undefined : compareTracked(before, after, ignored)
 }

@@ -11,7 +11,7 @@ import { encodeFields } from './fieldset/fields-v1.ts'
 import { managersText } from './managed.ts'
 import { DEDUCED, type Schema } from './schema.ts'
 import { hasShape, shapeOf } from './shape.ts'
-import { stripped } from './update.ts'
+import { stripServerFields } from './update.ts'
 import { ONE_VERSION } from './versions.ts'
 
 const POD = 'io.k8s.api.core.v1.Pod'
@@ -142,7 +142,7 @@ test('what is owned by one object has the same managers as if nothing were remem
         const typed = (one: unknown) => ({ object: one as KubeObject, schema: by, apiVersion: 'v1' })
         const { added, modified } = compare(empty, now, by)
         const [entry] = createdManagers(typed(empty), typed(now), tracking) ?? []
-        assert.deepEqual(entry?.fieldsV1, encodeFields(stripped(added.union(modified))))
+        assert.deepEqual(entry?.fieldsV1, encodeFields(stripServerFields(added.union(modified))))
       }),
       { numRuns: 1000 },
     )

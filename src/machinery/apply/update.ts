@@ -5,7 +5,7 @@ import type { Manager, ManagerName, Managers } from './managed.ts'
 import { compareTimes, managerId } from './managed.ts'
 import { compareText } from './go-format.ts'
 import type { Ignored } from './ownership.ts'
-import { reconciled, removeOwnership } from './ownership.ts'
+import { reconcileManagers, removeOwnership } from './ownership.ts'
 import { detectValueOnlyUpdate } from './value-only-update.ts'
 import type { Typed, Versions } from './versions.ts'
 
@@ -28,7 +28,7 @@ const STRIPPED: FieldSet = fieldSetOf(
   ...[...STRIPPED_METADATA].map((name) => ['metadata', name]),
 )
 
-export function stripped(fields: FieldSet): FieldSet {
+export function stripServerFields(fields: FieldSet): FieldSet {
   return fields.difference(STRIPPED)
 }
 
@@ -61,14 +61,14 @@ export function nameOf(tracking: Tracking, operation: 'Apply' | 'Update', apiVer
  */
 export function updateManagers(managers: Managers, old: Typed, now: Typed, tracking: Tracking): Managers {
   const { versions, ignored } = tracking
-  const before = reconciled(managers, old, versions)
+  const before = reconcileManagers(managers, old, versions)
   const kept = steady(before, old, now, tracking)
   if (kept !== undefined) return kept
   const { managers: left, difference } = removeOwnership(before, '', old, now, versions, ignored, true)
   let fields = difference.modified.union(difference.added)
   const filter = ignored(now.apiVersion)
   if (filter !== undefined) fields = filter(fields)
-  fields = stripped(fields)
+  fields = stripServerFields(fields)
   if (fields.isEmpty) return left
   const name = nameOf(tracking, 'Update', now.apiVersion)
   const id = managerId(name)

@@ -8,7 +8,7 @@ import { builtinSchema } from './builtin.ts'
 import type { Managers } from './managed.ts'
 import { encodeManagers, managerId, NO_MANAGERS } from './managed.ts'
 import { removeOwnership } from './ownership.ts'
-import { nameOf, stripped, updateManagers, type Tracking } from './update.ts'
+import { nameOf, stripServerFields, updateManagers, type Tracking } from './update.ts'
 import { ONE_VERSION, type Typed } from './versions.ts'
 
 const POD = 'io.k8s.api.core.v1.Pod'
@@ -42,7 +42,7 @@ const tracking = (manager: string, subresource: string, second: number): Trackin
 /** The full algorithm, which examines every difference. */
 function naive(managers: Managers, old: Typed, now: Typed, how: Tracking): Managers {
   const { managers: left, difference } = removeOwnership(managers, '', old, now, ONE_VERSION, how.ignored, true)
-  const fields = stripped(difference.modified.union(difference.added))
+  const fields = stripServerFields(difference.modified.union(difference.added))
   if (fields.isEmpty) return left
   const name = nameOf(how, 'Update', 'v1')
   const previous = left.get(managerId(name))

@@ -2,7 +2,7 @@
 import type { CelType } from './contract.ts'
 import { escapeField, unescapeField } from './escape.ts'
 import { fromDateTime, parseDuration } from './time.ts'
-import { Bytes, CelMap, Double, Failure, List, Uint, isValue, normal } from './values.ts'
+import { Bytes, CelMap, Double, Failure, List, Uint, isValue, normalizeInt } from './values.ts'
 
 /** A list of JSON. */
 export class JsonList extends List {
@@ -137,7 +137,7 @@ export function adapt(raw: unknown, type: CelType): unknown {
           ? new Double(Number(exact))
           : type.kind === 'uint'
             ? new Uint(exact)
-            : normal(exact)
+            : normalizeInt(exact)
       }
       if (isValue(raw)) return raw
       if (type.kind === 'object') return new JsonObject(raw as Record<string, unknown>, type)

@@ -1,12 +1,12 @@
 /** Arithmetic of ints and unsigned ints, with Go's overflows. */
 import type { Int } from './values.ts'
-import { Double, Failure, MAX_INT, MAX_UINT, MIN_INT, Uint, normal } from './values.ts'
+import { Double, Failure, MAX_INT, MAX_UINT, MIN_INT, Uint, normalizeInt } from './values.ts'
 
 const OVERFLOW = 'integer overflow'
 const UINT_OVERFLOW = 'unsigned integer overflow'
 
 export function checkedInt(value: bigint): Int | Failure {
-  return value >= MIN_INT && value <= MAX_INT ? normal(value) : new Failure(OVERFLOW)
+  return value >= MIN_INT && value <= MAX_INT ? normalizeInt(value) : new Failure(OVERFLOW)
 }
 
 export function checkedUint(value: bigint): Uint | Failure {
@@ -55,7 +55,7 @@ export function moduloInts(a: Int, b: Int): Int | Failure {
     return rest === 0 ? 0 : rest
   }
   if (BigInt(a) === MIN_INT && BigInt(b) === -1n) return new Failure(OVERFLOW)
-  return normal(BigInt(a) % BigInt(b))
+  return normalizeInt(BigInt(a) % BigInt(b))
 }
 
 export function negateInt(a: Int): Int | Failure {

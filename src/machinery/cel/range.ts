@@ -38,7 +38,7 @@ export function times(a: Range, b: Range): Range {
 }
 
 /** Each bound times a factor, rounded up. */
-export function scaled(a: Range, factor: number): Range {
+export function scaleRange(a: Range, factor: number): Range {
   return { min: saturate(Math.ceil(a.min * factor)), max: saturate(Math.ceil(a.max * factor)) }
 }
 

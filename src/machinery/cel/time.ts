@@ -183,7 +183,7 @@ export function timestampOfSeconds(seconds: number | bigint): Timestamp | Failur
   return inRange(value) ? new Timestamp(value, 0) : new Failure(TIMESTAMP_OVERFLOW)
 }
 
-export function between(a: Timestamp, b: Timestamp): Duration | Failure {
+export function subtractTimestamps(a: Timestamp, b: Timestamp): Duration | Failure {
   const ns = (BigInt(a.seconds) - BigInt(b.seconds)) * SECOND + BigInt(a.nanos - b.nanos)
   return checkedDuration(ns)
 }

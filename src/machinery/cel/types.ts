@@ -105,9 +105,9 @@ const converted = new WeakMap<CelType, Type>()
 export function fromDeclared(declared: CelType): Type {
   const known = converted.get(declared)
   if (known !== undefined) return known
-  const made = convert(declared)
-  converted.set(declared, made)
-  return made
+  const result = convert(declared)
+  converted.set(declared, result)
+  return result
 }
 
 function convert(declared: CelType): Type {

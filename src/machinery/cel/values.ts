@@ -160,8 +160,8 @@ export abstract class CelMap {
 
 /** Normalizes a map key. Equal numbers of different types are the same key, because `1 == 1u`. */
 function keyOf(key: unknown): unknown {
-  if (key instanceof Uint) return normal(key.value)
-  if (key instanceof Double) return Number.isInteger(key.value) ? normal(BigInt(key.value)) : `d${key.value}`
+  if (key instanceof Uint) return normalizeInt(key.value)
+  if (key instanceof Double) return Number.isInteger(key.value) ? normalizeInt(BigInt(key.value)) : `d${key.value}`
   return typeof key === 'string' ? `s${key}` : key
 }
 
@@ -189,7 +189,7 @@ export class ValueMap extends CelMap {
 }
 
 /** Returns the canonical form of an int: a number if it is safe, otherwise a bigint. */
-export function normal(value: bigint): Int {
+export function normalizeInt(value: bigint): Int {
   return value >= -9007199254740991n && value <= 9007199254740991n ? Number(value) : value
 }
 

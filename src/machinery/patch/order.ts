@@ -28,7 +28,7 @@ function sortBy(list: unknown[], order: ReadonlyMap<unknown, number>, mergeKey: 
  * Orders a merged list. Elements of `patchOrder` keep its order, the others in the order of `live`; an element that
  * only the server has goes before the first patched one that comes after it in `live`.
  */
-export function ordered(
+export function orderMergedList(
   merged: readonly unknown[],
   patchOrder: readonly unknown[],
   live: readonly unknown[],

@@ -7,7 +7,7 @@
 import { equalJson } from '../equality.ts'
 import type { TypeInfo, TypeTable } from '../types/table.ts'
 import { PatchError } from './error.ts'
-import { elementType, identity, ordered, requireKey } from './order.ts'
+import { elementType, identity, orderMergedList, requireKey } from './order.ts'
 import { listRule, memberRule } from './schema.ts'
 import type { MemberRule } from './schema.ts'
 import { goText, goType, isObject, jsonType, own, put } from './value.ts'
@@ -101,7 +101,7 @@ class Merger {
         ? this.#list(live, patch, rule, false)
         : (taken(patch, true) as readonly unknown[])
     if (rule.mergeKey !== '') for (const item of [...merged, ...order]) requireKey(item, rule.mergeKey)
-    put(out, name, ordered(merged, order, live, rule.mergeKey))
+    put(out, name, orderMergedList(merged, order, live, rule.mergeKey))
     members.delete(name)
   }
 
@@ -136,7 +136,7 @@ class Merger {
       const named = new Set(patch.map((item) => identity(item, '')))
       if (deletes) return live.filter((item) => !named.has(identity(item, '')))
       const merged = new Map([...live, ...patch].map((item) => [identity(item, ''), item]))
-      return ordered([...merged.values()], patch, live, '')
+      return orderMergedList([...merged.values()], patch, live, '')
     }
     if (rule.mergeKey === '') throw new PatchError('Unknown', 'cannot merge lists without merge key for struct')
     return this.#keyed(live, patch, rule)
@@ -178,7 +178,7 @@ class Merger {
         merged[at] = this.map(merged[at] as JsonObject, object, type)
       }
     }
-    return ordered(merged, plain, kept, mergeKey)
+    return orderMergedList(merged, plain, kept, mergeKey)
   }
 }
 

@@ -100,7 +100,7 @@ const AUTHORITY = [
 
 function authority(name: Buffer, { privateKey, spki, key }: KeyPair, validity: Validity): Ca {
   const keyId = keyIdOf(spki)
-  const der = signed(privateKey, {
+  const der = signCertificate(privateKey, {
     issuer: name,
     subject: name,
     spki,
@@ -142,7 +142,7 @@ function signLeaf(ca: Ca, leaf: Leaf, spki: Buffer): Buffer {
     ...(leaf.ips ?? []).map((ip) => implicit(7, addressBytes(ip))),
   ]
   if (names.length > 0) extensions.push(extension(OID.subjectAltName, false, sequence(...names)))
-  return signed(ca.signer, { issuer: ca.name, subject: nameOf(leaf), spki, ...periodOf(leaf), extensions })
+  return signCertificate(ca.signer, { issuer: ca.name, subject: nameOf(leaf), spki, ...periodOf(leaf), extensions })
 }
 
 /** The to-be-signed certificate as DER. */
@@ -173,7 +173,7 @@ function validityOf({ notBefore, notAfter }: Tbs): Buffer {
 }
 
 /** The certificate as DER. */
-export function signed(key: KeyObject, tbs: Tbs): Buffer {
+export function signCertificate(key: KeyObject, tbs: Tbs): Buffer {
   const serial = randomBytes(16)
   serial[0]! &= 0x7f
   serial[0]! |= 0x40

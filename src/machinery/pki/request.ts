@@ -1,6 +1,6 @@
 /** Certificate requests (PKCS #10, RFC 2986): read, checked, and turned into certificates. */
 import { createPublicKey, verify } from 'node:crypto'
-import { type Ca, extension, keyIdOf, signed } from './certificate.ts'
+import { type Ca, extension, keyIdOf, signCertificate } from './certificate.ts'
 import { derOf, pem } from './pem.ts'
 import { bitString, children, element, implicit, octetString, oid, read, sequence, tags } from './der.ts'
 import type { Read } from './der.ts'
@@ -195,7 +195,7 @@ export function signRequest(
     ...(request.names.length === 0 ? [] : [extension('2.5.29.17', false, sequence(...request.names))]),
   ]
   const { subject, spki } = request
-  return pem(signed(ca.signer, { issuer: ca.name, subject, spki, notBefore, notAfter, extensions }))
+  return pem(signCertificate(ca.signer, { issuer: ca.name, subject, spki, notBefore, notAfter, extensions }))
 }
 
 /** A bit string without trailing zeros. */

@@ -5,9 +5,9 @@ import {
   offenders,
   plural,
   quoted,
-  setters,
+  formatSetters,
   sorted,
-  these,
+  formatContainers,
   type PodSecurityInput,
   type Violation,
 } from './containers.ts'
@@ -57,7 +57,7 @@ export const capabilities: Check = ({ containers }) => {
   const added = quoted(sorted(bad.flatMap(wrong)))
   return {
     reason: 'non-default capabilities',
-    detail: `${these(bad)} must not include ${added} in securityContext.capabilities.add`,
+    detail: `${formatContainers(bad)} must not include ${added} in securityContext.capabilities.add`,
   }
 }
 
@@ -82,7 +82,10 @@ export const hostPorts: Check = ({ containers }) => {
   if (bad.length === 0) return undefined
   const used = sorted(bad.flatMap(ports))
   const verb = plural('uses', bad.length, 'use')
-  return { reason: 'hostPort', detail: `${these(bad)} ${verb} ${plural('hostPort', used.length)} ${used.join(', ')}` }
+  return {
+    reason: 'hostPort',
+    detail: `${formatContainers(bad)} ${verb} ${plural('hostPort', used.length)} ${used.join(', ')}`,
+  }
 }
 
 export const hostProbes: Check = ({ containers }) => {
@@ -103,14 +106,14 @@ export const hostProbes: Check = ({ containers }) => {
 export const privileged: Check = ({ containers }) => {
   const bad = containers.filter(({ securityContext }) => securityContext?.privileged === true)
   if (bad.length === 0) return undefined
-  return { reason: 'privileged', detail: `${these(bad)} must not set securityContext.privileged=true` }
+  return { reason: 'privileged', detail: `${formatContainers(bad)} must not set securityContext.privileged=true` }
 }
 
 export const procMount: Check = ({ containers }) => {
   const bad = containers.filter(({ securityContext }) => (securityContext?.procMount ?? 'Default') !== 'Default')
   if (bad.length === 0) return undefined
   const types = quoted(sorted(bad.map(({ securityContext }) => String(securityContext.procMount))))
-  return { reason: 'procMount', detail: `${these(bad)} must not set securityContext.procMount to ${types}` }
+  return { reason: 'procMount', detail: `${formatContainers(bad)} must not set securityContext.procMount to ${types}` }
 }
 
 /** Root in a user namespace of its own is not root on the node. */
@@ -184,7 +187,7 @@ export function sysctls(allowed: ReadonlySet<string>): Check {
 export const hostProcess: Check = (pod) => {
   const uses = (context: Context): boolean => context?.windowsOptions?.hostProcess === true
   const bad = pod.containers.filter(({ securityContext }) => uses(securityContext))
-  const subject = setters(uses(pod.spec.securityContext), bad)
+  const subject = formatSetters(uses(pod.spec.securityContext), bad)
   if (subject === undefined) return undefined
   return { reason: 'hostProcess', detail: `${subject} must not set securityContext.windowsOptions.hostProcess=true` }
 }

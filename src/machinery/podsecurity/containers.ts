@@ -46,13 +46,13 @@ export function names(containers: readonly KubeObject['container'][]): string[] 
 }
 
 /** `container "a"`, `containers "a", "b"` */
-export function these(containers: readonly KubeObject['container'][]): string {
+export function formatContainers(containers: readonly KubeObject['container'][]): string {
   return `${plural('container', containers.length)} ${quoted(names(containers))}`
 }
 
 /** `pod and containers "a", "b"`; undefined for none. */
-export function setters(pod: boolean, containers: readonly KubeObject['container'][]): string | undefined {
-  const parts = [...(pod ? ['pod'] : []), ...(containers.length > 0 ? [these(containers)] : [])]
+export function formatSetters(pod: boolean, containers: readonly KubeObject['container'][]): string | undefined {
+  const parts = [...(pod ? ['pod'] : []), ...(containers.length > 0 ? [formatContainers(containers)] : [])]
   return parts.length === 0 ? undefined : parts.join(' and ')
 }
 
@@ -62,5 +62,5 @@ export function offenders(
   bad: (context: KubeObject['securityContext']) => boolean,
 ): string | undefined {
   const isBad = (one: KubeObject['spec']): boolean => one.securityContext !== undefined && bad(one.securityContext)
-  return setters(isBad(spec), containers.filter(isBad))
+  return formatSetters(isBad(spec), containers.filter(isBad))
 }

@@ -1,7 +1,7 @@
 /** The checks that the Pod Security Standard "restricted" adds to "baseline" or replaces in it. */
 import type { KubeObject } from '../object.ts'
 import { hasGoodSeccomp, seccomp, type Check } from './baseline.ts'
-import { names, offenders, plural, quoted, sorted, these } from './containers.ts'
+import { names, offenders, plural, quoted, sorted, formatContainers } from './containers.ts'
 
 /** These checks do not apply to Windows pods. */
 export function unlessWindows(check: Check): Check {
@@ -13,7 +13,7 @@ export const privilegeEscalation: Check = ({ containers }) => {
   if (bad.length === 0) return undefined
   return {
     reason: 'allowPrivilegeEscalation != false',
-    detail: `${these(bad)} must set securityContext.allowPrivilegeEscalation=false`,
+    detail: `${formatContainers(bad)} must set securityContext.allowPrivilegeEscalation=false`,
   }
 }
 
@@ -25,10 +25,11 @@ export const restrictedCapabilities: Check = ({ containers }) => {
   const keeping = containers.filter((container) => !of(container, 'drop').includes('ALL'))
   const adding = containers.filter((container) => wrong(container).length > 0)
   const details: string[] = []
-  if (keeping.length > 0) details.push(`${these(keeping)} must set securityContext.capabilities.drop=["ALL"]`)
+  if (keeping.length > 0)
+    details.push(`${formatContainers(keeping)} must set securityContext.capabilities.drop=["ALL"]`)
   if (adding.length > 0) {
     const added = quoted(sorted(adding.flatMap(wrong)))
-    details.push(`${these(adding)} must not include ${added} in securityContext.capabilities.add`)
+    details.push(`${formatContainers(adding)} must not include ${added} in securityContext.capabilities.add`)
   }
   return details.length === 0 ? undefined : { reason: 'unrestricted capabilities', detail: details.join('; ') }
 }
@@ -62,7 +63,7 @@ export const runAsNonRoot: Check = (pod) => {
   if (pod.spec.securityContext?.runAsNonRoot === true) return undefined
   const silent = pod.containers.filter(({ securityContext }) => securityContext?.runAsNonRoot !== true)
   if (silent.length === 0) return undefined
-  return { reason, detail: `pod or ${these(silent)} must set securityContext.runAsNonRoot=true` }
+  return { reason, detail: `pod or ${formatContainers(silent)} must set securityContext.runAsNonRoot=true` }
 }
 
 export const runAsUser: Check = (pod) => {
@@ -76,5 +77,5 @@ export const restrictedSeccomp: Check = (pod) => {
   const silent = pod.containers.filter(({ securityContext }) => !hasGoodSeccomp(securityContext))
   if (silent.length === 0) return undefined
   const must = 'must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"'
-  return { reason: 'seccompProfile', detail: `pod or ${these(silent)} ${must}` }
+  return { reason: 'seccompProfile', detail: `pod or ${formatContainers(silent)} ${must}` }
 }

@@ -5,7 +5,7 @@ import type { Quantity } from '../quantity.ts'
 import { addQuantities, compareQuantities, formatQuantity, signOf, subtractQuantities } from '../quantity.ts'
 import { scopesOf } from './scopes.ts'
 import { setOwn } from '../codec/exact.ts'
-import { negatives, type Evaluator } from './usage.ts'
+import { findNegativeNames, type Evaluator } from './usage.ts'
 
 export type Charge =
   /** The reason for the rejection, as a message. */
@@ -36,7 +36,7 @@ export function charge(
     if (rejected !== undefined) return { rejected }
   }
   const usage = evaluator.usage(object, now)
-  const negative = negatives(usage)
+  const negative = findNegativeNames(usage)
   if (negative.length > 0) {
     return { rejected: `quota usage is negative for resource(s): ${negative.toSorted().join(',')}` }
   }
@@ -91,7 +91,7 @@ function chargeOne(quota: KubeObject, delta: Quantities): KubeObject | string | 
     return `exceeded quota: ${name}, requested: ${show(requested)}, used: ${show(used)}, limited: ${show(hard)}`
   }
   if (requested.size === 0) return undefined
-  return { ...quota, status: { ...status, used: { ...status?.used, ...written(next) } } }
+  return { ...quota, status: { ...status, used: { ...status?.used, ...formatAmounts(next) } } }
 }
 
 /** The amounts of those names that are in `of`. */
@@ -114,6 +114,6 @@ function increase(now: Quantities, before: Quantities): Quantities {
 }
 
 /** Formats amounts for a quota's status. */
-export function written(amounts: Quantities): Record<string, string> {
+export function formatAmounts(amounts: Quantities): Record<string, string> {
   return Object.fromEntries([...amounts].map(([name, amount]) => [name, formatQuantity(amount)]))
 }

@@ -278,6 +278,6 @@ function mostByClass(alternatives: readonly (DeviceRequest | undefined)[]): Map<
 }
 
 /** Names whose amount is below zero. */
-export function negatives(usage: Quantities): string[] {
+export function findNegativeNames(usage: Quantities): string[] {
   return [...usage].filter(([, amount]) => signOf(amount) < 0).map(([name]) => name)
 }

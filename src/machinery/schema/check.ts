@@ -3,7 +3,7 @@ import { goFloat } from '../cel/go-format.ts'
 import { equalJson } from '../equality.ts'
 import type { FieldError } from '../field.ts'
 import { invalid, notSupported, required, tooLong, tooMany, typeInvalid } from '../field.ts'
-import { correlation, unchanged } from './correlate.ts'
+import { correlation, isValueUnchanged } from './correlate.ts'
 import { formatCheck, formatOf } from './formats.ts'
 import { bestOf } from './match-count.ts'
 import { compilePattern } from './pattern.ts'
@@ -317,6 +317,7 @@ export function compileCheck(schema: SchemaProps, use: Use, root = false): Check
     check(value, old, path, errors)
     if (junction !== undefined) errors.deduplicate(before)
     // An invalid but unchanged value passes, because a schema may be tightened after objects exist.
-    if (list.length > before && old !== undefined && unchanged(schema, value, old, errors.same)) list.length = before
+    if (list.length > before && old !== undefined && isValueUnchanged(schema, value, old, errors.same))
+      list.length = before
   }
 }

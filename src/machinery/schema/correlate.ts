@@ -46,7 +46,12 @@ export function correlation(schema: SchemaProps): ((old: readonly unknown[]) => 
  * members always counts as changed.
  * @param known cached results of this validation
  */
-export function unchanged(schema: SchemaProps, value: unknown, old: unknown, known: Map<object, boolean>): boolean {
+export function isValueUnchanged(
+  schema: SchemaProps,
+  value: unknown,
+  old: unknown,
+  known: Map<object, boolean>,
+): boolean {
   if (value === null || old === null || typeof value !== 'object' || typeof old !== 'object') return value === old
   let same = known.get(value)
   if (same === undefined) known.set(value, (same = compare(schema, value, old as object, known)))
@@ -60,7 +65,7 @@ function compare(schema: SchemaProps, value: object, old: object, known: Map<obj
     if (find === undefined || schema.items === undefined) return equalJson(value, old)
     for (const item of value as unknown[]) {
       const before = find(item)
-      if (before === undefined || !unchanged(schema.items, item, before, known)) return false
+      if (before === undefined || !isValueUnchanged(schema.items, item, before, known)) return false
     }
     return true
   }
@@ -70,7 +75,7 @@ function compare(schema: SchemaProps, value: object, old: object, known: Map<obj
   for (const name of names) {
     const inner = memberSchema(schema, name)
     if (inner === undefined || !Object.hasOwn(old, name)) return false
-    if (!unchanged(inner, value[name], old[name], known)) return false
+    if (!isValueUnchanged(inner, value[name], old[name], known)) return false
   }
   return true
 }

@@ -8,7 +8,7 @@ import { typeOfSchema } from '../cel/schema-type.ts'
 import { NONE, Optional } from '../cel/values.ts'
 import type { FieldError } from '../field.ts'
 import { child, duplicate, forbidden, index, invalid, key, required } from '../field.ts'
-import { correlation, memberSchema, unchanged } from './correlate.ts'
+import { correlation, memberSchema, isValueUnchanged } from './correlate.ts'
 import { isObject, own } from './props.ts'
 import type { SchemaProps, ValidationRule } from './props.ts'
 import type { Report } from './report.ts'
@@ -221,7 +221,7 @@ class Run {
 
   #isUnchanged({ pair, above }: Place): boolean {
     const known = pair ?? above
-    return known !== undefined && unchanged(known.schema, known.value, known.old, this.#report.same)
+    return known !== undefined && isValueUnchanged(known.schema, known.value, known.old, this.#report.same)
   }
 }
 

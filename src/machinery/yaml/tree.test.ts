@@ -29,15 +29,15 @@ for (const [text, problem] of recorded) {
 }
 
 /** A tree as JSON that can be read: `&anchor !tag text`, lists and pairs. */
-function shown(node: Node): unknown {
+function toReadable(node: Node): unknown {
   if (node.kind === 'alias') return `*${node.name}`
   const own = `${node.anchor === undefined ? '' : `&${node.anchor} `}${node.tag === undefined ? '' : `!${node.tag} `}`
   if (node.kind === 'scalar') return `${own}${node.plain ? node.text : `'${node.text}'`}`
-  if (node.kind === 'sequence') return own === '' ? node.items.map(shown) : [own, ...node.items.map(shown)]
-  return Object.fromEntries(node.items.map(({ key, value }) => [String(shown(key)), shown(value)]))
+  if (node.kind === 'sequence') return own === '' ? node.items.map(toReadable) : [own, ...node.items.map(toReadable)]
+  return Object.fromEntries(node.items.map(({ key, value }) => [String(toReadable(key)), toReadable(value)]))
 }
 
-const tree = (text: string): unknown => shown(readDocument(text, MAX_DEPTH).root!)
+const tree = (text: string): unknown => toReadable(readDocument(text, MAX_DEPTH).root!)
 
 test('flow collections and quoted strings may continue at any column', () => {
   assert.deepEqual(tree('a: [\n  b\n]\nc: {\nd: e\n}\n'), { a: ['b'], c: { d: 'e' } })

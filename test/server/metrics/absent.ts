@@ -26,7 +26,7 @@ const ABSENT: readonly (readonly [start: RegExp, reason: string])[] = [
 ] // prettier-ignore
 
 /** Returns why a metric is not exposed. */
-export function absent(name: string): string | undefined {
+export function explainAbsence(name: string): string | undefined {
   return ABSENT.find(([start]) => start.test(name))?.[1]
 }
 

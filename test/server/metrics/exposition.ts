@@ -119,7 +119,10 @@ export function findMinimumGrowth(all: readonly ReadonlyMap<string, number>[]): 
 }
 
 /** Subtracts the increases in `own` from those in `grown`. */
-export function without(grown: ReadonlyMap<string, number>, own: ReadonlyMap<string, number>): Map<string, number> {
+export function subtractGrowth(
+  grown: ReadonlyMap<string, number>,
+  own: ReadonlyMap<string, number>,
+): Map<string, number> {
   const out = new Map<string, number>()
   for (const [series, value] of grown) {
     const rest = value - (own.get(series) ?? 0)

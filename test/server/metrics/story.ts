@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Pool } from 'undici'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import type { WebhookServer } from '../webhooks/server.ts'
-import { growth, findMinimumGrowth, readExposition, without, type Family } from './exposition.ts'
+import { growth, findMinimumGrowth, readExposition, subtractGrowth, type Family } from './exposition.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -347,7 +347,7 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
       // Some metrics are recorded after the response.
       await sleep(20)
       const after = await read()
-      counted.push({ line: request.line, code, grown: without(growth(before, after), own) })
+      counted.push({ line: request.line, code, grown: subtractGrowth(growth(before, after), own) })
       before = after
     }
     return { families: before, counted }

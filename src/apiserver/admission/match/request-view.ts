@@ -6,7 +6,7 @@ import type { Catalog, CustomResource, ServedResource } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { apiVersionOf } from '../../../machinery/object.ts'
 import { convert } from '../../registry/versions/convert.ts'
-import { outside } from '../../registry/core.ts'
+import { waitWithoutSeat } from '../../registry/core.ts'
 import { convertObject } from '../../registry/versions/custom-views.ts'
 import { scale } from '../../subresources/scale.ts'
 import type { AdmissionRequest, Operation } from '../contract.ts'
@@ -84,7 +84,10 @@ export class RequestView {
       this.operation === 'DELETE' ? undefined : object,
       this.operation === 'CREATE' ? undefined : old,
     ] as const
-    const [converted, before] = await outside(call, Promise.all(from.map((one) => inVersion(one, custom, version))))
+    const [converted, before] = await waitWithoutSeat(
+      call,
+      Promise.all(from.map((one) => inVersion(one, custom, version))),
+    )
     const kind = kindOf(served, this.subresource)
     ;(this.#versions ??= new Map()).set(served, { kind, object: converted ?? null, old: before ?? null })
   }

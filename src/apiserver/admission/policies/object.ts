@@ -8,16 +8,16 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { ServedResource } from '../../contract.ts'
 import { keepMetadata } from '../../registry/write/change-metadata.ts'
 import { convert, versionOf } from '../../registry/versions/convert.ts'
-import { outside } from '../../registry/core.ts'
+import { waitWithoutSeat } from '../../registry/core.ts'
 import { convertObject } from '../../registry/versions/custom-views.ts'
 import { copyJson } from '../../registry/json.ts'
 import { setManagers } from '../../registry/write/managers.ts'
 import { orderFields } from '../../registry/stored.ts'
-import { applyDefaults, reshape } from '../../registry/write/strategy.ts'
+import { applyDefaults, pruneAndDefault } from '../../registry/write/strategy.ts'
 import { scale } from '../../subresources/scale.ts'
 import type { RequestView } from '../match/request-view.ts'
 import { kindOf } from '../match/request-view.ts'
-import { awaited, type Pause } from './time-slicing.ts'
+import { waitFor, type Pause } from './time-slicing.ts'
 
 /**
  * Decodes `mutated` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's
@@ -38,9 +38,9 @@ export function* replaceObject(view: RequestView, served: ServedResource, mutate
     const back =
       custom.conversion === undefined || parent.apiVersion === version
         ? convert(parent, version)
-        : yield* awaited(outside(request.call, convertObject(parent, custom, version)))
+        : yield* waitFor(waitWithoutSeat(request.call, convertObject(parent, custom, version)))
     next = orderFields(back, stored.info.kind, version)
-    reshape(stored, next)
+    pruneAndDefault(stored, next)
   }
   const { managedFields, namespace } = object.metadata
   if ((next.metadata.namespace ?? '') !== (namespace ?? '')) {

@@ -15,7 +15,7 @@ const LIMIT = 10_000
 export type Pause = void | Promise<void>
 
 /** Awaits a promise within time-sliced work. */
-export function* awaited<T>(wait: Promise<T>): Generator<Pause, T> {
+export function* waitFor<T>(wait: Promise<T>): Generator<Pause, T> {
   let value: T | undefined
   yield wait.then((given) => {
     value = given

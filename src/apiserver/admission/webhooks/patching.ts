@@ -12,10 +12,10 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { ServedResource } from '../../contract.ts'
 import { noObject } from '../../dial/post.ts'
 import { convert, versionOf } from '../../registry/versions/convert.ts'
-import { outside } from '../../registry/core.ts'
+import { waitWithoutSeat } from '../../registry/core.ts'
 import { convertObject } from '../../registry/versions/custom-views.ts'
 import { copyJson } from '../../registry/json.ts'
-import { applyDefaults, reshape } from '../../registry/write/strategy.ts'
+import { applyDefaults, pruneAndDefault } from '../../registry/write/strategy.ts'
 import { scale } from '../../subresources/scale.ts'
 import type { RequestView } from '../match/request-view.ts'
 import { kindOf } from '../match/request-view.ts'
@@ -127,7 +127,7 @@ async function takeOver(view: RequestView, matched: ServedResource, after: KubeO
     )
   else {
     const result = await back(view, after, versionOf(resource))
-    reshape(resource, result)
+    pruneAndDefault(resource, result)
     replace(object, result)
   }
 }
@@ -136,7 +136,7 @@ async function takeOver(view: RequestView, matched: ServedResource, after: KubeO
 function back({ request }: RequestView, after: KubeObject, version: string): KubeObject | Promise<KubeObject> {
   const { custom } = request.resource
   if (custom?.conversion === undefined || after.apiVersion === version) return convert(after, version)
-  return outside(request.call, convertObject(after, custom, version))
+  return waitWithoutSeat(request.call, convertObject(after, custom, version))
 }
 
 /** Other plug-ins hold a reference to the object, so replace its content in place. */

@@ -5,14 +5,21 @@ import type { Entry } from '../../../store/contract.ts'
 import { RevisionMismatchError } from '../../../store/contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { stateOf } from '../cluster-state.ts'
-import { inServedVersion, stored, viewed, workingVersion } from '../versions/convert.ts'
+import { inServedVersion, toStoredObject, viewForCall, workingVersion } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
-import { committed, groupResource, outside, warn } from '../core.ts'
+import { waitForCommit, groupResource, waitWithoutSeat, warn } from '../core.ts'
 import { checkDeleteOptions, checkPreconditions, decideDeletion } from './deletion.ts'
 import { returnsDeletedObject } from '../kind-defaults.ts'
 import { entryHasManyMembers, loadLarge } from '../../large/offload.ts'
 import { keyOf } from '../key.ts'
-import { prepareJson, createEncoder, orderFields, orderedMeta, createReencoder, synthetic } from '../stored.ts'
+import {
+  prepareJson,
+  createEncoder,
+  orderFields,
+  orderedMeta,
+  createReencoder,
+  buildUnstoredResult,
+} from '../stored.ts'
 
 /** A delete without a resourceVersion is retried after a concurrent write. */
 const ATTEMPTS = 5
@@ -64,7 +71,7 @@ async function attemptDelete(
   checkPreconditions(resource, object.metadata, entry.revision, options)
   const working = workingVersion(core, resource)
   const view = resource.custom === undefined ? entry : inServedVersion(entry, working)
-  const seen = objectOf(view instanceof Promise ? await outside(call, view) : view)
+  const seen = objectOf(view instanceof Promise ? await waitWithoutSeat(call, view) : view)
   const request = {
     operation: 'DELETE' as const,
     resource: working,
@@ -92,15 +99,15 @@ async function attemptDelete(
   const gone = async (last: Entry): Promise<Deleted> => {
     const deleted = { name: target.name, uid }
     if (!returnsDeletedObject(resource)) return { deleted }
-    return { deleted: { ...deleted, last: stored(await viewed(call, last, resource)) } }
+    return { deleted: { ...deleted, last: toStoredObject(await viewForCall(call, last, resource)) } }
   }
   if (decision.type === 'keep') {
-    await committed(core.range, entry)
-    return { pending: stored(await viewed(call, entry, resource)) }
+    await waitForCommit(core.range, entry)
+    return { pending: toStoredObject(await viewForCall(call, entry, resource)) }
   }
   if (decision.type === 'remove') {
     if (many) await prepareJson(decision.object, call.seat)
-    if (call.dryRun === true) return gone(synthetic(decision.object, key, revision, entry.created).entry)
+    if (call.dryRun === true) return gone(buildUnstoredResult(decision.object, key, revision, entry.created).entry)
     const [last] = await core.range.write([
       { type: 'delete', key, expect: revision, encode: createReencoder(decision.object) },
     ])
@@ -111,8 +118,12 @@ async function attemptDelete(
   marked.metadata = orderedMeta(marked.metadata)
   if (many) await prepareJson(marked, call.seat)
   if (call.dryRun === true) {
-    return { pending: stored(await viewed(call, synthetic(marked, key, revision, entry.created).entry, resource)) }
+    return {
+      pending: toStoredObject(
+        await viewForCall(call, buildUnstoredResult(marked, key, revision, entry.created).entry, resource),
+      ),
+    }
   }
   const [after] = await core.range.write([{ type: 'put', key, expect: revision, encode: createEncoder(marked) }])
-  return { pending: stored(await viewed(call, after!, resource)) }
+  return { pending: toStoredObject(await viewForCall(call, after!, resource)) }
 }

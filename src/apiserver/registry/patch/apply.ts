@@ -36,7 +36,7 @@ import { copyJson } from '../json.ts'
 import { emptyOf, inVersions, managedList, managersOfText, trackingOf, typedOf } from '../write/managers.ts'
 import { decodePatched } from './patched.ts'
 import type { Subresource } from '../subresource.ts'
-import { changeOf, viewed } from '../write/update.ts'
+import { changeOf, toSubresourceResult } from '../write/update.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** @throws StatusError 409 when another manager owns a changed field, unless forced; 400, 404, 422 */
@@ -78,7 +78,7 @@ export async function applyObject(
     ...change,
     ...(part === undefined ? { create: () => create(core, call, target, own) } : {}),
   })
-  return viewed(part, target, written)
+  return toSubresourceResult(part, target, written)
 }
 
 async function create(core: Core, call: Call, target: Target, applier: Applier): Promise<WriteResult> {

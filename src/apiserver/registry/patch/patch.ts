@@ -26,7 +26,7 @@ import { type Core, type Versioned, warn } from '../core.ts'
 import { copyJson } from '../json.ts'
 import { decodePatched } from './patched.ts'
 import type { Subresource } from '../subresource.ts'
-import { changeOf, viewed } from '../write/update.ts'
+import { changeOf, toSubresourceResult } from '../write/update.ts'
 
 const CUSTOM_MEDIA_TYPES = [
   'application/json-patch+json',
@@ -79,7 +79,7 @@ export async function patchObject(
     fresh: true,
     unversioned: () => unversioned,
   })
-  return viewed(part, target, written)
+  return toSubresourceResult(part, target, written)
 }
 
 interface Patched {

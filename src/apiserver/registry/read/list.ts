@@ -4,10 +4,10 @@ import type { Entry, ListResult, Range } from '../../../store/contract.ts'
 import { CompactedError } from '../../../store/contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { decodeContinue, encodeContinue } from './continue-token.ts'
-import { viewEntry, viewed } from '../versions/convert.ts'
-import { converted } from '../versions/custom-views.ts'
+import { viewEntry, viewForCall } from '../versions/convert.ts'
+import { waitForConversion } from '../versions/custom-views.ts'
 import type { Core } from '../core.ts'
-import { outside } from '../core.ts'
+import { waitWithoutSeat } from '../core.ts'
 import { entryHasManyMembers, loadLarge } from '../../large/offload.ts'
 import { listPrefix } from '../key.ts'
 import { checkListOptions, parseResourceVersion } from './list-options.ts'
@@ -87,7 +87,7 @@ async function listed(page: Page): Promise<Listed> {
     if (exactKey !== undefined && revision === undefined && start === undefined) {
       const entry = range.get(exactKey)
       const resourceVersion = String(range.revision)
-      const view = entry === undefined ? undefined : await viewed(call, entry, resource)
+      const view = entry === undefined ? undefined : await viewForCall(call, entry, resource)
       const entries = view !== undefined && selection.matches(view) ? [view] : []
       return { entries, resourceVersion }
     }
@@ -119,8 +119,8 @@ const behind = (prefix: string, entry: Entry): string => `${entry.key.slice(pref
 async function whole(page: Page): Promise<Listed> {
   const { call, resource, prefix } = page
   const result = read(page)
-  const wait = converted(result.entries, resource)
-  if (wait !== undefined) await outside(call, wait)
+  const wait = waitForConversion(result.entries, resource)
+  if (wait !== undefined) await waitWithoutSeat(call, wait)
   const entries: Entry[] = []
   for (const entry of result.entries) {
     const pause = entries.length % CHUNK === 0 ? call.seat?.turn() : undefined
@@ -143,8 +143,8 @@ async function selected(page: Page): Promise<Listed> {
   for (;;) {
     const result = read({ ...page, limit: limit === undefined ? undefined : CHUNK, revision: at, start: from })
     at = result.revision
-    const wait = converted(result.entries, resource)
-    if (wait !== undefined) await outside(call, wait)
+    const wait = waitForConversion(result.entries, resource)
+    if (wait !== undefined) await waitWithoutSeat(call, wait)
     for (const [i, entry] of result.entries.entries()) {
       const pause = i % BETWEEN === BETWEEN - 1 ? call.seat?.turn() : undefined
       if (pause !== undefined) await pause

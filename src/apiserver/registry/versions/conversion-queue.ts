@@ -2,7 +2,7 @@
 import type { ServedResource } from '../../contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { Entry } from '../../../store/contract.ts'
-import { converted } from './custom-views.ts'
+import { waitForConversion } from './custom-views.ts'
 
 /** Maximum events and bytes that may wait for a webhook. A watcher that falls further behind must restart. */
 const MAX_WAITING = 10_000
@@ -33,7 +33,7 @@ export class ConversionQueue {
   add(entries: readonly (Entry | undefined)[], deliver: () => void): void {
     if (this.#state === 'broken') return
     if (this.#state === 'idle') {
-      const wait = converted(entries, this.#resource)
+      const wait = waitForConversion(entries, this.#resource)
       if (wait === undefined) {
         deliver()
         return
@@ -58,7 +58,7 @@ export class ConversionQueue {
         const batch = this.#waiting
         this.#waiting = []
         this.#bytes = 0
-        const more = converted(
+        const more = waitForConversion(
           batch.flatMap(({ entries }) => entries),
           this.#resource,
         )

@@ -13,9 +13,9 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { apiVersionOf } from '../../../machinery/object.ts'
 import { autoscalerV1Of, autoscalerV2Of } from '../../../machinery/kinds/autoscaling/convert.ts'
 import type { LiveCatalog } from '../catalog.ts'
-import { outside } from '../core.ts'
+import { waitWithoutSeat } from '../core.ts'
 import { coreEventOf, newEventOf } from './convert-events.ts'
-import { converted, customView, storedForm, getCachedCustomView } from './custom-views.ts'
+import { waitForConversion, customView, storedForm, getCachedCustomView } from './custom-views.ts'
 import { deriveEntry } from './derived-entry.ts'
 import { orderFields } from '../stored.ts'
 
@@ -77,14 +77,14 @@ export function getCachedView(entry: Entry, served: ServedResource): Entry {
 
 /** As {@link viewEntry}, waiting for a webhook where one converts. @throws StatusError 500 (rejects) */
 export function inServedVersion(entry: Entry, served: ServedResource): Entry | Promise<Entry> {
-  const wait = converted([entry], served)
+  const wait = waitForConversion([entry], served)
   return wait === undefined ? viewEntry(entry, served) : wait.then(() => viewEntry(entry, served))
 }
 
 /** As {@link inServedVersion}, for a call that holds a seat. */
-export function viewed(call: Call, entry: Entry, served: ServedResource): Entry | Promise<Entry> {
+export function viewForCall(call: Call, entry: Entry, served: ServedResource): Entry | Promise<Entry> {
   const view = inServedVersion(entry, served)
-  return view instanceof Promise ? outside(call, view) : view
+  return view instanceof Promise ? waitWithoutSeat(call, view) : view
 }
 
 /**
@@ -118,7 +118,7 @@ function versionEntry(entry: Entry, served: ServedResource): Entry {
 }
 
 /** An entry with its object. */
-export function stored(entry: Entry): StoredObject {
+export function toStoredObject(entry: Entry): StoredObject {
   return {
     entry,
     get object() {

@@ -3,7 +3,7 @@
  * the stored version, then conversion, then pruning in the requested version.
  *
  * A view is cached as long as its entry and the CRD live, so all watchers share it. With a conversion webhook, the
- * caller must await {@link converted} first. Without one, reads stay synchronous.
+ * caller must await {@link waitForConversion} first. Without one, reads stay synchronous.
  *
  * Webhooks convert batches of 500 objects or 1 MiB. A watch preserves event order with its own queue
  * (`conversion-queue.ts`) and ends with an ERROR event if the webhook fails. CRD deletion and the garbage collector use
@@ -128,7 +128,10 @@ const PIECE_BYTES = 1024 * 1024
  * without a webhook.
  * @throws StatusError 500 (rejects) when the webhook fails
  */
-export function converted(entries: readonly (Entry | undefined)[], served: ServedResource): Promise<void> | undefined {
+export function waitForConversion(
+  entries: readonly (Entry | undefined)[],
+  served: ServedResource,
+): Promise<void> | undefined {
   const { custom } = served
   if (custom?.conversion === undefined) return undefined
   const missing: Entry[] = []

@@ -16,11 +16,11 @@ import type { AdmissionRequest } from '../../admission/contract.ts'
 import { PROCESS_USER, SYNCER_USER } from '../../authn/engine.ts'
 import { checkIdentity, checkVersion, keepMetadata } from './change-metadata.ts'
 import { stateOf } from '../cluster-state.ts'
-import { convert, versionOf, viewEntry, viewed } from '../versions/convert.ts'
-import { converted } from '../versions/custom-views.ts'
+import { convert, versionOf, viewEntry, viewForCall } from '../versions/convert.ts'
+import { waitForConversion } from '../versions/custom-views.ts'
 import type { Core } from '../core.ts'
 import { checkNamespace } from './create.ts'
-import { committed, groupResource, outside, rulesOf, writtenRules } from '../core.ts'
+import { waitForCommit, groupResource, waitWithoutSeat, rulesOf, writtenRules } from '../core.ts'
 import { allowsUnconditionalUpdate, hasGeneration } from '../kind-defaults.ts'
 import { keyOf } from '../key.ts'
 import { entryHasManyMembers, loadLarge } from '../../large/offload.ts'
@@ -40,9 +40,9 @@ import {
   metadataRules,
   prepareObject,
   throwIfInvalid,
-  reshape,
+  pruneAndDefault,
 } from './strategy.ts'
-import { createEncoder, orderFields, orderedMeta, createReencoder, sideWrites, synthetic } from '../stored.ts'
+import { createEncoder, orderFields, orderedMeta, createReencoder, sideWrites, buildUnstoredResult } from '../stored.ts'
 import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
@@ -142,8 +142,8 @@ class Changing extends ObjectWrite {
     const { resource } = this.target
     const entry = this.#stored
     if (entryHasManyMembers(entry)) return this.#readMany()
-    const wait = converted([entry], resource)
-    if (wait !== undefined) return outside(this.call, wait).then(() => this.#built(this.#build()))
+    const wait = waitForConversion([entry], resource)
+    if (wait !== undefined) return waitWithoutSeat(this.call, wait).then(() => this.#built(this.#build()))
     const built = this.#build()
     if (built instanceof Promise || this.#change.many?.() === true) return this.#built(built)
     this.object = built
@@ -157,8 +157,8 @@ class Changing extends ObjectWrite {
 
   async #readMany(): Promise<void> {
     await loadLarge(this.#stored, this.call.seat)
-    const wait = converted([this.#stored], this.target.resource)
-    if (wait !== undefined) await outside(this.call, wait)
+    const wait = waitForConversion([this.#stored], this.target.resource)
+    if (wait !== undefined) await waitWithoutSeat(this.call, wait)
     await this.#built(this.#build())
   }
 
@@ -200,7 +200,7 @@ class Changing extends ObjectWrite {
     const before = objectOf(viewEntry(this.#stored, target.resource))
     const tracked = trackWrite(core, call, target, convert(object, versionOf(target.resource)), before, named)
     if (!(tracked instanceof Promise)) return setManagers(metadata, tracked)
-    return outside(call, tracked).then((list) => setManagers(metadata, list))
+    return waitWithoutSeat(call, tracked).then((list) => setManagers(metadata, list))
   }
 
   protected admit(): Wait {
@@ -232,7 +232,7 @@ class Changing extends ObjectWrite {
       const { managedFields } = object.metadata
       keepMetadata(object.metadata, old.metadata)
       setManagers(object.metadata, managedFields)
-      reshape(storage, object)
+      pruneAndDefault(storage, object)
       dedupeOwners(call, object, true)
     })
   }
@@ -306,22 +306,22 @@ class Changing extends ObjectWrite {
         : isUnchanged(object, before) && finish(managersAreSame(object, before)))
     ) {
       reservation?.revert()
-      await committed(core.range, entry)
-      return written(await viewed(call, entry, resource))
+      await waitForCommit(core.range, entry)
+      return written(await viewForCall(call, entry, resource))
     }
     const others = ends || request === undefined ? [] : core.admission.reserve(request)
     if (call.dryRun === true) {
       reservation?.revert()
-      const result = synthetic(object, key, entry.revision, entry.created)
+      const result = buildUnstoredResult(object, key, entry.revision, entry.created)
       if (!ends) this.limitDryRun(result)
-      return written(await viewed(call, result.entry, resource))
+      return written(await viewForCall(call, result.entry, resource))
     }
     const encode = ends ? createReencoder(object) : this.limit(key, createEncoder(object))
     const type = ends ? 'delete' : 'put'
     const [after] = await core.range.write([{ type, key, expect: entry.revision, encode }, ...sideWrites(others)])
     reservation?.commit(after!.revision)
     if (ends && key.startsWith('core/services/')) core.services.deleted(object)
-    const view = viewed(call, after!, resource)
+    const view = viewForCall(call, after!, resource)
     return written(view instanceof Promise ? await view : view)
   }
 }

@@ -10,9 +10,9 @@ import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../../admission/contract.ts'
 import { stateOf } from '../cluster-state.ts'
-import { convert, stored, versionOf, viewed } from '../versions/convert.ts'
+import { convert, toStoredObject, versionOf, viewForCall } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
-import { groupResource, outside, reworded, rulesOf, warn, writtenRules } from '../core.ts'
+import { groupResource, waitWithoutSeat, withMessage, rulesOf, warn, writtenRules } from '../core.ts'
 import { defaultAccount } from './default-account.ts'
 import { hasGeneration } from '../kind-defaults.ts'
 import { keyOf } from '../key.ts'
@@ -25,10 +25,10 @@ import {
   metadataRules,
   prepareObject,
   throwIfInvalid,
-  reshape,
+  pruneAndDefault,
 } from './strategy.ts'
 import { validateOnWorker } from './validate-large.ts'
-import { createEncoder, orderedMeta, sideWrites, synthetic } from '../stored.ts'
+import { createEncoder, orderedMeta, sideWrites, buildUnstoredResult } from '../stored.ts'
 import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
@@ -90,7 +90,7 @@ class Creation extends ObjectWrite {
   protected admit(): Wait {
     const { core, call, storage, object } = this
     const account = storage.prefix === 'core/pods/' ? defaultAccount(core.range, object) : undefined
-    return account === undefined ? this.#mutate() : outside(call, account).then(() => this.#mutate())
+    return account === undefined ? this.#mutate() : waitWithoutSeat(call, account).then(() => this.#mutate())
   }
 
   #mutate(): Wait {
@@ -112,7 +112,7 @@ class Creation extends ObjectWrite {
       checkNamespace(resource, namespace, object.metadata)
       wipeDeletion(object.metadata)
       dedupeOwners(call, object, true)
-      reshape(storage, object)
+      pruneAndDefault(storage, object)
     })
   }
 
@@ -177,9 +177,9 @@ class Creation extends ObjectWrite {
       reservation?.revert()
       if (version === '') delete object.metadata.resourceVersion
       else object.metadata.resourceVersion = version
-      const result = synthetic(object, key, core.range.revision, core.range.revision)
+      const result = buildUnstoredResult(object, key, core.range.revision, core.range.revision)
       this.limitDryRun(result)
-      return created(await viewed(call, result.entry, resource))
+      return created(await viewForCall(call, result.entry, resource))
     }
     try {
       const [entry] = await core.range.write([
@@ -188,7 +188,7 @@ class Creation extends ObjectWrite {
       ])
       reservation?.commit(entry!.revision)
       if (storage.prefix === 'core/events/') core.events.created()
-      const view = viewed(call, entry!, resource)
+      const view = viewForCall(call, entry!, resource)
       return created(view instanceof Promise ? await view : view)
     } catch (error) {
       if (error instanceof RevisionMismatchError) throw taken(resource, undefined, given)
@@ -212,7 +212,7 @@ function track(
     emptied: call.emptied,
   })
   if (!(tracked instanceof Promise)) return setManagers(meta, tracked)
-  return outside(call, tracked).then((list) => setManagers(meta, list))
+  return waitWithoutSeat(call, tracked).then((list) => setManagers(meta, list))
 }
 
 function problems(
@@ -247,14 +247,14 @@ export async function prepareReview(core: Core, call: Call, target: Target, obje
   object.metadata = orderedMeta(object.metadata)
 }
 
-function created(entry: Parameters<typeof stored>[0]): WriteResult {
+function created(entry: Parameters<typeof toStoredObject>[0]): WriteResult {
   return { entry, object: objectOf(entry), created: true }
 }
 
 function taken(resource: ServedResource, existing: KubeObject | undefined, given = ''): Error {
   const meta = existing?.metadata
   const error = errors.alreadyExists(groupResource(resource), meta?.name ?? given)
-  return meta?.deletionTimestamp === undefined ? error : reworded(error, `object is being deleted: ${error.message}`)
+  return meta?.deletionTimestamp === undefined ? error : withMessage(error, `object is being deleted: ${error.message}`)
 }
 
 /** Rejects new objects of a terminating CRD, because they would delay its deletion. */
@@ -263,7 +263,7 @@ function rejectIfTerminating(core: Core, resource: ServedResource): void {
   const definition = stateOf(core).find('apiextensions.k8s.io', 'customresourcedefinitions', '', `${plural}.${group}`)
   if (definition?.metadata.deletionTimestamp === undefined) return
   const text = 'create not allowed while custom resource definition is terminating'
-  throw reworded(errors.methodNotAllowed(groupResource(resource), 'create'), text)
+  throw withMessage(errors.methodNotAllowed(groupResource(resource), 'create'), text)
 }
 
 /** Requires the body's namespace to be empty or match the URL. Clears the namespace of a cluster-scoped object. */
@@ -307,7 +307,7 @@ function name(
     if (meta.name.includes('/') || core.range.latest(keyOf(storage, namespace, meta.name)) === undefined) return
   }
   const error = errors.alreadyExists(groupResource(resource), meta.name!)
-  throw reworded(error, `${error.message}, the server was not able to generate a unique name for the object`)
+  throw withMessage(error, `${error.message}, the server was not able to generate a unique name for the object`)
 }
 
 /** The last step before the object is written. */

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Encoded, Entry } from '../../../store/contract.ts'
 import type { AdmissionRequest } from '../../admission/contract.ts'
 import type { Core } from '../core.ts'
-import { yieldIfLarge, outside } from '../core.ts'
+import { yieldIfLarge, waitWithoutSeat } from '../core.ts'
 import type { Reservation } from '../services/draft.ts'
 import { prepareJson } from '../stored.ts'
 import { formOf, workingVersion } from '../versions/convert.ts'
@@ -78,7 +78,7 @@ export abstract class ObjectWrite {
   protected lastWord(request: AdmissionRequest): Wait {
     const { call, core, reservation } = this
     if (reservation?.request === undefined) return core.admission.validate(request)
-    return outside(call, reservation.request(call)).then(() => core.admission.validate(request))
+    return waitWithoutSeat(call, reservation.request(call)).then(() => core.admission.validate(request))
   }
 
   /** Wraps an encoder so that it rejects a write that exceeds the cluster's store limit. */
@@ -95,7 +95,7 @@ export abstract class ObjectWrite {
   protected finished(): KubeObject | Promise<KubeObject> {
     const { call } = this
     const form = formOf(this.object, this.storage)
-    if (form instanceof Promise) return outside(call, form).then((object) => this.#withTexts(object))
+    if (form instanceof Promise) return waitWithoutSeat(call, form).then((object) => this.#withTexts(object))
     return call.many === true ? this.#withTexts(form) : form
   }
 

@@ -71,7 +71,7 @@ export function applyDefaults(storage: ServedResource, object: KubeObject, now: 
 }
 
 /** A custom resource that a webhook or policy changed is pruned and defaulted again. */
-export function reshape({ custom }: ServedResource, object: KubeObject): void {
+export function pruneAndDefault({ custom }: ServedResource, object: KubeObject): void {
   custom?.prune(object)
   custom?.defaults(object)
 }

@@ -13,7 +13,7 @@ import { copyLarge, entryHasManyMembers } from '../../large/offload.ts'
 import type { Entry } from '../../../store/contract.ts'
 import { copyJson } from '../json.ts'
 import type { Subresource } from '../subresource.ts'
-import { synthetic } from '../stored.ts'
+import { buildUnstoredResult } from '../stored.ts'
 
 /** @throws StatusError */
 export async function updateObject(
@@ -46,7 +46,7 @@ export async function updateObject(
     emptied: () => call.emptied,
     ...(createsMissing ? { create: () => createMissing(core, call, target, object) } : {}),
   })
-  return viewed(part, target, written)
+  return toSubresourceResult(part, target, written)
 }
 
 async function createMissing(core: Core, call: Call, target: Target, object: KubeObject): Promise<WriteResult> {
@@ -75,8 +75,8 @@ export function changeOf(target: Target, part: Subresource | undefined, build: C
 }
 
 /** The result of a write in the subresource's representation. */
-export function viewed(part: Subresource | undefined, target: Target, written: WriteResult): WriteResult {
+export function toSubresourceResult(part: Subresource | undefined, target: Target, written: WriteResult): WriteResult {
   if (part?.view === undefined) return written
   const { key, revision, created } = written.entry
-  return { ...synthetic(part.view(written.object, target), key, revision, created), created: written.created }
+  return { ...buildUnstoredResult(part.view(written.object, target), key, revision, created), created: written.created }
 }

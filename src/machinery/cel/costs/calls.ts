@@ -2,7 +2,7 @@
 import type { Expr } from '../syntax/ast.ts'
 import type { CelType } from '../contract.ts'
 import type { Range } from '../range.ts'
-import { ANY, LIMIT, ONE, fixed, plus, range, scaled, times } from '../range.ts'
+import { ANY, LIMIT, ONE, fixed, plus, range, scaleRange, times } from '../range.ts'
 import type { Type } from '../types.ts'
 
 /** An expression with its estimated size. */
@@ -31,7 +31,7 @@ function sizeOf(one: Sized): Range {
 }
 
 function scan(one: Sized): CallEstimate {
-  return { cost: scaled(sizeOf(one), SCAN) }
+  return { cost: scaleRange(sizeOf(one), SCAN) }
 }
 
 /** The size range of a list's items. */
@@ -64,9 +64,9 @@ const ONES: ReadonlySet<string> = new Set(
 
 function contained(id: string, args: readonly Sized[]): CallEstimate {
   const bytes = range(4, 16)
-  let cost = scaled(plus(bytes, bytes), SCAN)
-  if (id.startsWith('cidr_contains_cidr')) cost = plus(cost, scaled(bytes, SCAN), ONE)
-  if (id.endsWith('_string')) cost = plus(cost, scaled(sizeOf(args[0]!), SCAN))
+  let cost = scaleRange(plus(bytes, bytes), SCAN)
+  if (id.startsWith('cidr_contains_cidr')) cost = plus(cost, scaleRange(bytes, SCAN), ONE)
+  if (id.endsWith('_string')) cost = plus(cost, scaleRange(sizeOf(args[0]!), SCAN))
   return { cost }
 }
 
@@ -75,9 +75,9 @@ function perElement(name: string, target: Sized): CallEstimate {
   if (target.type.kind === 'list' || target.type.params.length > 0) {
     const item = target.type.params[0]!
     const texts = item.kind === 'string' || item.kind === 'bytes'
-    return { cost: times(size, texts ? plus(ONE, scaled(itemSize(target), SCAN)) : ONE) }
+    return { cost: times(size, texts ? plus(ONE, scaleRange(itemSize(target), SCAN)) : ONE) }
   }
-  return name === 'includes' ? { cost: size } : { cost: scaled(size, SCAN) }
+  return name === 'includes' ? { cost: size } : { cost: scaleRange(size, SCAN) }
 }
 
 function replacement(target: Sized, args: readonly Sized[]): CallEstimate {
@@ -91,7 +91,7 @@ function replacement(target: Sized, args: readonly Sized[]): CallEstimate {
   const most = bound(size.max, old.min, by.max > old.min)
   const least = bound(size.min, old.max, old.max > by.min)
   const result = plus(times(range(least.count, most.count), by), range(least.kept, most.kept))
-  return { cost: scaled(size, 2 * SCAN), result }
+  return { cost: scaleRange(size, 2 * SCAN), result }
 }
 
 function joined(target: Sized, args: readonly Sized[]): CallEstimate {
@@ -102,11 +102,11 @@ function joined(target: Sized, args: readonly Sized[]): CallEstimate {
     const gaps = range(Math.max(list.min - 1, 0), Math.max(list.max - 1, 0))
     size = plus(size, times(sizeOf(separator), gaps))
   }
-  return { cost: scaled(size, SCAN), result: size }
+  return { cost: scaleRange(size, SCAN), result: size }
 }
 
 function search(text: Sized, pattern: Sized): Range {
-  return times(scaled(plus(sizeOf(text), ONE), SCAN), scaled(sizeOf(pattern), REGEX))
+  return times(scaleRange(plus(sizeOf(text), ONE), SCAN), scaleRange(sizeOf(pattern), REGEX))
 }
 
 function opaqueEquality(args: readonly Sized[]): CallEstimate | undefined {
@@ -125,9 +125,9 @@ function opaqueEquality(args: readonly Sized[]): CallEstimate | undefined {
     case 'kubernetes.authorization.Decision':
       return { cost: ONE }
     case 'kubernetes.NamedFormat':
-      return { cost: scaled(range(1, 64), SCAN) }
+      return { cost: scaleRange(range(1, 64), SCAN) }
     case 'kubernetes.URL':
-      return { cost: scaled(range(1, right?.size?.max ?? 1), SCAN) }
+      return { cost: scaleRange(range(1, right?.size?.max ?? 1), SCAN) }
     default:
       return undefined
   }
@@ -148,7 +148,7 @@ export function libraryCall(
     case 'fieldSelector':
     case 'labelSelector': {
       const size = sizeOf(first!)
-      return { cost: plus(fixed(10), scaled(size, SCAN), scaled(scaled(size, 0.5), 50)) }
+      return { cost: plus(fixed(10), scaleRange(size, SCAN), scaleRange(scaleRange(size, 0.5), 50)) }
     }
     case 'isSorted':
     case 'sum':
@@ -173,7 +173,7 @@ export function libraryCall(
       const size = sizeOf(target)
       const limit = args[1]?.expr
       const max = limit?.kind === 'literal' ? unsigned(limit.value) : size.max
-      return { cost: scaled(size, 2 * SCAN), result: range(0, max) }
+      return { cost: scaleRange(size, 2 * SCAN), result: range(0, max) }
     }
     case 'join':
       return target === undefined ? undefined : joined(target, args)
@@ -191,12 +191,12 @@ export function libraryCall(
     case 'isSemver':
       return first === undefined ? undefined : scan(first)
     case 'ip.isCanonical':
-      return { cost: scaled(sizeOf(first!), 2 * SCAN) }
+      return { cost: scaleRange(sizeOf(first!), 2 * SCAN) }
     case 'containsIP':
     case 'containsCIDR':
       return contained(id, args)
     case 'validate':
-      return { cost: scaled(scaled(sizeOf(first!), SCAN), FORMAT_PATTERN * REGEX) }
+      return { cost: scaleRange(scaleRange(sizeOf(first!), SCAN), FORMAT_PATTERN * REGEX) }
     case '_==_':
       return opaqueEquality(args)
     default:
@@ -223,7 +223,7 @@ function allocating(cost: Range, result: Range): CallEstimate {
 
 function selfCompare(one: Sized, texts: boolean): CallEstimate {
   const square = times(sizeOf(one), sizeOf(one))
-  return allocating(scaled(square, texts ? 2.1 : 2), square)
+  return allocating(scaleRange(square, texts ? 2.1 : 2), square)
 }
 
 /** The list and set libraries of cel-go, by overload. */
@@ -233,7 +233,7 @@ export function extensionCall(id: string, target: Sized | undefined, args: reado
     case 'list_sets_intersects_list':
     case 'list_sets_equivalent_list': {
       const both = times(sizeOf(args[0]!), sizeOf(args[1]!))
-      return { cost: plus(scaled(both, id === 'list_sets_equivalent_list' ? 2 : 1), ONE) }
+      return { cost: plus(scaleRange(both, id === 'list_sets_equivalent_list' ? 2 : 1), ONE) }
     }
     case 'list_slice': {
       const start = constant(args[0], 0)
@@ -245,7 +245,7 @@ export function extensionCall(id: string, target: Sized | undefined, args: reado
     case 'list_flatten_int': {
       const size = sizeOf(target!)
       const depth = args.length === 0 ? 1 : constant(args[0], LIMIT)
-      return allocating(scaled(size, depth), size)
+      return allocating(scaleRange(size, depth), size)
     }
     case 'lists_range': {
       const size = fixed(constant(args[0], LIMIT))
@@ -291,18 +291,18 @@ export function standardCall(id: string, target: Sized | undefined, args: readon
     case 'matches':
       return target === undefined ? { cost: search(first!, second!) } : undefined
     case 'contains_string':
-      return { cost: times(scaled(sizeOf(target!), SCAN), scaled(sizeOf(first!), SCAN)) }
+      return { cost: times(scaleRange(sizeOf(target!), SCAN), scaleRange(sizeOf(first!), SCAN)) }
     case 'add_string':
     case 'add_bytes': {
       const result = plus(sizeOf(first!), sizeOf(second!))
-      return { cost: scaled(result, SCAN), result }
+      return { cost: scaleRange(result, SCAN), result }
     }
     case 'add_list':
       return { cost: ONE, result: plus(sizeOf(first!), sizeOf(second!)) }
     default: {
       if (!/^(?:(?:less|greater)(?:_equals)?_(?:string|bytes)|equals|not_equals)$/.test(id)) return undefined
       const max = Math.min(sizeOf(first!).max, sizeOf(second!).max)
-      return { cost: scaled(range(max > 0 ? 1 : 0, max), SCAN) }
+      return { cost: scaleRange(range(max > 0 ? 1 : 0, max), SCAN) }
     }
   }
 }

@@ -6,7 +6,7 @@ import { MutableList } from '../mutable.ts'
 import { addInts, checkedUint, divideInts, moduloInts, multiplyInts, negateInt, subtractInts } from '../numbers.ts'
 import type { Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
-import { addDuration, between, checkedDuration } from '../time.ts'
+import { addDuration, subtractTimestamps, checkedDuration } from '../time.ts'
 import {
   ArrayList,
   Bytes,
@@ -97,7 +97,7 @@ function subtract(_: Context, a: unknown, b: unknown): unknown {
   if (a instanceof Uint) return b instanceof Uint ? checkedUint(a.value - b.value) : NO_SUCH_OVERLOAD
   if (a instanceof Duration) return b instanceof Duration ? checkedDuration(a.ns - b.ns) : NO_SUCH_OVERLOAD
   if (a instanceof Timestamp) {
-    if (b instanceof Timestamp) return between(a, b)
+    if (b instanceof Timestamp) return subtractTimestamps(a, b)
     if (!(b instanceof Duration)) return NO_SUCH_OVERLOAD
     const negated = checkedDuration(-b.ns)
     return negated instanceof Failure ? negated : addDuration(a, negated.ns)

@@ -13,7 +13,7 @@ import type { Context } from '../context.ts'
 import type { Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import type { Int } from '../values.ts'
-import { Double, Failure, MAX_INT, MIN_INT, Opaque, normal } from '../values.ts'
+import { Double, Failure, MAX_INT, MIN_INT, Opaque, normalizeInt } from '../values.ts'
 
 /** Go's small representation: an int64 times a power of ten. Integers are recognized from it alone. */
 interface Amount {
@@ -148,7 +148,7 @@ export const QUANTITIES: readonly Overload[] = [
   ),
   overload('asInteger', 'quantity_get_int', `${QUANTITY}.(): int`, (_, q: QuantityValue) => {
     const value = integerOf(q)
-    return value === undefined ? new Failure('cannot convert value to integer') : normal(value)
+    return value === undefined ? new Failure('cannot convert value to integer') : normalizeInt(value)
   }),
   overload(
     'isInteger',

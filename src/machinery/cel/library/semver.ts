@@ -3,7 +3,7 @@ import type { Context } from '../context.ts'
 import type { Implementation, Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import { goQuote } from '../../quote.ts'
-import { Failure, MAX_UINT, Opaque, normal } from '../values.ts'
+import { Failure, MAX_UINT, Opaque, normalizeInt } from '../values.ts'
 
 type Release = bigint | string
 
@@ -138,7 +138,7 @@ function read(c: Context, text: string, normalize: boolean): SemverValue | Failu
 }
 
 function number(index: 0 | 1 | 2): Implementation {
-  return (_, version: SemverValue) => normal(BigInt.asIntN(64, version.numbers[index]))
+  return (_, version: SemverValue) => normalizeInt(BigInt.asIntN(64, version.numbers[index]))
 }
 
 const SEMVER = 'kubernetes.Semver'

@@ -30,7 +30,7 @@ import {
   Timestamp,
   TypeValue,
   Uint,
-  normal,
+  normalizeInt,
 } from '../values.ts'
 
 const NO_SUCH_OVERLOAD = new Failure('no such overload')
@@ -63,7 +63,7 @@ function parseInteger(text: string, low: bigint, high: bigint): bigint | undefin
 function stringToInt(_: Context, text: string): unknown {
   if (text.length < 16 && /^-?\d+$/.test(text)) return Number(text) + 0
   const value = parseInteger(text, MIN_INT, MAX_INT)
-  return value === undefined ? cannot('int') : normal(value)
+  return value === undefined ? cannot('int') : normalizeInt(value)
 }
 
 function stringToUint(_: Context, text: string): unknown {
@@ -143,11 +143,11 @@ const CONVERSIONS: readonly Overload[] = [
   overload('dyn', 'to_dyn', '(A): dyn', same),
   overload('int', 'int64_to_int64', '(int): int', same),
   overload('int', 'double_to_int64', '(double): int', (_, value: Double) => doubleToInt(value.value)),
-  overload('int', 'duration_to_int64', '(duration): int', (_, value: Duration) => normal(value.ns)),
+  overload('int', 'duration_to_int64', '(duration): int', (_, value: Duration) => normalizeInt(value.ns)),
   overload('int', 'string_to_int64', '(string): int', stringToInt),
   overload('int', 'timestamp_to_int64', '(timestamp): int', (_, value: Timestamp) => value.seconds),
   overload('int', 'uint64_to_int64', '(uint): int', (_, { value }: Uint) =>
-    value > MAX_INT ? new Failure('integer overflow') : normal(value),
+    value > MAX_INT ? new Failure('integer overflow') : normalizeInt(value),
   ),
   overload('string', 'string_to_string', '(string): string', same),
   overload('string', 'bool_to_string', '(bool): string', (_, value) => String(value)),
@@ -259,7 +259,7 @@ const TIMES: readonly Overload[] = [
     overload(name, `timestamp_to_${id}_with_tz`, 'timestamp.(string): int', run),
   ]),
   ...SPANS.map(([name, id, unit]) =>
-    overload(name, `duration_to_${id}`, 'duration.(): int', (_, value: Duration) => normal(value.ns / unit)),
+    overload(name, `duration_to_${id}`, 'duration.(): int', (_, value: Duration) => normalizeInt(value.ns / unit)),
   ),
 ]
 

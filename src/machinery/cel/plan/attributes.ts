@@ -6,13 +6,13 @@ import { CelMap, Double, Failure, List, NONE, Opaque, Optional, Uint } from '../
 import { noOverload } from './steps.ts'
 import type { Attribute, Eval, Qualifier } from './steps.ts'
 
-export function qualified(attribute: Attribute, qualifier: Qualifier): Attribute {
+export function addQualifier(attribute: Attribute, qualifier: Qualifier): Attribute {
   return 'root' in attribute
     ? { root: attribute.root, qualifiers: [...attribute.qualifiers, qualifier] }
     : {
         condition: attribute.condition,
-        yes: qualified(attribute.yes, qualifier),
-        no: qualified(attribute.no, qualifier),
+        yes: addQualifier(attribute.yes, qualifier),
+        no: addQualifier(attribute.no, qualifier),
       }
 }
 

@@ -2,7 +2,7 @@
 import { Context } from '../context.ts'
 import { goValue } from '../go-format.ts'
 import { MutableList, MutableMap } from '../mutable.ts'
-import { CelMap, Double, Failure, List, Optional, Uint, ValueMap, normal } from '../values.ts'
+import { CelMap, Double, Failure, List, Optional, Uint, ValueMap, normalizeInt } from '../values.ts'
 import { PlanError, quietContext } from './steps.ts'
 import type { Eval, Node } from './steps.ts'
 
@@ -83,8 +83,8 @@ export function membershipKey(value: unknown): unknown {
     case 'bigint':
       return value
     default:
-      if (value instanceof Uint) return normal(value.value)
+      if (value instanceof Uint) return normalizeInt(value.value)
       if (!(value instanceof Double) || Number.isNaN(value.value)) return undefined
-      return Number.isInteger(value.value) ? normal(BigInt(value.value)) : `d${value.value}`
+      return Number.isInteger(value.value) ? normalizeInt(BigInt(value.value)) : `d${value.value}`
   }
 }

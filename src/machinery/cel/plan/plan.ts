@@ -7,7 +7,7 @@ import { iterate, quickLoop, shapeOf } from '../loops.ts'
 import type { Call, Comprehension, Expr, ListExpr, MapExpr, Select, Struct } from '../syntax/ast.ts'
 import type { Type } from '../types.ts'
 import { ArrayList, Failure, List, Optional, TypeValue } from '../values.ts'
-import { qualified, resolver } from './attributes.ts'
+import { addQualifier, resolver } from './attributes.ts'
 import { call, dispatcher, invoker, prepareRegex } from './calls.ts'
 import type { Patterns } from './calls.ts'
 import { constantOf, fill, immutable, makeMap, membershipKey, mutable, notOptionalEntry } from './literals.ts'
@@ -142,7 +142,7 @@ class Planner {
     if (e.resolved !== undefined) return this.#ident(e.resolved.name, e.resolved.type!)
     const attribute = this.#attribute(this.plan(e.operand))
     const qualifier: Qualifier = { optional: false, test: e.test, key: e.field }
-    return { kind: 'attribute', attribute: qualified(attribute, qualifier), test: e.test }
+    return { kind: 'attribute', attribute: addQualifier(attribute, qualifier), test: e.test }
   }
 
   #index(args: readonly Node[], optional: boolean): Node {
@@ -160,7 +160,7 @@ class Planner {
       const read = key.kind === 'attribute' && !key.test ? resolver(key.attribute) : this.run(key)
       qualifier = { optional, test: false, key: read }
     }
-    return { kind: 'attribute', attribute: qualified(attribute, qualifier), test: false }
+    return { kind: 'attribute', attribute: addQualifier(attribute, qualifier), test: false }
   }
 
   #call(e: Call): Node {

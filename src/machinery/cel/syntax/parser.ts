@@ -9,7 +9,7 @@ import { lexInSteps } from './lexer.ts'
 import type { Macro } from './macros.ts'
 import { MacroError } from './macros.ts'
 import { unescapeBytes, unescapeString } from './unescape.ts'
-import { Bytes, Double, MAX_INT, MAX_UINT, MIN_INT, Uint, normal } from '../values.ts'
+import { Bytes, Double, MAX_INT, MAX_UINT, MIN_INT, Uint, normalizeInt } from '../values.ts'
 
 /** Maximum length of an expression in code points. */
 const MAX_LENGTH = 100_000
@@ -452,7 +452,7 @@ class Parser {
     switch (token.type) {
       case 'int': {
         const value = negative ? -BigInt(token.text) : BigInt(token.text)
-        return value < MIN_INT || value > MAX_INT ? wrong('invalid int literal') : literal(normal(value))
+        return value < MIN_INT || value > MAX_INT ? wrong('invalid int literal') : literal(normalizeInt(value))
       }
       case 'float': {
         const value = Number(token.text)

@@ -54,20 +54,20 @@ export function autoscalerV2Of(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = object['spec'] ?? {}
   const { currentCPUUtilizationPercentage: used, ...status } = object['status'] ?? {}
   const annotations = object.metadata.annotations ?? {}
-  const metrics = newMetrics(carried(annotations, METRICS)) ?? []
+  const metrics = newMetrics(readAnnotation(annotations, METRICS)) ?? []
   if (target !== undefined && target !== null) {
     metrics.push(cpuMetric(target))
   }
   // An omitted v1 target means the default CPU utilization, which only the conversion fills in.
   spec.metrics = metrics.length > 0 ? metrics : [cpuMetric(STANDARD)]
-  const current = newStatuses(carried(annotations, CURRENT))
+  const current = newStatuses(readAnnotation(annotations, CURRENT))
   if (current !== undefined) status.currentMetrics = current
   else if (used !== undefined && used !== null) {
     status.currentMetrics = [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: used } } }]
   }
-  const conditions = carried(annotations, CONDITIONS)
+  const conditions = readAnnotation(annotations, CONDITIONS)
   if (Array.isArray(conditions) && conditions.length > 0) status.conditions = conditions
-  const behavior = newBehavior(carried(annotations, BEHAVIOR))
+  const behavior = newBehavior(readAnnotation(annotations, BEHAVIOR))
   if (behavior !== undefined) spec.behavior = behavior
   if (status.currentReplicas === 0) delete status.currentReplicas
   const hasStatus = object['status'] !== undefined || Object.keys(status).length > 0
@@ -83,7 +83,7 @@ function withAnnotations(object: KubeObject, more: StringMap): KubeObject['metad
 }
 
 /** The value of a conversion annotation. Invalid JSON is ignored, as upstream does. */
-function carried(annotations: StringMap, name: string): unknown {
+function readAnnotation(annotations: StringMap, name: string): unknown {
   const text = Object.hasOwn(annotations, name) ? annotations[name] : undefined
   if (text === undefined) return undefined
   try {

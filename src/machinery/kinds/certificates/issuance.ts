@@ -131,13 +131,13 @@ function isSame(leaf: X509Certificate, { stubPKCS10Request }: Json): boolean {
 
 /** Returns false if a time is invalid. */
 function times(status: Times, leaf: X509Certificate, most: number, now: string, out: Errors): boolean {
-  const [begin, end] = [leaf.validFromDate.getTime(), leaf.validToDate.getTime()]
+  const [validFrom, end] = [leaf.validFromDate.getTime(), leaf.validToDate.getTime()]
   const reject = (field: keyof Times, detail: string): false => {
     out.push(invalid(`status.${field}`, status[field], detail))
     return false
   }
   const notBefore = Date.parse(status.notBefore)
-  if (notBefore !== begin) {
+  if (notBefore !== validFrom) {
     return reject('notBefore', 'must be set to the NotBefore time encoded in the leaf certificate')
   }
   if (Math.abs(notBefore - Date.parse(now)) >= SKEW) {
@@ -146,7 +146,7 @@ function times(status: Times, leaf: X509Certificate, most: number, now: string, 
   if (Date.parse(status.notAfter) !== end) {
     return reject('notAfter', 'must be set to the NotAfter time encoded in the leaf certificate')
   }
-  const lifetime = end - begin
+  const lifetime = end - validFrom
   // As Go writes a duration: in nanoseconds.
   const errorValue = BigInt(lifetime) * 1_000_000n
   if (lifetime < HOUR) {
@@ -158,7 +158,8 @@ function times(status: Times, leaf: X509Certificate, most: number, now: string, 
     return false
   }
   const refresh = Date.parse(status.beginRefreshAt)
-  if (refresh < begin + MARGIN) return reject('beginRefreshAt', 'must be at least 10 minutes after status.notBefore')
+  if (refresh < validFrom + MARGIN)
+    return reject('beginRefreshAt', 'must be at least 10 minutes after status.notBefore')
   if (refresh > end - MARGIN) return reject('beginRefreshAt', 'must be at least 10 minutes before status.notAfter')
   return true
 }

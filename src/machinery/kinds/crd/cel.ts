@@ -23,7 +23,7 @@ export interface RuleContext {
 }
 
 /** The context of what a schema contains. */
-export function within({ costs, most }: RuleContext, schema: SchemaProps): RuleContext {
+export function descendContext({ costs, most }: RuleContext, schema: SchemaProps): RuleContext {
   const factor = multiplicity(schema)
   return { costs, most: most === undefined || factor === undefined ? undefined : times(most, factor) }
 }

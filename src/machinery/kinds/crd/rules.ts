@@ -12,7 +12,7 @@ import { entry, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { conversion } from './conversion.ts'
 import { printerColumn, scale, selectableFields } from './paths.ts'
-import { findSchemaExemptions, unsupported, validateSchema } from './schema.ts'
+import { findSchemaExemptions, findUnsupportedField, validateSchema } from './schema.ts'
 import type { SchemaExemptions } from './schema.ts'
 import { toInternalColumns, toInternalFields, toInternalSchema, toInternalSubresources } from './error-values.ts'
 import { validateStructural } from './structural.ts'
@@ -245,7 +245,7 @@ function* schema(version: Json, leave: Leeway, unchanged: boolean, path: string,
   }
   if (root.nullable) out.push(forbidden(`${at}.nullable`, 'nullable cannot be true at the root'))
   // A schema that upstream cannot parse is reported only if it has no other error.
-  const unread = unsupported(root)
+  const unread = findUnsupportedField(root)
   const before = out.length
   const structural = unread === undefined ? yield* validateStructural(root, at) : []
   out.push(...structural)

@@ -7,7 +7,7 @@ import type { SchemaProps } from '../../schema/props.ts'
 import { findPath } from '../../schema/rule-path.ts'
 import type { Steps } from '../../schema/steps.ts'
 import { hasUnprunedDefaults } from '../../schema/support.ts'
-import { RuleCosts, ruleErrors, within } from './cel.ts'
+import { RuleCosts, ruleErrors, descendContext } from './cel.ts'
 import type { RuleContext } from './cel.ts'
 
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string']
@@ -66,7 +66,7 @@ export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions
 const UNREADABLE = ['id', '$schema', '$ref', 'patternProperties', 'dependencies', 'additionalItems', 'definitions']
 
 /** Returns upstream's name of the first field, at any depth, that prevents conversion to a structural schema. */
-export function unsupported(schema: Json): string | undefined {
+export function findUnsupportedField(schema: Json): string | undefined {
   if (!isSet(schema) || typeof schema !== 'object') return undefined
   for (const field of UNREADABLE) {
     const value: Json = schema[field]
@@ -78,7 +78,7 @@ export function unsupported(schema: Json): string | undefined {
   inner.push(...entriesOf(schema.properties).map(([, property]) => property as Json))
   inner.push(...(Array.isArray(schema.items) ? (schema.items as Json[]) : [schema.items]))
   for (const one of inner) {
-    const found = unsupported(one)
+    const found = findUnsupportedField(one)
     if (found !== undefined) return found
   }
   return undefined
@@ -121,7 +121,7 @@ function* visit(
     out.push(forbidden(child(path, 'uniqueItems'), detail))
   }
   const below = { ...place, root: false }
-  const inner = cel && within(cel, schema as SchemaProps)
+  const inner = cel && descendContext(cel, schema as SchemaProps)
   const additional: Json = schema.additionalProperties
   if (isSet(additional)) {
     const at = child(path, 'additionalProperties')

@@ -6,7 +6,7 @@ import { isSet, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { isQualifiedName } from '../../names.ts'
 import { configuration } from './config.ts'
-import { sized } from './lists.ts'
+import { itemsWithinLimit } from './lists.ts'
 import { selectors } from './selector.ts'
 
 const MIX = "a name must be a domain-prefixed path, such as 'example.com/my-prop'"
@@ -27,7 +27,9 @@ export const deviceClassRules: KindRules = {
     const stored = (field: string): boolean => old !== undefined && same(before?.[field], spec[field])
     yield* selectors(spec.selectors, stored('selectors'), 'spec.selectors', out)
     const path = child('spec', 'config')
-    sized(spec.config, 32, path, out).forEach((one, i) => configuration(one, stored('config'), index(path, i), out))
+    itemsWithinLimit(spec.config, 32, path, out).forEach((one, i) =>
+      configuration(one, stored('config'), index(path, i), out),
+    )
     if (isSet(spec.extendedResourceName)) {
       extendedResource(spec.extendedResourceName, 'spec.extendedResourceName', out)
     }

@@ -7,7 +7,7 @@ import { entriesOf, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { nodeSelector } from '../pod/placement.ts'
 import { deviceCapacity } from './capacity.ts'
-import { distinct, entriesAt, sized } from './lists.ts'
+import { distinct, entriesAt, itemsWithinLimit } from './lists.ts'
 import { label, qualifiedName } from './names.ts'
 import { bindingConditions, taint } from './taints.ts'
 
@@ -48,10 +48,10 @@ export function device(value: Json, old: Json, perDevice: boolean, path: string,
   }
   if (old === undefined || !same(old.taints, value.taints)) {
     const at = child(path, 'taints')
-    sized(value.taints, 16, at, out).forEach((one, i) => taint(one, undefined, index(at, i), out))
+    itemsWithinLimit(value.taints, 16, at, out).forEach((one, i) => taint(one, undefined, index(at, i), out))
   }
   const consumes = child(path, 'consumesCounters')
-  const sets = sized(value.consumesCounters, 2, consumes, out)
+  const sets = itemsWithinLimit(value.consumesCounters, 2, consumes, out)
   sets.forEach((set, i) => counters(set, 'counterSet', index(consumes, i), out))
   distinct(sets, ({ counterSet }) => counterSet ?? '', consumes, out)
   nodes(value, perDevice, path, out)

@@ -7,7 +7,7 @@ import { entriesOf, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 
 /** The items of a list within its limit. For a longer list, only the length is reported. */
-export function sized(list: Json, most: number, path: string, out: Errors): readonly Json[] {
+export function itemsWithinLimit(list: Json, most: number, path: string, out: Errors): readonly Json[] {
   const items = listOf(list)
   if (items.length <= most) return items
   out.push(tooMany(path, items.length, most))

@@ -3,7 +3,7 @@ import { index, invalid } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { listOf } from '../json.ts'
 import type { Json } from '../json.ts'
-import { distinct, sized } from './lists.ts'
+import { distinct, itemsWithinLimit } from './lists.ts'
 import { label } from './names.ts'
 
 const REFERENCE =
@@ -23,7 +23,7 @@ export function requestNames(spec: Json): RequestNames {
 
 /** A set of names of requests. */
 export function references(list: Json, names: RequestNames, path: string, out: Errors): void {
-  const items = sized(list, 32, path, out)
+  const items = itemsWithinLimit(list, 32, path, out)
   items.forEach((name, i) => requestReference(name ?? '', names, index(path, i), out))
   distinct(items, (name) => name ?? '', path, out)
 }

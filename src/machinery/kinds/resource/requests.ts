@@ -8,7 +8,7 @@ import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { fill } from '../pod/defaults.ts'
 import { claimConfiguration } from './config.ts'
-import { distinctItems, sized } from './lists.ts'
+import { distinctItems, itemsWithinLimit } from './lists.ts'
 import { fullyQualifiedName, label } from './names.ts'
 import { references, requestNames } from './references.ts'
 import type { RequestNames } from './references.ts'
@@ -46,7 +46,7 @@ export function* validateClaimSpec(spec: Json, path: string, out: Errors): Steps
   const devices: Json = spec?.devices ?? {}
   const at = child(path, 'devices')
   const requestsPath = child(at, 'requests')
-  const requests = sized(devices.requests, 32, requestsPath, out)
+  const requests = itemsWithinLimit(devices.requests, 32, requestsPath, out)
   for (const [i, request] of requests.entries()) yield* deviceRequest(request, index(requestsPath, i), out)
   distinctItems(requests, ({ name }) => name ?? '', 'DeviceRequest', requestsPath, out)
   requests.forEach(({ firstAvailable }, i) => {
@@ -55,11 +55,13 @@ export function* validateClaimSpec(spec: Json, path: string, out: Errors): Steps
     if (items.length <= MAX_SUBS) distinctItems(items, ({ name }) => name ?? '', 'DeviceSubRequest', subs, out)
   })
   const constraints = child(at, 'constraints')
-  sized(devices.constraints, 32, constraints, out).forEach((one, i) => {
+  itemsWithinLimit(devices.constraints, 32, constraints, out).forEach((one, i) => {
     constraint(one, names, index(constraints, i), out)
   })
   const config = child(at, 'config')
-  sized(devices.config, 32, config, out).forEach((one, i) => claimConfiguration(one, names, index(config, i), out))
+  itemsWithinLimit(devices.config, 32, config, out).forEach((one, i) =>
+    claimConfiguration(one, names, index(config, i), out),
+  )
 }
 
 function* deviceRequest(request: Json, path: string, out: Errors): Steps<void> {
@@ -76,7 +78,7 @@ function* deviceRequest(request: Json, path: string, out: Errors): Steps<void> {
   } else if (exactly) yield* wanted(request.exactly, isDns1123Subdomain, child(path, 'exactly'), out)
   else if (subs.length > 0) {
     const at = child(path, 'firstAvailable')
-    const items = sized(subs, MAX_SUBS, at, out)
+    const items = itemsWithinLimit(subs, MAX_SUBS, at, out)
     for (const [i, sub] of items.entries()) {
       label(sub.name, child(index(at, i), 'name'), out)
       yield* wanted(sub, isLongName, index(at, i), out)

@@ -7,7 +7,7 @@ import type { Steps } from '../../schema/steps.ts'
 import type { Errors } from '../checks.ts'
 import { isSet } from '../json.ts'
 import type { Json } from '../json.ts'
-import { sized } from './lists.ts'
+import { itemsWithinLimit } from './lists.ts'
 
 const MAX_EXPRESSION = 10 * 1024
 const MAX_COST = 1_000_000
@@ -39,7 +39,7 @@ export function compileSelector(expression: string): Compiled {
 
 /** Validates a list of selectors. `stored` means that the expressions were accepted before. */
 export function* selectors(list: Json, stored: boolean, path: string, out: Errors): Steps<void> {
-  for (const [i, selector] of sized(list, 32, path, out).entries()) {
+  for (const [i, selector] of itemsWithinLimit(list, 32, path, out).entries()) {
     yield undefined
     const at = child(index(path, i), 'cel')
     if (!isSet(selector?.cel)) out.push(required(at))

@@ -11,7 +11,7 @@ import type { Json } from '../json.ts'
 import { fill } from '../pod/defaults.ts'
 import { nodeSelector } from '../pod/placement.ts'
 import { counters, device, dropDisabled } from './device.ts'
-import { distinct, sized } from './lists.ts'
+import { distinct, itemsWithinLimit } from './lists.ts'
 import { driverName, poolName } from './names.ts'
 
 const MAX_DEVICES = 128
@@ -40,13 +40,13 @@ function validate(object: KubeObject, old?: KubeObject): FieldError[] {
   const advanced = listOf(spec.devices).some(
     ({ taints, consumesCounters }) => listOf(taints).length > 0 || listOf(consumesCounters).length > 0,
   )
-  const devices = sized(spec.devices, advanced ? MAX_ADVANCED : MAX_DEVICES, 'spec.devices', out)
+  const devices = itemsWithinLimit(spec.devices, advanced ? MAX_ADVANCED : MAX_DEVICES, 'spec.devices', out)
   const known = new Map(listOf(before?.devices).map((one) => [one.name, one]))
   devices.forEach((one, i) => {
     device(one, known.get(one.name), spec.perDeviceNodeSelection === true, index('spec.devices', i), out)
   })
   distinct(devices, ({ name }) => name ?? '', 'spec.devices', out)
-  const sets = sized(spec.sharedCounters, 8, 'spec.sharedCounters', out)
+  const sets = itemsWithinLimit(spec.sharedCounters, 8, 'spec.sharedCounters', out)
   sets.forEach((set, i) => counters(set, 'name', index('spec.sharedCounters', i), out))
   distinct(sets, ({ name }) => name ?? '', 'spec.sharedCounters', out)
   return out

@@ -10,7 +10,7 @@ import { isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { nodeSelector } from '../pod/placement.ts'
 import { claimConfiguration, rawObject } from './config.ts'
-import { distinct, distinctItems, sized } from './lists.ts'
+import { distinct, distinctItems, itemsWithinLimit } from './lists.ts'
 import { declaredDriver, driverName, label, poolName, uuid } from './names.ts'
 import type { RequestNames } from './references.ts'
 import { requestNames, requestReference } from './references.ts'
@@ -29,7 +29,7 @@ export function validateClaimStatus(claim: KubeObject, old: KubeObject): FieldEr
   const status: Json = claim['status'] ?? {}
   const before: Json = old['status'] ?? {}
   const names = requestNames(claim['spec'])
-  const users = sized(status.reservedFor, 256, 'status.reservedFor', out)
+  const users = itemsWithinLimit(status.reservedFor, 256, 'status.reservedFor', out)
   users.forEach((user, i) => {
     for (const field of ['resource', 'name', 'uid']) {
       if (!user[field]) out.push(required(child(index('status.reservedFor', i), field)))
@@ -62,9 +62,11 @@ function reservations(status: Json, before: Json, deleted: boolean, out: Errors)
 
 function allocation(value: Json, names: RequestNames, path: string, out: Errors): void {
   const results = `${path}.devices.results`
-  sized(value.devices?.results, 32, results, out).forEach((one, i) => result(one, names, index(results, i), out))
+  itemsWithinLimit(value.devices?.results, 32, results, out).forEach((one, i) =>
+    result(one, names, index(results, i), out),
+  )
   const config = `${path}.devices.config`
-  sized(value.devices?.config, 64, config, out).forEach((one, i) => {
+  itemsWithinLimit(value.devices?.config, 64, config, out).forEach((one, i) => {
     const at = index(config, i)
     requiredOneOf(one.source, SOURCES, child(at, 'source'), out)
     claimConfiguration(one, names, at, out)
@@ -108,7 +110,7 @@ function network(data: Json, path: string, out: Errors): void {
     if (Buffer.byteLength(data[field] ?? '') > most) out.push(tooLong(child(path, field), most))
   }
   const at = child(path, 'ips')
-  const addresses = sized(data.ips, 16, at, out)
+  const addresses = itemsWithinLimit(data.ips, 16, at, out)
   addresses.forEach((address, i) => interfaceAddress(address ?? '', index(at, i), out))
   distinct(addresses, (address) => address, at, out)
 }

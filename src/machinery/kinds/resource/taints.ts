@@ -6,7 +6,7 @@ import type { Errors } from '../checks.ts'
 import { listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { labelName } from '../labels.ts'
-import { sized } from './lists.ts'
+import { itemsWithinLimit } from './lists.ts'
 
 const EFFECTS = ['NoExecute', 'NoSchedule', 'None']
 const OPERATORS = ['Equal', 'Exists']
@@ -42,7 +42,7 @@ export function bindingConditions(owner: Json, path: string, out: Errors): void 
     [wanted, wantedPath],
     [failed, failedPath],
   ] as const) {
-    sized(list, 4, at, out).forEach((name, i) => labelName(name, index(at, i), out))
+    itemsWithinLimit(list, 4, at, out).forEach((name, i) => labelName(name, index(at, i), out))
   }
   wanted.forEach((name, i) => {
     if (wanted.indexOf(name) < i) out.push(duplicate(index(wantedPath, i), name))
