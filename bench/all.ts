@@ -11,13 +11,13 @@ import { format, meetsGoal, type Result } from './report.ts'
 
 const RUNS = [
   { title: 'The API server compared with kube-apiserver', command: ['bench/server.ts'] },
-  { title: 'The same, as a client in Go sees it', command: ['bench/go-client.ts'] },
+  { title: 'The same comparison with a Go client', command: ['bench/go-client.ts'] },
   { title: 'Two tenants of one process', command: ['bench/neighbours.ts'] },
-  { title: 'A thousand custom resource definitions', command: ['bench/crds.ts'] },
-  { title: 'Names of virtual clusters', command: ['bench/dns.ts'] },
-  { title: 'Services inside of pods', command: ['bench/node-services.ts'] },
+  { title: 'A thousand CRDs', command: ['bench/crds.ts'] },
+  { title: 'Cluster DNS', command: ['bench/dns.ts'] },
+  { title: 'Service routing by the node agent', command: ['bench/node-services.ts'] },
   { title: 'Virtual clusters', command: ['--expose-gc', 'bench/tenants.ts'] },
-  { title: 'A process for a tenant', command: ['bench/dedicated.ts'] },
+  { title: 'The dedicated engine', command: ['bench/dedicated.ts'] },
   { title: 'The manager of an installation', command: ['bench/manager.ts'] },
   { title: 'Pods at a steady rate', command: ['bench/pods.ts', 'steady'] },
   { title: 'Pods in bursts', command: ['--max-old-space-size=6000', 'bench/pods.ts', 'burst'] },
@@ -42,7 +42,7 @@ async function run(command: readonly string[]): Promise<Result[]> {
     process.stderr.write(piece)
   })
   const code = await new Promise((resolve) => child.on('exit', resolve))
-  if (code !== 0) throw new Error(`${command.join(' ')} ended with ${String(code)}`)
+  if (code !== 0) throw new Error(`${command.join(' ')} exited with ${String(code)}`)
   return output
     .split('\n')
     .filter((line) => line.startsWith('{'))

@@ -49,7 +49,7 @@ try {
     goal: { sign: '<=', value: 250 },
   })
   report({
-    name: 'the same where no process waits: the first of a manager, or several at once',
+    name: 'the same without a prewarmed process: the first of a manager, or several concurrently',
     value: percentile(times.anew.slice(1), 0.5),
     unit: 'ms',
     comparison: `the very first, which compiles the program, ${times.anew[0]!.toFixed(0)} ms`,
@@ -59,7 +59,7 @@ try {
     value: percentile(sizes.used, 0.5),
     unit: 'MiB',
     goal: { sign: '<=', value: 75 },
-    comparison: `the one that waits ${percentile(sizes.spare, 0.5).toFixed(0)} MiB`,
+    comparison: `the prewarmed process ${percentile(sizes.spare, 0.5).toFixed(0)} MiB`,
   })
 } finally {
   await host[Symbol.asyncDispose]()

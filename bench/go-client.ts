@@ -27,7 +27,7 @@ interface Figures {
 }
 
 const program = goProgram('load')
-if (program === undefined) throw new Error('it needs Go')
+if (program === undefined) throw new Error('this benchmark needs Go on PATH')
 
 async function measure(serverKind: ServerKind): Promise<readonly Figures[]> {
   await using server = await startServer(serverKind)

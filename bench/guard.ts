@@ -268,6 +268,6 @@ if (accepts) writeFileSync(MEASURE, `${JSON.stringify(costs, undefined, 2)}\n`)
 else if (regressions(costs).length > 0) {
   const names = regressions(costs).map(({ what, how }) => `${what} (${how})`)
   console.error(`costs more than 10% above bench/guard.json: ${names.join(', ')}`)
-  console.error('if it is worth that, run it with --accept and give the reason in the commit')
+  console.error('if the cost is justified, run with --accept and give the reason in the commit message')
   process.exitCode = 1
 }

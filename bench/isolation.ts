@@ -172,7 +172,7 @@ for (const [profile, { runtime }] of profiles)
     name: `${profile} (${runtime}): pod created → Ready, p50`,
     value: median(starts.get(profile)!),
     unit: 'ms',
-    comparison: `p90 ${percentile(starts.get(profile)!, 0.9).toFixed(0)} ms; straight on the host p50 ${median(starts.get('host')!).toFixed(0)} ms`,
+    comparison: `p90 ${percentile(starts.get(profile)!, 0.9).toFixed(0)} ms; directly on the host p50 ${median(starts.get('host')!).toFixed(0)} ms`,
   })
 for (const [profile] of profiles) for (let i = 0; i < KEPT; i++) await places.get(profile)!.start(`kept-${i}`)
 await pause(SETTLED)

@@ -102,7 +102,7 @@ try {
   await pause(MINUTE)
   const kept = await taken()
   report({
-    name: 'read a minute for each of them, at rest',
+    name: 'bytes read per minute for each node, idle',
     value: (kept.read - joined.read) / NODES,
     unit: 'KiB',
     comparison: `all together ${((kept.cpu - joined.cpu) / (MINUTE / 100)).toFixed(2)} % of a core`,
@@ -124,7 +124,7 @@ function each(what: string, count: number, before: Taken, after: Taken, own: num
     unit: 'KiB',
     comparison: `all together ${after.memory.toFixed(0)} MiB, at most ${most.toFixed(0)} MiB until then`,
   })
-  report({ name: `${name}: processor`, value: (after.cpu - before.cpu) / count, unit: 'ms' })
+  report({ name: `${name}: CPU`, value: (after.cpu - before.cpu) / count, unit: 'ms' })
   report({ name: `${name}: requests to the host`, value: (after.requests - before.requests - own) / count, unit: '' })
   report({ name: `${name}: read`, value: (after.read - before.read) / count, unit: 'KiB' })
 }

@@ -36,7 +36,7 @@ class Program {
 
   async line(): Promise<string> {
     const { value, done } = await this.#lines.next()
-    if (done === true) throw new Error('the program ended')
+    if (done === true) throw new Error('the program exited')
     return value as string
   }
 
@@ -115,14 +115,14 @@ async function measure(connection: Connection, atOnce: number, apart: Connection
   // A ratio below 1 is noise, because load cannot make a machine faster.
   const shared = Math.max(1, b! / a!)
   report({
-    name: `${name}, above what the machine does to a process`,
+    name: `${name}, relative to the machine baseline`,
     value: ratio / shared,
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
     comparison: `${all}, ratio ${ratio.toFixed(1)}; machine baseline: p99 ${a!.toFixed(2)}, under load ${b!.toFixed(2)} ms, ratio ${shared.toFixed(1)}${loadNote}`,
   })
   report({
-    name: 'the same of a tenant with a process of its own',
+    name: 'the same for a tenant on the dedicated engine',
     value: percentile(dedicated.underLoad, 0.99) / percentile(dedicated.alone, 0.99) / shared,
     unit: 'ratio',
     comparison: `alone ${line(dedicated.alone)}; under load ${line(dedicated.underLoad)}`,

@@ -117,7 +117,7 @@ async function wholeNode(dir: string): Promise<void> {
     times.push(last - startedAt)
   }
   report({
-    name: `a change in force in all ${SANDBOXES} sandboxes of a node`,
+    name: `a change applied to all ${SANDBOXES} sandboxes of a node`,
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 200 },

@@ -158,7 +158,7 @@ async function burst(count: number, clients: readonly Client[], copies: PodTarge
     value: through.rate / direct.rate,
     unit: 'ratio',
     goal: { sign: '>=', value: 0.95 },
-    comparison: `${through.rate.toFixed(0)} /s, straight ${direct.rate.toFixed(0)} /s with our simulated nodes`,
+    comparison: `${through.rate.toFixed(0)} /s, direct ${direct.rate.toFixed(0)} /s with our simulated nodes`,
   })
   report({
     name: `${name}: start → Running p99, added`,
@@ -171,7 +171,7 @@ async function burst(count: number, clients: readonly Client[], copies: PodTarge
     value: ours / count,
     unit: 'ms',
     goal: { sign: '<=', value: 1 },
-    comparison: `of the control plane ${through.plane.toFixed(1)} ms, for a straight one ${direct.plane.toFixed(1)} ms`,
+    comparison: `control plane ${through.plane.toFixed(1)} ms, for a directly created pod ${direct.plane.toFixed(1)} ms`,
   })
   if (baseline === undefined) return
   const added = (baseline.p99 - direct.p99) / 1000

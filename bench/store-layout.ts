@@ -227,12 +227,12 @@ async function emptyRange(): Promise<void> {
   await memory.open('warm')
   const before = memoryUsed()
   await many(memory, 10_000)
-  console.log(`an empty range takes ${Math.round((memoryUsed() - before) / 10_000)} bytes`)
+  console.log(`an empty keyspace takes ${Math.round((memoryUsed() - before) / 10_000)} bytes`)
   await memory.close()
 }
 
 async function sizes(): Promise<void> {
-  console.log('\nRanges:')
+  console.log('\nKeyspaces:')
   const file = join(directory, 'sizes', 'store.db')
   let store = await sqliteStore({ file })
   let startedAt = performance.now()
@@ -254,14 +254,14 @@ async function sizes(): Promise<void> {
   store = await sqliteStore({ file })
   startedAt = performance.now()
   await many(store, 1000)
-  console.log(`1,000 ranges of 30 keys opened in ${(performance.now() - startedAt).toFixed(0)} ms`)
+  console.log(`1,000 keyspaces of 30 keys opened in ${(performance.now() - startedAt).toFixed(0)} ms`)
   const delay = monitorEventLoopDelay({ resolution: 1 })
   delay.enable()
   startedAt = performance.now()
   const big = await store.open('big')
   delay.disable()
   console.log(
-    `one range of ${big.count('')} keys opened in ${(performance.now() - startedAt).toFixed(0)} ms, event loop max ${(delay.max / 1e6).toFixed(1)} ms`,
+    `one keyspace of ${big.count('')} keys opened in ${(performance.now() - startedAt).toFixed(0)} ms, event loop max ${(delay.max / 1e6).toFixed(1)} ms`,
   )
   startedAt = performance.now()
   let pages = 0

@@ -48,7 +48,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
     for (const { name, flags } of TENANTS) {
       const create = start(`create ${name} ${flags}`.trim())
       const code = await new Promise((resolve) => create.once('exit', resolve))
-      if (code !== 0) throw new Error(`create ${name} ended with ${String(code)}`)
+      if (code !== 0) throw new Error(`create ${name} exited with ${String(code)}`)
     }
     const host = new HttpsClient(parseKubeconfig(readFileSync(join(data, 'host.kubeconfig'), 'utf8')))
     const kubeconfigs: Record<string, string> = {}

@@ -52,7 +52,7 @@ const { values, positionals: words } = parseArgs({
 
 type Start = (dir: string, nodes: number) => Promise<{ kubeconfig: string; machine?: Launcher } & AsyncDisposable>
 
-const HEADING = 'tests that pass and must not stop to.'
+const HEADING = 'tests that pass and must keep passing.'
 const print = (text: string) => process.stdout.write(`${text}\n`)
 const startTrusted: Start = (dir) => startVirtual(dir, ['--set', 'isolation.profile=trusted'])
 const nodes = Number(values.webhooks ? '2' : values.nodes)
@@ -79,7 +79,7 @@ async function main(): Promise<number> {
   const procs = Number(values.procs)
   const minutes = Number(values.minutes)
   if (!(procs >= 1) || !(minutes >= 1)) {
-    print('conformance: --procs and --minutes want numbers from 1')
+    print('conformance: --procs and --minutes must be at least 1')
     return 2
   }
   const slow = new Set(values.slow || words.length > 0 ? [] : readList(lists.slow))
@@ -100,7 +100,7 @@ async function main(): Promise<number> {
   const results = await run(names, join(dir, 'first'), procs, minutes)
   let { broken, missing: absent, newlyGreen, red } = judge(results, names, known)
   if (broken.length > 0) {
-    print(`conformance: ${broken.length} known green failed, once more:`)
+    print(`conformance: ${broken.length} known-green tests failed; running them again:`)
     for (const result of broken) show(result)
     const again = broken.map(({ name }) => name)
     const second = judge(await run(again, join(dir, 'second'), procs, minutes), again, known)
@@ -110,7 +110,7 @@ async function main(): Promise<number> {
 
   const seconds = (performance.now() - started) / 1000
   const passed = results.filter((result) => result.passed).length
-  print(`conformance: ${passed} of ${names.length} passed at once, ${seconds.toFixed(0)} s`)
+  print(`conformance: ${passed} of ${names.length} passed on the first attempt, ${seconds.toFixed(0)} s`)
   if (red.length > 0) print(`\n${red.length} fail, as before:`)
   for (const result of red) show(result)
   if (newlyGreen.length > 0) print(`\n${newlyGreen.length} newly green:\n${newlyGreen.toSorted().join('\n')}`)

@@ -105,7 +105,8 @@ async function main(): Promise<number> {
   }
   const open = visible.filter((r) => r.differences.length > 0)
   const unused = cases.length === all.cases.length ? harmless.unused() : []
-  for (const entry of unused) print(`parity: harmless.yaml: nothing differs so any more: ${JSON.stringify(entry)}`)
+  for (const entry of unused)
+    print(`parity: harmless.yaml: this entry no longer matches any difference; remove it: ${JSON.stringify(entry)}`)
   print(`parity: ${visible.length} cases, ${open.length} differ, ${seconds(startedAt)} s`)
   if (values['write-open']) writeOpen(open.map((r) => r.testCase))
   if (!values.gate) return open.length > 0 || unused.length > 0 ? 1 : 0

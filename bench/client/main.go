@@ -1,6 +1,6 @@
-// Command client makes pods, reports their status and lists them as fast as a server answers, as controllers written in Go
-// do. It prints a line of JSON for each namespace: creates and status patches each second, and the medians of lists in
-// milliseconds, in all and until their bytes are there: what decodes them is the client's own.
+// Command client creates pods, patches their status and lists them as fast as a server responds, like a controller
+// written in Go. It prints one JSON line per namespace: creates and status patches per second, and the median
+// milliseconds of a list, in total and until its bytes have arrived (decoding is the client's cost).
 //
 //	client -kubeconfig FILE [-pods N] [-workers N] NAMESPACE …
 package main
@@ -95,7 +95,7 @@ func median(of []float64) float64 {
 	return of[len(of)/2]
 }
 
-// rate does count things, so many at a time, and returns how many there were each second.
+// rate runs count operations concurrently and returns the operations per second.
 func rate(count, workers int, do func(i int) error) (float64, error) {
 	var next atomic.Int64
 	var group sync.WaitGroup

@@ -62,7 +62,7 @@ async function fill(): Promise<void> {
         const name = `large-${next++}`
         const body = configMap(name, 'x'.repeat(3800))
         const { status } = await connection.send({ method: 'POST', path: BASE, headers: JSON_BODY, body })
-        if (status !== 201 && status !== 409) throw new Error(`cannot fill: ${status}`)
+        if (status !== 201 && status !== 409) throw new Error(`cannot create the initial objects: status ${status}`)
       }
     }),
   )

@@ -140,7 +140,8 @@ export class Client {
   #take(type: number, flags: number, id: number, payload: Buffer): void {
     if (type === TYPE.settings && (flags & FLAG.ack) === 0) return this.#frame(TYPE.settings, FLAG.ack, 0, NOTHING)
     if (type === TYPE.ping && (flags & FLAG.ack) === 0) return this.#frame(TYPE.ping, FLAG.ack, 0, payload)
-    if (type === TYPE.goaway) return this.#end(new Error(`the server ends the connection: ${readNumber(payload, 4)}`))
+    if (type === TYPE.goaway)
+      return this.#end(new Error(`the server closed the connection with error code ${readNumber(payload, 4)}`))
     const stream = this.#streams.get(id)
     if (type === TYPE.headers) {
       const list = this.#reader.read(payload)!

@@ -74,6 +74,6 @@ async function startEmbedded(store: 'sqlite' | 'memory', flags: readonly string[
 function firstLine(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     child.stdout!.once('data', () => resolve())
-    child.once('exit', (code) => reject(new Error(`the embedded server ended with ${String(code)}`)))
+    child.once('exit', (code) => reject(new Error(`the embedded server exited with ${String(code)}`)))
   })
 }

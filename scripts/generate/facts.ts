@@ -119,7 +119,7 @@ export class Universe {
 
   private collect(declaration: GoDeclaration, path: readonly number[], seen: Map<string, FieldInfo>, out: FieldInfo[]) {
     const structure = this.struct(declaration)
-    if (structure?.fields === undefined) throw new Error(`${declaration.package}.${declaration.name} is no struct`)
+    if (structure?.fields === undefined) throw new Error(`${declaration.package}.${declaration.name} is not a struct`)
     const messages = this.proto(structure.package).get(structure.name)
     for (const field of structure.fields) {
       const json = field.tags.get('json')
@@ -128,7 +128,7 @@ export class Universe {
       const proto = messages?.get(protoName(field, jsonName!))
       if (jsonName === '') {
         const inner = this.shape(field.type).declaration
-        if (inner === undefined) throw new Error(`${structure.name}.${field.name}: inlined type is no struct`)
+        if (inner === undefined) throw new Error(`${structure.name}.${field.name}: the inlined type is not a struct`)
         const inlined = field.tags.has('protobuf') && proto !== undefined ? [...path, proto.number] : path
         // TypeMeta travels in the envelope, not in the message.
         this.collect(inner, proto === undefined && inner.name === 'TypeMeta' ? [-1] : inlined, seen, out)

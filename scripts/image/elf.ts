@@ -17,7 +17,7 @@ const STRINGS = 5
 
 /** @throws Error if the file is not a supported ELF file */
 export function readElf(file: Buffer): Dynamic {
-  if (file.readUInt32BE(0) !== 0x7f454c46 || file[4] !== 2 || file[5] !== 1) throw new Error('no ELF file of 64 bits')
+  if (file.readUInt32BE(0) !== 0x7f454c46 || file[4] !== 2 || file[5] !== 1) throw new Error('not a 64-bit ELF file')
   const number = (at: number): number => Number(file.readBigUInt64LE(at))
   const text = (at: number): string => file.toString('latin1', at, file.indexOf(0, at))
   const [table, size, count] = [number(32), file.readUInt16LE(54), file.readUInt16LE(56)]

@@ -62,7 +62,7 @@ function fetchAll(paths: readonly string[]): void {
       const name = nameOf(path)
       const content = files.has(name) ? readFileSync(join(dir, name)) : Buffer.alloc(0)
       if (locked[path]!.integrity !== `sha512-${createHash('sha512').update(content).digest('base64')}`)
-        throw new Error(`${name} is not the file that package-lock.json names`)
+        throw new Error(`${name} does not match the hash in package-lock.json`)
       writeCached(name, content)
     }
   } finally {

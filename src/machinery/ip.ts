@@ -142,7 +142,7 @@ export function isInRange(text: string, range: string): boolean {
 /** The address after the network address: `10.96.0.0/16` → `10.96.0.1`. For several ranges (`a,b`), uses the first. */
 export function firstAddress(ranges: string): string {
   const prefix = parsePrefix(ranges.split(',', 1)[0]!)
-  if (prefix === undefined) throw new TypeError(`${JSON.stringify(ranges)} is no address range, such as 10.96.0.0/16`)
+  if (prefix === undefined) throw new TypeError(`${JSON.stringify(ranges)} is not a CIDR range, such as 10.96.0.0/16`)
   const bytes = maskAddress(prefix.address.bytes, prefix.bits)
   bytes[bytes.length - 1]! |= 1
   return formatAddress(bytes)

@@ -38,7 +38,8 @@ export const lists = {
  */
 export function parseList(text: string, version = KUBERNETES_VERSION): string[] {
   const of = /^# Kubernetes (v[^\s:]+)/.exec(text)?.[1]
-  if (of !== undefined && of !== version) throw new Error(`the list is of Kubernetes ${of}, the suite of ${version}`)
+  if (of !== undefined && of !== version)
+    throw new Error(`the list is for Kubernetes ${of}, but the suite is for ${version}`)
   return text
     .split('\n')
     .map((line) => line.trim())

@@ -109,7 +109,7 @@ export async function startEmbedded(dir: string, nodes: number): Promise<{ kubec
   child.stderr!.on('data', (piece: Buffer) => (errors += piece.toString()))
   const dispose = async () => {
     if (child.exitCode !== null || child.signalCode !== null)
-      process.stderr.write(`conformance: the server ended by itself with ${child.signalCode ?? child.exitCode}\n`)
+      process.stderr.write(`conformance: the server exited unexpectedly with ${child.signalCode ?? child.exitCode}\n`)
     else await end(child, 'SIGTERM')
     writeFileSync(join(dir, 'server.txt'), errors)
     tenantry[Symbol.dispose]()

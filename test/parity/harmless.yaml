@@ -1,34 +1,34 @@
 # Differences between the real server and the embedded one that were judged harmless.
 #
-# kinds, case (of the case's id), class, path, real and ours say where; a text between slashes is a regular expression
+# kinds, case (of the case's id), class, path, real and ours locate the difference; a string between slashes is a regular expression
 # over the whole value. An entry that nothing matches any more fails a whole run, unless it happens `sometimes` only.
 
 - class: object
   path: /columnDefinitions\[\d+\]\.description/
-  reason: Descriptions of columns are prose of upstream's, which is not taken over; clients show names and cells.
+  reason: Column descriptions are upstream's prose, which is not copied; clients show only names and cells.
 - class: message
   path: message
   real: '/.*json: cannot unmarshal (\w+|number [\d.]+) into Go (struct field|value).*/'
   ours: '/.*json: cannot unmarshal (\w+|number [\d.]+) into Go (struct field|value).*/'
-  reason: Both refuse a value of a wrong JSON type at the same place. The rest of the text names Go's types, of which the type table knows the wire's only.
+  reason: Both reject a value of a wrong JSON type at the same path. The rest of the message names Go types, of which the type table knows only the wire types.
 - class: message
   path: details.causes
   real: '/.*json: cannot unmarshal (\w+|number [\d.]+) into Go (struct field|value).*/'
   ours: '/.*json: cannot unmarshal (\w+|number [\d.]+) into Go (struct field|value).*/'
-  reason: As above, told as a cause.
+  reason: As above, reported as a cause.
 - kinds: [batch/v1/Job]
   class: code
   real: '/0 .*(stream|socket|other side closed|HTTP).*/'
-  reason: The real server panics when a successPolicy names indexes of a Job without completions, and cuts the connection; an answer that says what is wrong is better.
+  reason: The real server panics and closes the connection when a successPolicy names indexes of a Job without completions; a validation error is better.
 - class: message
   path: /message|details.causes/
   real: '/.*(cannot restore (map|slice|struct) from|cannot convert |unrecognized type: ).*/'
   ours: '/.*json: cannot unmarshal .*/'
-  reason: Upstream decodes what a strategic patch or an apply made by another path with other words for a wrong JSON type; code, reason and the shown patch are the same.
+  reason: Upstream decodes the result of a strategic patch or an apply by another code path, with a different message for a wrong JSON type; code, reason and the quoted patch are the same.
 - kinds: [apiextensions.k8s.io/v1/CustomResourceDefinition]
   class: code
   real: '/0 .*(stream|Stream|socket|other side closed|HTTP).*/'
-  reason: The real server panics on some schemas with fields that are not supported, and cuts the connection; an answer is better.
+  reason: The real server panics and closes the connection on some schemas with unsupported fields; an error response is better.
 - kinds: [authorization.k8s.io/v1/SelfSubjectRulesReview]
   class: object
   path: /^status\.(nonR|r)esourceRules\b.*/
@@ -37,21 +37,21 @@
   case: '/.* patch (merge|json) kind/'
   class: message
   real: '/.*clusterIP.*/'
-  reason: The refusal shows the whole object, with a cluster IP that was allocated at random.
+  reason: The error quotes the whole object, with a randomly allocated cluster IP.
 - kinds: [certificates.k8s.io/v1/CertificateSigningRequest]
   case: '/.* patch (merge|json) kind/'
   class: message
   real: '/.*credential-id.*/'
-  reason: The refusal shows the whole object, with the digest of the certificate by which the request was authenticated.
+  reason: The error quotes the whole object, with the digest of the certificate that authenticated the request.
 - kinds: [users]
   case: users escalation
   class: code
-  reason: The role `admin` is put together by a controller, which does not run beside the real server here; nobody has less than its empty rules.
+  reason: A controller aggregates the role `admin`, and it does not run with the real server here; every user covers the role's empty rules.
 - case: /.* delete of another version/
   class: message
   real: '/.*ResourceVersion in (record \(\d+\)|object meta: \d+).*/'
   ours: '/.*ResourceVersion in (record \(\d+\)|object meta: \d+).*/'
-  reason: Both tell the number of the stored state, which is another one in each server.
+  reason: Both report the revision of the stored object, which differs between the servers.
 - kinds: [flowcontrol.apiserver.k8s.io/v1/FlowSchema]
   case: '/.* (status|apply) story/'
   class: object
@@ -62,49 +62,49 @@
   path: metadata.generation
   real: /[2-4]/
   ours: /[1-3]/
-  reason: The real server tells an empty caBundle, which no answer shows, from an absent one, and counts it as a change when it goes.
+  reason: The real server distinguishes an empty caBundle, which no response shows, from an absent one, and counts its removal as a change.
 - kinds: [v1/Service]
   class: message
   path: /message|details.causes/
   real: '/.*failed to allocate IP .* is not in the valid range\. The range of valid IPs is .*/'
   ours: '/.*failed to allocate IP .*the provided network does not match the current range.*/'
-  reason: A dry run asks one of the real server's ranges, at random, and names it; a real write is refused in the words of ours.
+  reason: A dry run picks one of the real server's ranges at random and names it; a real write is rejected with the same message as here.
 - kinds: [apiregistration.k8s.io/v1/APIService, apiextensions.k8s.io/v1/CustomResourceDefinition]
   class: field
   path: details.causes
   real: '/(metadata\.(labels|uid|finalizers|generateName) FieldValue\w+( \| )?)+/'
   ours: (none more)
-  reason: The real server checks the metadata of these kinds several times, and tells each mistake as often.
+  reason: The real server validates the metadata of these kinds several times, and reports each error as often.
 - kinds: [apiregistration.k8s.io/v1/APIService]
   case: '/.* (status story|life)/'
   class: object
   path: /(metadata\.managedFields|status\.conditions).*/
   sometimes: true
-  reason: A controller of the real server writes the Available condition at a time of its own.
+  reason: A controller of the real server writes the Available condition asynchronously.
 - kinds: [apiextensions.k8s.io/v1/CustomResourceDefinition]
   case: '/.* (status story|life)/'
   class: object
   path: /(metadata\.managedFields|status\.).*/
   sometimes: true
-  reason: As above, controllers accept names, establish definitions and take instances away between any two steps.
+  reason: As above, controllers accept names, establish CRDs and delete custom resources between any two steps.
 - kinds: [apiextensions.k8s.io/v1/CustomResourceDefinition]
   class: object
   path: /status\.conditions.*/
   real: '/"(False|Installing)"/'
   sometimes: true
-  reason: A controller of the real server establishes definitions at a time of its own, after the case's read.
+  reason: A controller of the real server establishes CRDs asynchronously, after the case's read.
 - kinds: [v1/Service]
   class: object
   path: rows[0].cells[2]
   real: '/"172\.20\..*"/'
   sometimes: true
-  reason: Cluster IPs are taken at random of all ranges; a case that makes a ServiceCIDR adds one for as long as it runs.
+  reason: Cluster IPs are allocated at random from all ranges; a case that creates a ServiceCIDR adds a range while it runs.
 - kinds: [v1/Service]
   class: message
   path: /message|details.causes/
   real: '/.*Invalid value: "10\.96\.[\d.]+": expected an IPv6 value.*/'
   ours: '/.*Invalid value: "10\.96\.[\d.]+": expected an IPv6 value.*/'
-  reason: Both show the cluster IP, which was taken at random.
+  reason: Both quote the cluster IP, which was allocated at random.
 - kinds: [resource.k8s.io/v1/DeviceTaintRule]
   case: '/.* micro time .*/'
   class: object
@@ -116,15 +116,15 @@
   case: paths issuer
   class: object
   path: jwks_uri
-  reason: Unless it is told otherwise the real server names the address that it advertises, the embedded one that of the issuer, which its certificate holds for.
+  reason: By default the real server names its advertised address, and the embedded one names the issuer's, for which its certificate is valid.
 - kinds: [v1/PersistentVolumeClaim]
   class: object
   path: spec.dataSourceRef
   real: (absent)
   ours: '/.*"namespace":.*/'
-  reason: A source in another namespace is alpha. The real server drops it in silence, and the claim gets an empty volume; here it stays, and whoever makes volumes says what it can do.
+  reason: A source in another namespace is alpha. The real server drops it silently, and the claim gets an empty volume; here it is kept, and the provisioner reports whether it supports it.
 - kinds: [v1/PersistentVolumeClaim]
   case: '/.* spec\.dataSourceRef\.(namespace|apiGroup)/'
   class: code
   real: '201'
-  reason: As above; what stays is checked.
+  reason: As above; the source that is kept is validated.

@@ -72,7 +72,7 @@ export class Contained {
   /** Resolves once the output matches. @throws Error if the process exits first */
   async says(words: RegExp): Promise<void> {
     const end = this.ended.then(({ code, stdout, stderr }) => {
-      if (!words.test(stdout + stderr)) throw new Error(`it ended with ${code}:\n${stdout}${stderr}`)
+      if (!words.test(stdout + stderr)) throw new Error(`the container exited with ${code}:\n${stdout}${stderr}`)
     })
     const printed = new Promise<void>((resolve) => {
       const check = (): void => {
@@ -88,7 +88,7 @@ export class Contained {
   /** Sends a signal to PID 1 in the container. */
   signal(signal: NodeJS.Signals): void {
     const first = this.#first()
-    if (first === undefined) throw new Error('it does not run')
+    if (first === undefined) throw new Error('the container is not running')
     process.kill(first, signal)
   }
 

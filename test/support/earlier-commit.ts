@@ -32,7 +32,9 @@ export function commitOrThis(commit: string): string {
     git('cat-file', '-e', `${commit}^{tree}`)
     return commit
   } catch {
-    process.stderr.write(`this clone lacks commit ${commit}; "git fetch --unshallow" gets it. HEAD takes its place.\n`)
+    process.stderr.write(
+      `this clone lacks commit ${commit}, so HEAD is used instead; "git fetch --unshallow" fetches it.\n`,
+    )
     return git('rev-parse', 'HEAD').trim()
   }
 }

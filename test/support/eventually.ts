@@ -14,7 +14,7 @@ export async function eventually<T>(
     } catch (error) {
       last = error
     }
-    if (Date.now() > end) throw new Error(`${what}: not after ${milliseconds} ms`, { cause: last })
+    if (Date.now() > end) throw new Error(`timed out after ${milliseconds} ms waiting for: ${what}`, { cause: last })
     await new Promise((resolve) => setTimeout(resolve, pause))
   }
 }

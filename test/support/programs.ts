@@ -90,6 +90,6 @@ export function goModule(name: string, from: string): string {
     cwd: from,
     encoding: 'utf8',
   })
-  if (status !== 0) throw new Error(`the module ${name} cannot be had: ${stderr}${stdout}`)
+  if (status !== 0) throw new Error(`cannot download the module ${name}: ${stderr}${stdout}`)
   return (JSON.parse(stdout) as { Dir: string }).Dir
 }

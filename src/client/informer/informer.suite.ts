@@ -11,7 +11,7 @@ const { configmaps, namespaces } = resources
 /** Polls, because an informer may receive a change shortly after the write. */
 async function until(what: string, check: () => boolean): Promise<void> {
   for (let i = 0; !check(); i++) {
-    if (i === 12_000) throw new Error(`${what}: not after two minutes`)
+    if (i === 12_000) throw new Error(`timed out after two minutes waiting for: ${what}`)
     await pause(10)
   }
 }

@@ -76,7 +76,7 @@ export function decodeManagers(list: readonly unknown[] | undefined): Managers {
 }
 
 function decodeEntry(entry: unknown, index: number): Manager {
-  if (!isMap(entry)) throw new SyntaxError('managed fields entry is no object')
+  if (!isMap(entry)) throw new SyntaxError('managed fields entry is not an object')
   const { operation, apiVersion, fieldsType } = entry
   if (operation !== 'Apply' && operation !== 'Update') throw new SyntaxError('operation must be `Apply` or `Update`')
   if (typeof apiVersion !== 'string' || apiVersion === '') throw new SyntaxError('apiVersion must not be empty')

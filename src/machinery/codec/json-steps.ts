@@ -52,7 +52,8 @@ export function* parseInSteps(text: string): Steps<unknown> {
   let at = 0
   let value: unknown
 
-  const unexpected = (): SyntaxError => new SyntaxError(`not what JSON.stringify writes, at ${at}`)
+  const unexpected = (): SyntaxError =>
+    new SyntaxError(`unexpected input at offset ${at}: expected the output of JSON.stringify`)
   /** Reads the string that starts at `at`. */
   const string = (): string => {
     let end = at + 1

@@ -88,7 +88,7 @@ func applyConflictsAndForce(ctx context.Context, e *env, namespace string) error
 	if err := expect("replicas", *taken.Spec.Replicas, 5); err != nil {
 		return err
 	}
-	// What "one" applied is not its own any more.
+	// The manager "one" no longer owns the field that it applied.
 	mine, err := applyapps.ExtractDeployment(taken, "one")
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func applyConflictsAndForce(ctx context.Context, e *env, namespace string) error
 	return expect("its text", strings.Contains(err.Error(), `conflict with "three" using apps/v1`), true)
 }
 
-// applyExtractAndChange: what controllers do: read, extract what is mine, change it, apply.
+// applyExtractAndChange follows the controller pattern: read, extract the owned fields, change them, apply.
 func applyExtractAndChange(ctx context.Context, e *env, namespace string) error {
 	client := e.typed.AppsV1().Deployments(namespace)
 	if _, err := client.Apply(ctx, deploymentApply(namespace), metav1.ApplyOptions{FieldManager: "controller"}); err != nil {
@@ -196,7 +196,7 @@ func applyDynamic(ctx context.Context, e *env, namespace string) error {
 	return expect("data", changed.Object["data"], map[string]any{"l": "w"})
 }
 
-// managers names those who own something and are not the server's own controllers, in order of their names.
+// managers returns the sorted names of the field managers, except the server's own controllers.
 func managers(entries []metav1.ManagedFieldsEntry) string {
 	var names []string
 	for _, entry := range entries {

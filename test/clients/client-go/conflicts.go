@@ -37,7 +37,7 @@ func together(work func(worker int) error) error {
 	return nil
 }
 
-// conflictRetry: a counter that 16 increment by read, change, update is exact.
+// conflictRetry checks that a counter stays exact when 16 writers increment it by read, change and update.
 func conflictRetry(ctx context.Context, e *env, namespace string) error {
 	client := e.typed.CoreV1().ConfigMaps(namespace)
 	if _, err := client.Create(ctx, configMap("counter", map[string]string{"n": "0"}, nil), metav1.CreateOptions{}); err != nil {
@@ -98,7 +98,7 @@ func patchesFrom16(ctx context.Context, e *env, namespace string) error {
 	return expect("keys", len(final.Data), workers*rounds)
 }
 
-// moreAtOnce: who is told to come back later (429, Retry-After) does, inside the client as often as that will: nothing is lost.
+// moreAtOnce checks that the client retries requests that get 429 with Retry-After, so that no write is lost.
 func moreAtOnce(ctx context.Context, e *env, namespace string) error {
 	for i := range 20 {
 		if _, err := e.typed.CoreV1().ConfigMaps(namespace).Create(ctx, configMap(fmt.Sprint("large-", i), map[string]string{"a": strings.Repeat("x", 40_000)}, nil), metav1.CreateOptions{}); err != nil {
@@ -126,7 +126,7 @@ func moreAtOnce(ctx context.Context, e *env, namespace string) error {
 	return nil
 }
 
-// createRace: of 16 that create one name, one does.
+// createRace checks that exactly one of 16 concurrent creates of a name succeeds.
 func createRace(ctx context.Context, e *env, namespace string) error {
 	var mu sync.Mutex
 	won := 0

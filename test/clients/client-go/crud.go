@@ -101,7 +101,7 @@ func typedProtobuf(ctx context.Context, e *env, namespace string) error {
 	)
 }
 
-// typedJSON: the same client told to speak JSON.
+// typedJSON runs the same client configured for JSON.
 func typedJSON(ctx context.Context, e *env, namespace string) error {
 	config := rest.CopyConfig(e.config)
 	config.ContentType, config.AcceptContentTypes = "application/json", "application/json"
@@ -302,7 +302,7 @@ func watchFollowsWrites(ctx context.Context, e *env, namespace string) error {
 	if made, err = client.Update(ctx, made, metav1.UpdateOptions{}); err != nil {
 		return err
 	}
-	// It leaves the selection, comes back, and goes.
+	// The object leaves the selection, re-enters it, and is deleted.
 	made.Labels = nil
 	if made, err = client.Update(ctx, made, metav1.UpdateOptions{}); err != nil {
 		return err

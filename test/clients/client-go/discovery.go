@@ -160,7 +160,7 @@ func openAPIv2(ctx context.Context, e *env, _ string) error {
 	if definitions < 500 || len(document.GetPaths().GetPath()) < 200 {
 		return fmt.Errorf("%d definitions, %d paths", definitions, len(document.GetPaths().GetPath()))
 	}
-	// What is told in protobuf is what is told in JSON.
+	// The protobuf document has the same content as the JSON one.
 	raw, err := e.typed.Discovery().RESTClient().Get().AbsPath("/openapi/v2").SetHeader("Accept", "application/json").DoRaw(ctx)
 	if err != nil {
 		return err

@@ -50,7 +50,7 @@ func stand(ctx context.Context, e *env, namespace, name string, both *atomic.Boo
 	}
 	go func() {
 		defer close(c.done)
-		// An elector that lost its lease is done: a candidate stands again.
+		// An elector that lost its lease is finished, so the candidate starts a new one.
 		for ctx.Err() == nil {
 			elector.Run(ctx)
 		}
@@ -58,7 +58,8 @@ func stand(ctx context.Context, e *env, namespace, name string, both *atomic.Boo
 	return c, nil
 }
 
-// leaderElection: one of two leads; when it gives up the other takes over; it stands again and takes over back.
+// leaderElection checks that one of two candidates leads, that the other takes over when the leader steps down, and
+// that leadership can return.
 func leaderElection(ctx context.Context, e *env, namespace string) error {
 	var both atomic.Bool
 	var candidates []*candidate
@@ -86,7 +87,7 @@ func leaderElection(ctx context.Context, e *env, namespace string) error {
 	if err := eventually(ctx, "two leads", func() error { return expect("leading", two.leading.Load(), true) }); err != nil {
 		return err
 	}
-	// Somebody takes the lease away: the leader sees it and steps down, and nobody leads while that one holds it.
+	// A third party takes the lease. The leader steps down, and neither candidate leads while it is held.
 	leases := e.typed.CoordinationV1().Leases(namespace)
 	if err := eventually(ctx, "the lease is taken", func() error {
 		lease, err := leases.Get(ctx, "leader", metav1.GetOptions{})
@@ -119,7 +120,8 @@ func leaderElection(ctx context.Context, e *env, namespace string) error {
 	)
 }
 
-// leaderElectionThroughARestart: a server that comes back soon does not cost the lease; and somebody leads.
+// leaderElectionThroughARestart checks that a brief server restart does not cost the lease, and that there is a leader
+// afterwards.
 func leaderElectionThroughARestart(ctx context.Context, e *env, namespace string) error {
 	var both atomic.Bool
 	var candidates []*candidate

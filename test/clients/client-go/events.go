@@ -18,8 +18,8 @@ var eventChecks = []check{
 	{"event_recorder_events", eventRecorderEvents},
 }
 
-// eventRecorderCore: the recorder of most controllers: the second of its kind is a patch of the first, and many alike
-// become one.
+// eventRecorderCore tests the recorder of most controllers: a repeated event patches the first, and many similar
+// events are combined.
 func eventRecorderCore(ctx context.Context, e *env, namespace string) error {
 	object, err := e.typed.CoreV1().ConfigMaps(namespace).Create(ctx, configMap("about", nil, nil), metav1.CreateOptions{})
 	if err != nil {

@@ -114,7 +114,7 @@ func impersonation(ctx context.Context, e *env, namespace string) error {
 	if err := refused("a write of jane", err, apierrors.IsForbidden); err != nil {
 		return err
 	}
-	// jane may not be somebody else.
+	// jane may not impersonate another user.
 	config.Impersonate = rest.ImpersonationConfig{}
 	if _, err := account(ctx, e, namespace, "robot"); err != nil {
 		return err

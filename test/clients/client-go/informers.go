@@ -52,11 +52,11 @@ func listable(e *env) ([]schema.GroupVersionResource, error) {
 	return found, nil
 }
 
-// A followed resource: an informer and what it told.
+// A followed resource: an informer and the events that it delivered.
 type followed struct {
 	gvr      schema.GroupVersionResource
 	informer cache.SharedIndexInformer
-	// Uids that the handler was told of and not of their end.
+	// The uids that the handler has seen added and not deleted.
 	mu      sync.Mutex
 	present map[string]bool
 	deletes atomic.Int32
@@ -89,7 +89,7 @@ func follow(gvr schema.GroupVersionResource, informer cache.SharedIndexInformer)
 	return f, err
 }
 
-// same is an error unless the cache, and what handlers were told, are what the server has.
+// same returns an error unless the cache and the delivered events match the server's state.
 func (f *followed) same(ctx context.Context, e *env) error {
 	list, err := e.metadata.Resource(f.gvr).List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -132,10 +132,10 @@ func firstDifference(got, want []string) string {
 	return ""
 }
 
-// informersThroughARestart: typed informers of every group, metadata informers and dynamic ones, through a kill of the
-// server: afterwards each cache is what the server has, and no object was told to be gone that is not.
+// informersThroughARestart runs typed informers of every group, metadata informers and dynamic ones through a kill of
+// the server. Afterwards each cache matches the server, and no existing object was reported as deleted.
 func informersThroughARestart(ctx context.Context, e *env, namespace string) error {
-	// What earlier checks have left is told to be gone when it is.
+	// Objects left by earlier checks are reported as deleted when they are.
 	if err := within(ctx, 5*time.Minute, "nothing of earlier checks is ending", func() error {
 		definitions, err := e.extensions.ApiextensionsV1().CustomResourceDefinitions().List(ctx, metav1.ListOptions{})
 		if err != nil {
@@ -239,7 +239,7 @@ func informersThroughARestart(ctx context.Context, e *env, namespace string) err
 	if err := expect("objects that were told to be gone", -deletes, 0); err != nil {
 		return err
 	}
-	// Informers go on.
+	// The informers resume.
 	client := e.typed.CoreV1().ConfigMaps(namespace)
 	if _, err := client.Create(ctx, configMap("after", nil, nil), metav1.CreateOptions{}); err != nil {
 		return err
@@ -282,8 +282,8 @@ func customInformerThroughARestart(ctx context.Context, e *env, namespace string
 	})
 }
 
-// watchFromBeforeARestart: history that the server does not have any more is 410 Gone, as a refusal or as an event; a
-// server that still has it goes on from there. In no case is something left out.
+// watchFromBeforeARestart checks that compacted history yields 410 Gone, as a response or as an event, and that a
+// server that still has the history resumes from it. No event is ever skipped.
 func watchFromBeforeARestart(ctx context.Context, e *env, namespace string) error {
 	client := e.typed.CoreV1().ConfigMaps(namespace)
 	before, err := client.List(ctx, metav1.ListOptions{LabelSelector: "n"})
@@ -299,7 +299,7 @@ func watchFromBeforeARestart(ctx context.Context, e *env, namespace string) erro
 	return threeOrGone(ctx, e, namespace, before.ResourceVersion)
 }
 
-// much writes more than any server keeps to look back at: 12 MB in 120 versions of one object.
+// much writes more than any server keeps as history: 12 MB in 120 versions of one object.
 func much(ctx context.Context, e *env, namespace string) error {
 	client := e.typed.CoreV1().ConfigMaps(namespace)
 	if _, err := client.Create(ctx, configMap("much", nil, nil), metav1.CreateOptions{}); err != nil {
@@ -314,7 +314,7 @@ func much(ctx context.Context, e *env, namespace string) error {
 	return nil
 }
 
-// watchFromBeforeMuch: the same while the server runs, when it has forgotten.
+// watchFromBeforeMuch checks the same on a running server, after compaction.
 func watchFromBeforeMuch(ctx context.Context, e *env, namespace string) error {
 	before, err := e.typed.CoreV1().ConfigMaps(namespace).List(ctx, metav1.ListOptions{LabelSelector: "n"})
 	if err != nil {
@@ -329,7 +329,7 @@ func watchFromBeforeMuch(ctx context.Context, e *env, namespace string) error {
 	return threeOrGone(ctx, e, namespace, before.ResourceVersion)
 }
 
-// informerBehindMuch: an informer whose handler stands still falls behind, and sees the end all the same.
+// informerBehindMuch checks that an informer whose handler is blocked falls behind and still reaches the final state.
 func informerBehindMuch(ctx context.Context, e *env, namespace string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -363,7 +363,7 @@ func informerBehindMuch(ctx context.Context, e *env, namespace string) error {
 	})
 }
 
-// threeOrGone is an error unless a watch from then gives the three objects that were made since, or is told to be gone.
+// threeOrGone returns an error unless a watch from that version delivers the three objects created since, or 410 Gone.
 func threeOrGone(ctx context.Context, e *env, namespace, version string) error {
 	w, err := e.typed.CoreV1().ConfigMaps(namespace).Watch(ctx, metav1.ListOptions{LabelSelector: "n", ResourceVersion: version})
 	if err != nil {
@@ -391,7 +391,8 @@ func threeOrGone(ctx context.Context, e *env, namespace, version string) error {
 	}
 }
 
-// continueFromBeforeARestart: a token that is too old is 410 with one that goes on inconsistently, else it works.
+// continueFromBeforeARestart checks that an expired continue token yields 410 with a token for an inconsistent
+// continuation, and that a valid one works.
 func continueFromBeforeARestart(ctx context.Context, e *env, namespace string) error {
 	client := e.typed.CoreV1().ConfigMaps(namespace)
 	if err := many(ctx, e, namespace, 10); err != nil {

@@ -26,7 +26,7 @@ var listChecks = []check{
 	{"delete_collection", deleteCollection},
 }
 
-// many makes so many config maps m-000, m-001 …, those with even numbers labelled even=yes.
+// many creates the ConfigMaps m-000, m-001 …, and labels those with even numbers even=yes.
 func many(ctx context.Context, e *env, namespace string, count int) error {
 	for i := range count {
 		labels := map[string]string{"n": strconv.Itoa(i)}
@@ -258,7 +258,7 @@ func tableWatch(ctx context.Context, e *env, namespace string) error {
 	return nil
 }
 
-// watchList: state as a stream, ended by a bookmark that says so.
+// watchList checks that the initial state is streamed and ends with a marked bookmark.
 func watchList(ctx context.Context, e *env, namespace string) error {
 	if err := many(ctx, e, namespace, 20); err != nil {
 		return err

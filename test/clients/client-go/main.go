@@ -1,10 +1,10 @@
-// Command client-go is a client of a Kubernetes API server that uses what operators and controllers use of client-go:
-// each check does something, and looks at what the server made of it. Any server that is Kubernetes passes all of them.
+// Command client-go tests a Kubernetes API server with the client-go features that operators and controllers use. Each
+// check performs an action and verifies the server's result. Any conformant server passes all of them.
 //
 //	client-go -kubeconfig FILE [-run REGEXP] [-list]
 //
-// It prints one line for each check, and ends with 1 when one failed. A check that needs the server to be killed and
-// started again writes the line "restart" to standard output and waits for the line "restarted" on standard input.
+// It prints one line per check, and exits with 1 if any failed. A check that needs the server to be killed and
+// restarted writes the line "restart" to standard output and waits for the line "restarted" on standard input.
 package main
 
 import (
@@ -42,7 +42,7 @@ type env struct {
 	answers    *bufio.Scanner
 }
 
-// A check proves one thing in a namespace of its own. It returns what is wrong.
+// A check verifies one behaviour in its own namespace, and returns an error if it fails.
 type check struct {
 	name string
 	run  func(ctx context.Context, e *env, namespace string) error
@@ -112,7 +112,8 @@ func one(e *env, c check) (err error) {
 	defer func() {
 		_ = e.typed.CoreV1().Namespaces().Delete(context.Background(), namespace.Name, metav1.DeleteOptions{})
 	}()
-	// Pods are refused before. A controller manager comes back to a server that was killed when its reflectors' backoff ends.
+	// Pods are rejected until then. After a server kill, a controller manager reconnects when its reflectors' backoff
+	// ends.
 	if err := within(ctx, 5*time.Minute, "the default service account", func() error {
 		_, err := e.typed.CoreV1().ServiceAccounts(namespace.Name).Get(ctx, "default", metav1.GetOptions{})
 		return err
@@ -153,11 +154,11 @@ func (e *env) restart() error {
 	return nil
 }
 
-// wire counts request bodies by media type: it shows that protobuf was really spoken.
+// wire counts request bodies by media type, which shows that protobuf was really used.
 type wire struct {
 	mu     sync.Mutex
 	bodies map[string]int
-	// Answers that said to come back later.
+	// The number of responses that asked the client to retry later.
 	later int
 }
 
@@ -192,7 +193,7 @@ func (w *wire) String() string {
 		w.count("application/json"), w.count("application/apply-patch+yaml"))
 }
 
-// eventually waits until look finds nothing wrong any more.
+// eventually polls until look returns no error.
 func eventually(ctx context.Context, what string, look func() error) error {
 	return within(ctx, 2*time.Minute, what, look)
 }
@@ -211,7 +212,7 @@ func within(ctx context.Context, limit time.Duration, what string, look func() e
 	}
 }
 
-// all gives the first error.
+// all returns the first error.
 func all(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -229,7 +230,7 @@ func expect(what string, got, want any) error {
 	return nil
 }
 
-// refused is an error unless the server said no in the expected way.
+// refused returns an error unless the server rejected the request as expected.
 func refused(what string, err error, is func(error) bool) error {
 	if err == nil {
 		return fmt.Errorf("%s: was accepted", what)
@@ -240,7 +241,7 @@ func refused(what string, err error, is func(error) bool) error {
 	return nil
 }
 
-// patient is for those who write what controllers write to as well.
+// patient is the retry policy for objects that controllers also write.
 var patient = wait.Backoff{Steps: 5000, Duration: 5 * time.Millisecond, Factor: 1, Jitter: 1}
 
 func ptr[T any](value T) *T { return &value }

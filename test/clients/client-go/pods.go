@@ -77,7 +77,7 @@ func bindAndStatus(ctx context.Context, e *env, namespace string) error {
 	)
 }
 
-// eviction honours a disruption budget whose status says that nobody may go; the refusal says when to ask again.
+// eviction honours a disruption budget that allows no disruption, and the rejection specifies when to retry.
 func eviction(ctx context.Context, e *env, namespace string) error {
 	budgets := e.typed.PolicyV1().PodDisruptionBudgets(namespace)
 	if _, err := budgets.Create(ctx, &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Name: "keep"}, Spec: policyv1.PodDisruptionBudgetSpec{
@@ -110,7 +110,7 @@ func eviction(ctx context.Context, e *env, namespace string) error {
 	evict := func(name string) error {
 		return e.typed.CoreV1().Pods(namespace).EvictV1(ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}})
 	}
-	// The client would itself wait and try again: the raw answer is asked for.
+	// The client would wait and retry by itself, so request the raw response.
 	raw := e.typed.CoreV1().RESTClient().Post().Namespace(namespace).Resource("pods").Name("a").SubResource("eviction").MaxRetries(0).
 		Body(&policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: "a", Namespace: namespace}}).Do(ctx).Error()
 	if err := all(
@@ -165,7 +165,7 @@ func ephemeralContainers(ctx context.Context, e *env, namespace string) error {
 	return expect("ephemeral containers", len(updated.Spec.EphemeralContainers), 1)
 }
 
-// namespaceIsEmptied: deletion of a namespace takes what is in it, and finalizers hold it.
+// namespaceIsEmptied checks that deleting a namespace deletes its contents, and that finalizers block it.
 func namespaceIsEmptied(ctx context.Context, e *env, namespace string) error {
 	inner := namespace + "-inner"
 	if _, err := e.typed.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: inner}}, metav1.CreateOptions{}); err != nil {

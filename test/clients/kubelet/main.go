@@ -1,6 +1,6 @@
-// A kubelet as far as an API server connects to it: exec, attach and port-forward with Kubernetes' own streaming server,
-// whose containers are processes of this machine; logs that tell what was asked; everything else told as it came. Beside it
-// a server without TLS that stands for one in a pod.
+// A fake kubelet for the connections of an API server. It serves exec, attach and port-forward with Kubernetes' own
+// streaming server, whose containers are local processes. Logs echo their options, and other requests are echoed as
+// received. A second server, without TLS, represents a server in a pod.
 package main
 
 import (
@@ -125,7 +125,7 @@ func main() {
 	fatal(http.Serve(listener, known(config, http.HandlerFunc(serve))))
 }
 
-// Whoever shows no certificate of the authority is answered as a kubelet answers.
+// A client without a certificate from the CA gets the same response as from a kubelet.
 func known(config *tls.Config, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if config.ClientCAs != nil {

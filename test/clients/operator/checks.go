@@ -151,7 +151,8 @@ func dryRun(ctx context.Context, e *env) error {
 	return nil
 }
 
-// converting: what is written in one version is read in the other; and webhooks see their own.
+// converting checks that an object written in one version is read in the other, and that webhooks see their own
+// version.
 func converting(ctx context.Context, e *env) error {
 	old := &OldFleet{ObjectMeta: metav1.ObjectMeta{Name: "old", Namespace: e.namespace, Labels: map[string]string{"kept": "yes"}}, Spec: OldFleetSpec{Ships: 3}}
 	if err := e.client.Create(ctx, old); err != nil {
@@ -341,7 +342,7 @@ func leaderElection(ctx context.Context, e *env) error {
 	} else if err := first.leads(); err != nil {
 		return fmt.Errorf("nobody leads: %w", err)
 	}
-	// Its webhooks end with it: here the defaults are told.
+	// The operator's webhooks stop with it, so the defaults are specified here.
 	leader.cancel()
 	if err := <-leader.done; err != nil {
 		return fmt.Errorf("the leader ends with %w", err)

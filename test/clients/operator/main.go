@@ -1,10 +1,10 @@
-// Command operator is an operator of controller-runtime with its tests: envtest puts its definition and its webhooks into
-// an existing cluster, the operator runs in this process, and each check looks at what the cluster made of it.
+// Command operator is a controller-runtime operator with its tests. envtest installs its CRD and webhooks into an
+// existing cluster, the operator runs in this process, and each check verifies the cluster's result.
 //
 //	operator -kubeconfig FILE
 //
-// It prints one line for each check, and ends with 1 when one failed. A check that needs the server to be killed and
-// started again writes the line "restart" to standard output and waits for the line "restarted" on standard input.
+// It prints one line per check, and exits with 1 if any failed. A check that needs the server to be killed and
+// restarted writes the line "restart" to standard output and waits for the line "restarted" on standard input.
 package main
 
 import (
@@ -99,7 +99,7 @@ func run(port int) error {
 			}
 		}
 	}
-	// A server hears of webhooks in the background.
+	// A server observes webhook configurations asynchronously.
 	if err := eventually("webhooks are heeded", func() error {
 		fleet := e.fleet("trial", 0, "")
 		if err := e.client.Create(ctx, fleet, client.DryRunAll); err != nil {

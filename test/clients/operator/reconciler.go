@@ -49,7 +49,7 @@ func (r *reconciler) setUp(mgr ctrl.Manager) error {
 		}
 		return []ctrl.Request{{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}}}
 	})
-	// All of one colour look at each other.
+	// Fleets of one colour are reconciled together.
 	sameColour := handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, o client.Object) []ctrl.Request {
 		var requests []ctrl.Request
 		list := &FleetList{}
@@ -89,7 +89,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return ctrl.Result{}, r.report(ctx, fleet)
 }
 
-// dock leaves a note of a fleet that ends, and lets it go.
+// dock records a terminating fleet and removes its finalizer.
 func (r *reconciler) dock(ctx context.Context, fleet *Fleet) error {
 	if !controllerutil.ContainsFinalizer(fleet, finalizer) {
 		return nil

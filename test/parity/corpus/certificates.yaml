@@ -1,4 +1,4 @@
-# Answers of a signer, which the generators cannot make.
+# Status writes of a signer, which the generators cannot produce.
 - kind: certificates.k8s.io/v1/PodCertificateRequest
   cases:
     - name: issued with no chain

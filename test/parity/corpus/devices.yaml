@@ -1,4 +1,4 @@
-# Who may write the status of a claim.
+# Authorization of writes to the status of a claim.
 - kind: resource.k8s.io/v1/ResourceClaim
   cases:
     - name: status by who may not bind and by who may

@@ -1,4 +1,4 @@
-# What belongs to no kind: paths, users, discovery.
+# Requests that belong to no kind: paths, users, discovery.
 - kind: paths
   cases:
     - { name: root group list, steps: [{ method: GET, path: /api }] }

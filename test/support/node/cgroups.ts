@@ -33,7 +33,7 @@ function hierarchies(): Hierarchies {
 /** @throws Error when this machine has no control groups that may be written */
 export function makeCgroups(name: string): void {
   const { version, dirs } = hierarchies()
-  if (dirs.length === 0) throw new Error('no control groups are mounted here: a kubelet needs them')
+  if (dirs.length === 0) throw new Error('no cgroups are mounted here, but a kubelet needs them')
   for (const dir of dirs) {
     if (version === 2) delegate(dir)
     mkdirSync(join(dir, name))

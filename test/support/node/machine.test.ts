@@ -36,7 +36,7 @@ test('nothing is left of machines whose owner is killed', { skip }, async () => 
   })
   const line = await new Promise<Buffer>((resolve, reject) => {
     owner.stdout.once('data', resolve)
-    owner.once('exit', () => reject(new Error('the owner has ended')))
+    owner.once('exit', () => reject(new Error('the owner process has exited')))
   })
   const { made: created, pid } = JSON.parse(line.toString()) as { made: { name: string; dir: string }[]; pid: number }
   for (const { name } of created) assert.notEqual(cgroupsOf(name).length, 0)

@@ -78,7 +78,7 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
       tlsServerName: 'localhost',
     }),
     bootstrap,
-    restart: () => Promise.reject(new Error('it is the manager that would have to start again')),
+    restart: () => Promise.reject(new Error('this control plane cannot be restarted without restarting the manager')),
   }
 }
 

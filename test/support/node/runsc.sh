@@ -85,7 +85,7 @@ case $command in
     ;;
   kill)
     said=$(runsc "$@" 2>&1) && exit 0
-    # The words by which the shim knows that there is nothing left to kill.
+    # The shim recognizes this message to mean that there is nothing left to kill.
     case $said in *"not running"* | *"cannot signal"*) said='container not running' ;; esac
     echo "$said" >&2
     exit 1

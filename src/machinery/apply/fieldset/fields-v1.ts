@@ -101,7 +101,7 @@ function encodeLevel(set: FieldSet, self: boolean): FieldsV1 {
 /** Parses the JSON form. Path elements of unknown types are omitted. @throws SyntaxError */
 export function decodeFields(fields: unknown): FieldSet {
   if (fields === undefined || fields === null) return EMPTY
-  if (!isMap(fields)) throw new SyntaxError('fieldsV1 is no object')
+  if (!isMap(fields)) throw new SyntaxError('fieldsV1 is not an object')
   const known = decoded.get(fields)
   if (known !== undefined) return known
   // A freshly decoded object has field sets that are cached by their JSON. That lookup takes a tenth of the work.
@@ -125,7 +125,7 @@ function shortText(fields: object): string | undefined {
 function decodeLevel(fields: unknown, depth: number): Omit<FieldNode, 'element'> {
   if (depth > MAX_DEPTH) throw new SyntaxError('fieldsV1 is too deep')
   if (fields === null) return { member: true, children: undefined }
-  if (!isMap(fields)) throw new SyntaxError('fieldsV1 holds a value that is no object')
+  if (!isMap(fields)) throw new SyntaxError('fieldsV1 holds a value that is not an object')
   let member = false
   const nodes: FieldNode[] = []
   for (const key of Object.keys(fields)) {
