@@ -54,14 +54,14 @@ async function fetched({ path, sha256: hash }: PinnedFile, mirror?: string): Pro
     const url = place.replaceAll('+', '%2B')
     try {
       const content = await download(url)
-      if (sha256(content) !== hash) throw new Error('the download does not match the hash in tools/image/debian.json')
+      if (sha256(content) !== hash) throw new Error('it is not the file that tools/image/debian.json pins')
       writeCached(posix.basename(path), content)
       return content
     } catch (error) {
       failures.push(`${url}: ${reasonOf(error as Error)}`)
     }
   }
-  throw new Error(`cannot download a Debian package\n  ${failures.join('\n  ')}`)
+  throw new Error(`a package of Debian cannot be fetched\n  ${failures.join('\n  ')}`)
 }
 
 const reasonOf = ({ message, cause }: Error): string => (cause instanceof Error ? cause.message : message)

@@ -62,7 +62,7 @@ interface WrittenEvent {
 interface QueuedEvent {
   readonly object: KubeObject
   event: EventText
-  /** Whether the Event stands for several messages and shows the latest. */
+  /** Whether the Event combines several messages and shows the latest. */
   readonly isCombined: boolean
   count: number
 }

@@ -8,7 +8,7 @@ test('a list is read as it is written', () => {
   assert.equal(text, `# Kubernetes ${KUBERNETES_VERSION}: some.\na (y).\nb [x]\n`)
   assert.deepEqual(parseList(text), ['a (y).', 'b [x]'])
   assert.deepEqual(parseList('\n  a  \n# b\n'), ['a'])
-  assert.throws(() => parseList('# Kubernetes v1.2.3: old\na\n'), /is of Kubernetes v1.2.3, the suite of v/)
+  assert.throws(() => parseList('# Kubernetes v1.2.3: old\na\n'), /is for Kubernetes v1.2.3, but the suite is for v/)
 })
 
 test('a focus selects exactly the tests of a list', () => {

@@ -39,7 +39,7 @@ const TROUBLES: Readonly<Record<string, (world: World, random: Random) => Promis
   },
   'the host pushes back': (world, random) =>
     mishaps(world, () => (random.next() < 0.7 ? { code: 429, headers: { 'retry-after': '1' }, body: '' } : undefined)),
-  'answers are lost': (world, random) =>
+  'responses are lost': (world, random) =>
     mishaps(world, () => (random.next() < 0.2 ? { code: 504, after: true } : undefined)),
   async 'the clock steps'(world, random) {
     await delay(random.below(500))

@@ -131,7 +131,7 @@ suite('isolation', () => {
       return metadata.labels!['tenantry.dev/policies'] === 'ingress'
     })
     const open = await eventually('the policy is on the host', async () => named('open', await policies()))
-    for (const { from } of open['spec'].ingress) assert.ok(from.length > 0, 'nobody is everybody')
+    for (const { from } of open['spec'].ingress) assert.ok(from.length > 0, 'an empty peer list would allow all peers')
 
     const name = first[0]!.metadata.name!
     await cluster.client.delete(resources.networkpolicies, name, within)

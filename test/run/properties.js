@@ -7,5 +7,5 @@ import fc from 'fast-check'
 fc.configureGlobal({ seed: 1 })
 
 export * from 'fast-check'
-// oxlint-disable-next-line import/no-default-export -- who imports fast-check asks for it
+// oxlint-disable-next-line import/no-default-export -- importers of fast-check expect a default export
 export { default } from 'fast-check'

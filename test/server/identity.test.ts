@@ -260,7 +260,8 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
     it(`reviews ${name}`, () => assert.deepEqual(found.own!.reviews[name], found.real!.reviews[name]))
   }
   for (const path of ANONYMOUS)
-    it(`nobody may see ${path} or not`, () => assert.equal(found.own!.anonymous[path], found.real!.anonymous[path]))
+    it(`anonymous access to ${path} matches kube-apiserver`, () =>
+      assert.equal(found.own!.anonymous[path], found.real!.anonymous[path]))
 })
 
 it('a token in a Secret authenticates its ServiceAccount until the Secret is deleted', async () => {

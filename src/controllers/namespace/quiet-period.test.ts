@@ -6,7 +6,7 @@ test('the contents go when nothing has changed for a second', () => {
   const lull = new QuietPeriod()
   const left = (now: number, revision: string) => lull.left('a', 0, revision, now)
   assert.equal(left(10, '7'), 1000)
-  assert.equal(left(410, '7'), 600, 'somebody else asked for a look')
+  assert.equal(left(410, '7'), 600, 'another change triggered a check')
   assert.equal(left(1010, '8'), 1000, 'something was deleted meanwhile')
   assert.equal(left(2010, '8'), 0)
 })

@@ -48,7 +48,7 @@ function isHostname(text: string): boolean {
 }
 
 function isUri(text: string): boolean {
-  // oxlint-disable-next-line no-control-regex -- control characters are what is refused
+  // oxlint-disable-next-line no-control-regex -- the pattern exists to reject control characters
   if (text === '' || /[\u0000-\u0020\u007f]/.test(text)) return false
   return text.startsWith('/') || /^[a-z][a-z0-9+.-]*:/i.test(text)
 }

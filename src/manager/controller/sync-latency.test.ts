@@ -14,7 +14,7 @@ test('SyncLatencies reports the mean wait, and again only after a large change',
   assert.equal(sample(), undefined)
   assert.equal(sample(2, 4), 3)
   assert.equal(sample(0.1), 3)
-  assert.equal(sample(19), 3, 'nobody feels that')
+  assert.equal(sample(19), 3, 'the difference is not noticeable')
   assert.equal(sample(100, 300), 200)
   assert.equal(sample(390), 200)
   assert.equal(sample(110), 200)

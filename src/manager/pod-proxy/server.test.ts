@@ -19,7 +19,7 @@ async function world(t: TestContext, log: PodLog = 'line\n', signals: AbortSigna
       reply.raw(409, 'text/plain', 'refused')
     },
     address: () => '',
-    services: { resolve: () => assert.fail('nobody asks for Services here') },
+    services: { resolve: () => assert.fail('this test resolves no Services') },
     usage: { used: () => assert.fail('nor for what pods use') },
   }
   const gate = await startPodProxy({

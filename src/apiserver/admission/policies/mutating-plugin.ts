@@ -69,7 +69,7 @@ class Dispatch {
     yield* findInvocations(
       hooks,
       this.#view,
-      // oxlint-disable-next-line require-yield -- they are asked together, after all have been found
+      // oxlint-disable-next-line require-yield -- the policies are evaluated together, after all have been found
       function* (invocation) {
         invocations.push(invocation)
       },

@@ -141,7 +141,7 @@ function escapedPath(path: string, raw: string): string {
 }
 
 function parse(text: string, viaRequest: boolean): GoUrl {
-  // oxlint-disable-next-line no-control-regex -- control characters are what is refused
+  // oxlint-disable-next-line no-control-regex -- the pattern exists to reject control characters
   if (/[\u0000-\u001f\u007f]/.test(text)) throw new UrlError('net/url: invalid control character in URL')
   if (text === '' && viaRequest) throw new UrlError('empty url')
   const none = {

@@ -54,7 +54,7 @@ function webhookUrl(text: string, path: string, out: Errors): void {
 
 /** The parts of a URL as Go's net/url parses them, or its error. */
 function parse(text: string): GoUrl | string {
-  // oxlint-disable-next-line no-control-regex -- control characters are what is refused
+  // oxlint-disable-next-line no-control-regex -- the pattern exists to reject control characters
   if (/[\u0000-\u001f\u007f]/.test(text)) return 'net/url: invalid control character in URL'
   const hash = text.indexOf('#')
   const fragment = hash < 0 ? '' : text.slice(hash + 1)
