@@ -13,6 +13,8 @@ import type { Queues } from '../work/queues.ts'
 import { hasSameBody } from '../tenant/changes.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
+import type { Event } from '../../machinery/types/generated/kinds.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 export interface HostWatchOptions {
   readonly client: Client
@@ -161,14 +163,13 @@ export class HostWatch {
     )
   }
 
-  #forwardEvent(event: KubeObject): void {
+  #forwardEvent(event: PartialObject<Event>): void {
     const { host, queues, sessions } = this.#options
-    const involved = event['involvedObject']
-    const kind = host.kinds.fromReference(involved ?? {})
+    const involved = event.involvedObject ?? {}
+    const kind = host.kinds.fromReference(involved)
     if (kind === undefined) return
-    const about = host.informers[kind].get(involved.namespace ?? '', involved.name)
-    if (about === undefined || about.metadata.uid !== involved.uid)
-      return this.#bufferEvent(event, involved.uid as string)
+    const about = host.informers[kind].get(involved.namespace ?? '', involved.name ?? '')
+    if (about === undefined || about.metadata.uid !== involved.uid) return this.#bufferEvent(event, involved.uid)
     const session = sessions.get(identityOf(about)?.tenant ?? '')
     if (session !== undefined) queues.addEvent(session, kind, event, about)
   }

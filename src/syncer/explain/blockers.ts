@@ -12,6 +12,7 @@ import { VOLUME_PROBLEM } from '../lifecycle/pod/volume-users.ts'
 import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { TranslationResult } from '../resources/translation.ts'
+import type { Condition, PersistentVolumeClaim, Pod, PodSpec, Service } from '../../machinery/types/generated/kinds.ts'
 
 /** Why an object of each kind may not be synced at all. */
 const NOT_SYNCED_REASONS: Partial<Readonly<Record<SyncedKind, string>>> = {
@@ -32,7 +33,7 @@ export function findBlockers(known: InspectedObject): string[] {
   return [
     ...ending,
     ...describePendingWrites(known, host),
-    ...(kind === 'Pod' && host['status']?.phase === 'Pending' ? describeBlockedVolumes(known) : []),
+    ...(kind === 'Pod' && (host as Pod).status?.phase === 'Pending' ? describeBlockedVolumes(known) : []),
     ...describeStatus({ ...known, events: known.events.host, who: 'the host' }, host),
   ]
 }
@@ -102,13 +103,6 @@ const formatPatchedFields = (body: Record<string, unknown>): string =>
 const hasTenantUpdate = ({ bind, status, statusPatch, patch }: TenantUpdate): boolean =>
   [bind, status, statusPatch, patch].some((part) => part !== undefined)
 
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly reason?: string
-  readonly message?: string
-}
-
 interface StatusSource extends Pick<InspectedObject, 'kind' | 'object' | 'there'> {
   /** Events from the cluster that runs the object, oldest first. */
   readonly events: readonly KubeObject[]
@@ -116,24 +110,22 @@ interface StatusSource extends Pick<InspectedObject, 'kind' | 'object' | 'there'
   readonly who: 'the host' | 'the virtual cluster'
 }
 
-/**
- * Returns the blockers that the running cluster reports in the object's status. `there` is that cluster's copy of the
- * object.
- */
-export function describeStatus(said: StatusSource, there: KubeObject): string[] {
-  const { kind, who, events } = said
-  const status = (there['status'] ?? {}) as KubeObject['status']
-  const conditions = (status.conditions ?? []) as Condition[]
-  if (kind === 'Pod') return describePodStatus(said, there, conditions)
+/** Returns the blockers that the running cluster reports in the status of its copy of the object. */
+export function describeStatus(source: StatusSource, copy: KubeObject): string[] {
+  const { kind, who, events } = source
+  if (kind === 'Pod') return describePodStatus(source, copy as Pod)
   if (kind === 'PersistentVolumeClaim')
-    return status.phase === 'Bound'
+    return (copy as PersistentVolumeClaim).status?.phase === 'Bound'
       ? []
       : [`${who} has not bound a volume to the claim yet${formatLatestEvent(events)}`]
-  if (kind === 'Service')
-    return there['spec'].type === 'LoadBalancer' && (status.loadBalancer?.ingress ?? []).length === 0
+  if (kind === 'Service') {
+    const { spec, status } = copy as Service
+    return spec.type === 'LoadBalancer' && (status?.loadBalancer?.ingress ?? []).length === 0
       ? [`${who} has not provisioned a load balancer yet${formatLatestEvent(events)}`]
       : []
-  return conditions
+  }
+  const { conditions } = (copy['status'] ?? {}) as { conditions?: readonly Condition[] }
+  return (conditions ?? [])
     .filter((one) => one.status === 'False')
     .map(({ type, reason, message }) => `${who} reports ${type}=False: ${[reason, message].filter(Boolean).join(': ')}`)
 }
@@ -143,12 +135,15 @@ function formatLatestEvent(events: readonly KubeObject[]): string {
   return message === undefined ? '' : `: ${message}`
 }
 
-function describePodStatus(
-  { object, there, who }: StatusSource,
-  host: KubeObject,
-  conditions: readonly Condition[],
-): string[] {
-  const { phase, message, reason, containerStatuses = [], initContainerStatuses = [] } = host['status'] ?? {}
+function describePodStatus({ object, there, who }: StatusSource, host: Pod): string[] {
+  const {
+    phase,
+    message,
+    reason,
+    conditions = [],
+    containerStatuses = [],
+    initContainerStatuses = [],
+  } = host.status ?? {}
   if (phase === 'Succeeded') return []
   if (phase === 'Failed')
     return [`the pod has failed: ${[reason, message].filter(Boolean).join(': ') || 'see its containers'}`]
@@ -157,23 +152,23 @@ function describePodStatus(
   if (scheduled?.status === 'False')
     out.push(`${who} cannot schedule the pod: ${scheduled.message ?? scheduled.reason}`)
   const waits = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.waiting !== undefined)
-  if (phase !== 'Running' || waits) out.push(...describeMissingReferences(object, there))
+  if (phase !== 'Running' || waits) out.push(...describeMissingReferences(object as Pod, there))
   for (const { name, state } of [...initContainerStatuses, ...containerStatuses])
     if (state?.waiting !== undefined)
       out.push(
         `container ${name} is waiting: ${[state.waiting.reason, state.waiting.message].filter(Boolean).join(': ')}`,
       )
-  for (const { conditionType } of object['spec'].readinessGates ?? [])
+  for (const { conditionType } of (object as Pod).spec.readinessGates ?? [])
     if (conditions.find(({ type }) => type === conditionType)?.status !== 'True')
       out.push(`readiness gate ${conditionType} is not True`)
   return out
 }
 
 /** Describes the required references of a pod that are missing on the host. */
-function describeMissingReferences({ metadata, spec }: KubeObject, there: InspectedObject['there']): string[] {
+function describeMissingReferences({ metadata, spec }: Pod, there: InspectedObject['there']): string[] {
   const needed = parseJson(
     JSON.stringify(spec, (_, value: { optional?: boolean } | null) => (value?.optional === true ? undefined : value)),
-  ) as KubeObject['spec']
+  ) as unknown as PodSpec
   const found = new Map<string, string>()
   renameReferences(needed, (kind: ReferredKind, name) => {
     const where = there(kind, name)

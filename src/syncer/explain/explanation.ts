@@ -13,6 +13,8 @@ import { matches } from '../policy/host-rules.ts'
 import { diffObjects, joinFieldPath, type Difference } from './differences.ts'
 import { findBlockers, type InspectedObject } from './blockers.ts'
 import { getHostAssignedFields, getChangeReason } from './reasons.ts'
+import type { Event } from '../../machinery/types/generated/kinds.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 export interface Change extends Difference {
   readonly why: string
@@ -88,7 +90,7 @@ export function buildExplanation(known: InspectedObject): Explanation {
       .map((one) => redactSecretData(kind, one)),
     given: Object.fromEntries(
       given.flatMap((field) => {
-        const value = object['spec']?.[field] as unknown
+        const value = (object['spec'] as Record<string, unknown> | undefined)?.[field]
         return !own || value === undefined ? [] : [[`spec.${field}`, value] as const]
       }),
     ),
@@ -171,19 +173,19 @@ function mergeEvents({ view, object, host, events }: InspectedObject): Explained
   return [...ofHost, ...ofTenant].toSorted((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))
 }
 
-export function toExplainedEvent(event: KubeObject, where: ExplainedEvent['where']): ExplainedEvent {
+export function toExplainedEvent(event: PartialObject<Event>, where: ExplainedEvent['where']): ExplainedEvent {
   return {
     where,
     time: getEventTime(event),
-    count: (event['series']?.count ?? event['count'] ?? 1) as number,
-    type: (event['type'] ?? 'Normal') as string,
-    reason: (event['reason'] ?? '') as string,
-    message: (event['message'] ?? '') as string,
+    count: event.series?.count ?? event.count ?? 1,
+    type: event.type ?? 'Normal',
+    reason: event.reason ?? '',
+    message: event.message ?? '',
   }
 }
 
 /** Returns when an event was last observed. */
-export function getEventTime(event: KubeObject): string {
-  const times = [event['series']?.lastObservedTime, event['lastTimestamp'], event['eventTime'], event['firstTimestamp']]
-  return (times.find(Boolean) as string | undefined) ?? event.metadata.creationTimestamp ?? ''
+export function getEventTime(event: PartialObject<Event>): string {
+  const times = [event.series?.lastObservedTime, event.lastTimestamp, event.eventTime, event.firstTimestamp]
+  return times.find(Boolean) ?? event.metadata.creationTimestamp ?? ''
 }

@@ -12,6 +12,7 @@ import { renameReferences, type ReferredKind } from '../resources/pod/references
 import { toExplainedEvent, type Explanation } from './explanation.ts'
 import { describeDeletion, describeStatus } from './blockers.ts'
 import { listEvents, type ExplainTarget } from './inspect.ts'
+import type { Pod } from '../../machinery/types/generated/kinds.ts'
 
 const REFERENCED_RESOURCES = {
   ConfigMap: resources.configmaps,
@@ -49,7 +50,7 @@ export async function explainOnPrivateNodes(
 
 /** Reports that no node has joined yet, which is the first thing that blocks a pod in a new cluster. */
 async function describeMissingNodes(client: Client, kind: SyncedKind, object: KubeObject): Promise<string[]> {
-  if (kind !== 'Pod' || object['spec'].nodeName) return []
+  if (kind !== 'Pod' || (object as Pod).spec.nodeName) return []
   const { items } = await client.list(resources.nodes)
   return items.some((node) => !isMirroredNode(node))
     ? []

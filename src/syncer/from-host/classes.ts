@@ -14,6 +14,7 @@ import { volumeSnapshotClasses } from '../resources/storage/snapshot-api.ts'
 import { matches, type HostRules } from '../policy/host-rules.ts'
 import type { ClassKind, HostPriorityClass, HostRuntimeClass } from '../types.ts'
 import { isMirrored, MIRROR_MARKER } from '../resources/classes.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 interface ClassKindSpec {
   readonly resource: Resource
@@ -166,10 +167,9 @@ export class ClassSyncer {
 
   /** The pod overhead of each RuntimeClass. */
   get overheads(): Readonly<Record<string, StringMap>> {
-    const classes = this.#informers.RuntimeClass.list()
-    return Object.fromEntries(
-      classes.map(({ metadata, overhead }) => [metadata.name!, (overhead?.podFixed ?? {}) as StringMap]),
-    )
+    const classes: readonly PartialObject<{ overhead: { podFixed?: StringMap } }>[] =
+      this.#informers.RuntimeClass.list()
+    return Object.fromEntries(classes.map(({ metadata, overhead }) => [metadata.name!, overhead?.podFixed ?? {}]))
   }
 
   /** Calls `handler` when a host class changes. Returns a function that unsubscribes. */
@@ -209,7 +209,7 @@ export class ClassSyncer {
     for (const [name, view] of wanted) {
       if (!known.has(name)) await client.create(resource, view).catch(ignoreAlreadyExists)
       // Clients wait for a Gateway class to be accepted.
-      const { status } = view
+      const status: unknown = view['status']
       if (status === undefined || equalJson(status, known.get(name)?.['status'])) continue
       await client
         .patch(resource, name, { type: 'merge', body: { status } }, { subresource: 'status' })

@@ -75,7 +75,7 @@ export class CrdSyncer {
         continue
       else {
         const { uid } = existing.metadata
-        const body = { metadata: { uid }, spec: wanted['spec'] }
+        const body = { metadata: { uid }, spec: wanted['spec'] as unknown }
         await client.patch(resources.customresourcedefinitions, name, { type: 'merge', body })
       }
       changed = true

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { annotations } from '../identity.ts'
 import type { Cidrs } from './service-ranges.ts'
+import type { ServiceCidr } from './service-ranges.ts'
 
 /** The name of the default ServiceCIDR, which every cluster has. */
 const DEFAULT_SERVICE_CIDR = 'kubernetes'
@@ -20,7 +21,8 @@ export async function syncServiceCidrs(client: Client, ranges: readonly Cidrs[])
   )
   for (const [name, object] of known) {
     const hostCidrs = wanted.get(name)
-    if (hostCidrs === undefined ? !isMirrored(object) : equalJson(object['spec'].cidrs, hostCidrs)) continue
+    if (hostCidrs === undefined ? !isMirrored(object) : equalJson((object as ServiceCidr).spec?.cidrs, hostCidrs))
+      continue
     if (name !== DEFAULT_SERVICE_CIDR && !isMirrored(object)) continue
     // The ranges of a ServiceCIDR are immutable, so it is recreated.
     await client.delete(resources.servicecidrs, name, { preconditions: { uid: object.metadata.uid! } })

@@ -10,6 +10,8 @@ import { resources } from '../../client/resources.ts'
 import { isInRange } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
+import type { Condition, Service } from '../../machinery/types/generated/kinds.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 /** The ranges of one ServiceCIDR: one, or one of each family, the host's preferred family first. */
 export type Cidrs = readonly string[]
@@ -101,7 +103,7 @@ export class ServiceRanges {
 
   async #probePreferredFamily(): Promise<unknown> {
     const made = await this.#dryRun({})
-    return typeof made === 'string' ? undefined : made['spec'].ipFamilies?.[0]
+    return typeof made === 'string' ? undefined : (made as Service).spec.ipFamilies?.[0]
   }
 
   /** Creates a Service as a dry run. Returns the Service, or the message of the host's rejection. */
@@ -131,12 +133,12 @@ function listActiveRanges(objects: readonly KubeObject[]): readonly Cidrs[] {
   return objects
     .filter((object) => object.metadata.deletionTimestamp === undefined && isReady(object))
     .toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1))
-    .map((object) => object['spec'].cidrs as Cidrs)
+    .map(({ spec }: ServiceCidr) => spec!.cidrs)
 }
 
+export type ServiceCidr = PartialObject<{ spec: { cidrs: Cidrs }; status: { conditions?: readonly Condition[] } }>
+
 /** As in Kubernetes, a ServiceCIDR without a Ready condition counts as ready. */
-function isReady({ status }: KubeObject): boolean {
-  const conditions: readonly { type: string; status: string }[] =
-    (status as KubeObject | undefined)?.['conditions'] ?? []
-  return conditions.every(({ type, status: state }) => type !== 'Ready' || state === 'True')
+function isReady({ status }: ServiceCidr): boolean {
+  return (status?.conditions ?? []).every(({ type, status: state }) => type !== 'Ready' || state === 'True')
 }

@@ -13,6 +13,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { getPodAddresses } from '../policy/endpoint-addresses.ts'
 import { PRIVATE_CIDRS, type HostAddresses } from '../policy/network-isolation.ts'
+import type { NodeObject } from '../policy/partial-object.ts'
 
 /** The prefix length to which the pod network is widened, which is the usual size of a cluster's. */
 const POD_NETWORK_PREFIX_BITS = { IPv4: 16, IPv6: 56 } as const
@@ -22,7 +23,7 @@ const MAX_POLICY_NODES = 1000
 const toHostCidr = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
 
 export interface AddressSources {
-  readonly nodes: readonly KubeObject[]
+  readonly nodes: readonly NodeObject[]
   /** The Service CIDRs. */
   readonly services: readonly string[]
   /** Addresses of API servers. */
@@ -32,7 +33,7 @@ export interface AddressSources {
 }
 
 export function hostAddresses({ nodes, services, servers, pods: podIPs }: AddressSources): HostAddresses {
-  const given = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean) as string[])
+  const given = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean))
   // A new node may have no pod CIDR yet.
   const ranges = widenToNetworks(given.flat())
   const known = ranges.length > 0 && podIPs.every((address) => ranges.some((range) => isInRange(address, range)))
@@ -40,7 +41,7 @@ export function hostAddresses({ nodes, services, servers, pods: podIPs }: Addres
     ? ranges
     : [...PRIVATE_CIDRS, ...ranges.filter((range) => !PRIVATE_CIDRS.some((one) => contains(one, range)))]
   const nodeIPs = nodes
-    .flatMap(({ status }) => (status?.addresses ?? []) as { type: string; address: string }[])
+    .flatMap(({ status }) => status?.addresses ?? [])
     .filter(({ type, address }) => type.endsWith('IP') && address !== '')
     .map(({ address }) => toHostCidr(address))
   const taken = new Set(podIPs)
@@ -71,7 +72,7 @@ const CALICO_TUNNEL_ANNOTATIONS = [
   'IPv4IPIPTunnelAddr', 'IPv4VXLANTunnelAddr', 'IPv6VXLANTunnelAddr', 'IPv4WireguardInterfaceAddr', 'IPv6WireguardInterfaceAddr',
 ].map((name) => `projectcalico.org/${name}`) // prettier-ignore
 
-function listTunnelAddresses({ metadata }: KubeObject): string[] {
+function listTunnelAddresses({ metadata }: NodeObject): string[] {
   return CALICO_TUNNEL_ANNOTATIONS.flatMap((key) => {
     const address = parseAddress(metadata.annotations?.[key] ?? '')
     return address === undefined ? [] : [formatAddress(address.bytes)]
@@ -79,13 +80,13 @@ function listTunnelAddresses({ metadata }: KubeObject): string[] {
 }
 
 /** Calico gives pods any address of its pool. With flannel beside it (Canal), addresses follow the node's range. */
-function hasCalicoIpam({ metadata }: KubeObject): boolean {
+function hasCalicoIpam({ metadata }: NodeObject): boolean {
   const keys = Object.keys(metadata.annotations ?? {})
   return keys.some((key) => key.startsWith('projectcalico.org/')) && !keys.some((key) => key.startsWith('flannel.'))
 }
 
-const hasCilium = ({ status }: KubeObject): boolean =>
-  ((status?.conditions ?? []) as { reason?: string }[]).some(({ reason }) => reason === 'CiliumIsUp')
+const hasCilium = ({ status }: NodeObject): boolean =>
+  (status?.conditions ?? []).some(({ reason }) => reason === 'CiliumIsUp')
 
 /** The addresses of a block of one or two. */
 function listAddresses(block: string): string[] {
@@ -161,9 +162,9 @@ export class HostAddressBook {
 
   start(): void {
     const { nodes, pods } = this.#options
-    const addressFields = (node: KubeObject) => [
-      node['spec']?.podCIDRs,
-      node['status']?.addresses,
+    const addressFields = (node: NodeObject) => [
+      node.spec?.podCIDRs,
+      node.status?.addresses,
       listTunnelAddresses(node),
       hasCalicoIpam(node),
     ]

@@ -23,6 +23,7 @@ import { EMPTY_INFORMER, OptionalInformer } from './optional-informer.ts'
 import { statesOf } from './synced-revisions.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { addIndexes, isKindEnabled, traitsOf, type HostLocator } from '../resources/traits.ts'
+import type { NodeObject } from '../policy/partial-object.ts'
 
 const BY_CLUSTER = 'cluster'
 /** Index of objects by the `addresses` of their descriptor. */
@@ -111,9 +112,7 @@ export class Host {
   /** Keys of the taints that nodes have. */
   taints(): readonly string[] {
     return (this.#taints ??= [
-      ...new Set(
-        this.nodes.list().flatMap((node) => (node['spec']?.taints ?? []).map((taint: { key: string }) => taint.key)),
-      ),
+      ...new Set(this.nodes.list().flatMap(({ spec }: NodeObject) => (spec?.taints ?? []).map(({ key }) => key))),
     ])
   }
 

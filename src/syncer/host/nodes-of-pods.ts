@@ -7,6 +7,8 @@ import { warn } from '../../client/informer/reflector.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import type { Pod } from '../../machinery/types/generated/kinds.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 const BY_NODE = 'node-of-pod'
 /** How long a node is kept after its last pod, because another pod may follow. */
@@ -81,18 +83,18 @@ export class NodesOfPods implements Informer {
   }
 }
 
-function nodeOf(pod: KubeObject): [string] | undefined {
-  const name = pod['spec']?.nodeName as string | undefined
+function nodeOf(pod: PartialObject<Pod>): [string] | undefined {
+  const name = pod.spec?.nodeName
   return name === undefined || name === '' ? undefined : [name]
 }
 
 /** Returns the addresses of a pod's node. */
-function addressesOf({ status }: KubeObject): readonly { readonly ip: string }[] {
+function addressesOf({ status }: PartialObject<Pod>): readonly { readonly ip: string }[] {
   return status?.hostIPs ?? (status?.hostIP === undefined ? [] : [{ ip: status.hostIP }])
 }
 
 /** Builds a Node from known facts only: it has no capacity or version, and only the labels that every node has. */
-function buildNode(name: string, pod: KubeObject, since: string): KubeObject {
+function buildNode(name: string, pod: PartialObject<Pod>, since: string): KubeObject {
   const ready = {
     type: 'Ready',
     status: 'True',
@@ -106,7 +108,7 @@ function buildNode(name: string, pod: KubeObject, since: string): KubeObject {
     metadata: {
       name,
       creationTimestamp: since,
-      labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': pod['spec']?.os?.name ?? 'linux' },
+      labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': pod.spec?.os?.name ?? 'linux' },
     },
     status: {
       addresses: [

@@ -21,6 +21,7 @@ import { translateMessage } from '../translate/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { translateLabelKey } from '../translate/metadata.ts'
 import type { Session } from '../tenant/session.ts'
+import type { Secret } from '../../machinery/types/generated/kinds.ts'
 
 const MIRROR_MARKER = 'host'
 /** On the host's Secret: the tenant object that it was generated for, as `kind/namespace/name`. */
@@ -91,7 +92,8 @@ export async function copyGeneratedSecrets(
     const { client } = session.tenant
     if (existing === undefined) {
       const metadata = { name, namespace, labels, annotations: copyAnnotations, ownerReferences: [ownedBy(object)] }
-      const copy = { apiVersion: 'v1', kind: 'Secret', metadata, type: secret['type'], data: secret['data'] }
+      const { type, data }: Secret = secret
+      const copy = { apiVersion: 'v1', kind: 'Secret', metadata, type, data }
       await client.create(resources.secrets, copy, { namespace })
     } else {
       const data = mergeDiff(existing['data'] ?? {}, secret['data'] ?? {})

@@ -1,11 +1,12 @@
 /** The tenant hooks of Ingresses, Gateways and routes, whose translations depend on classes, hostnames and grants. */
-import type { KubeObject } from '../../machinery/object.ts'
 import { getHostNameKeys } from '../host/ingress-hosts.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { queueObjects, type Session, type SessionEvents } from '../tenant/session.ts'
 import type { TenantView } from '../types.ts'
 import { waitsFor, type Blocker } from '../work/blocker.ts'
 import type { TenantHooks } from './hooks.ts'
+import { getGatewayClassOwner } from '../resources/gateway/gateways.ts'
+import type { Route } from '../resources/gateway/routes.ts'
 
 /** Index of objects by their hostnames: see {@link getHostNameKeys}. */
 const HOSTNAME_INDEX = 'host'
@@ -42,11 +43,10 @@ export function queueHostnameUsers(session: Session, key: string, events: Sessio
     queueObjects(events, kind, session.informers[kind].byIndex(HOSTNAME_INDEX, key))
 }
 
-function findGateway(view: TenantView, route: KubeObject): Blocker | undefined {
-  const parents: readonly { namespace?: string; name: string }[] = route['spec']?.parentRefs ?? []
-  for (const { namespace = route.metadata.namespace!, name } of parents) {
+function findGateway(view: TenantView, route: Route): Blocker | undefined {
+  for (const { namespace = route.metadata.namespace!, name } of route.spec?.parentRefs ?? []) {
     const gateway = view.gateway(namespace, name)
-    if (gateway === undefined || view.classOf('GatewayClass', gateway['spec'].gatewayClassName) === 'own') continue
+    if (gateway === undefined || getGatewayClassOwner(gateway, view) === 'own') continue
     if (view.hostName('Gateway', namespace, name) === undefined) return waitsFor(`Gateway ${namespace}/${name}`)
   }
   return undefined

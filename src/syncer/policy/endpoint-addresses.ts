@@ -15,6 +15,7 @@ import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Pod } from '../../machinery/types/generated/kinds.ts'
 import { identityOf } from '../identity.ts'
+import type { NodeObject } from './partial-object.ts'
 
 export interface EndpointAddressPolicyOptions {
   readonly client: Pick<Client, 'list'>
@@ -211,9 +212,7 @@ class NodeAddresses {
         const parsed = parseAddress(address)
         if (parsed !== undefined) this.#addresses.add(formatAddress(parsed.bytes))
       }
-    this.podNetwork = new CidrSet(
-      nodes.flatMap(({ spec }) => (spec?.podCIDRs as string[] | undefined) ?? [spec?.podCIDR as string | undefined]),
-    )
+    this.podNetwork = new CidrSet(nodes.flatMap(({ spec }: NodeObject) => spec?.podCIDRs ?? [spec?.podCIDR]))
   }
 
   has(address: string): boolean {

@@ -220,7 +220,7 @@ export function checkRules(value: unknown): Partial<HostRules> {
       throw new TypeError(`${key} is empty; it must be a list of strings: write [] for none, or remove the key`)
     if (!Array.isArray(rule) || rule.some((one) => typeof one !== 'string'))
       throw new TypeError(`${key} must be a list of strings`)
-    const wrong = type === 'ranges' && rule.find((range: string) => parsePrefix(range) === undefined)
+    const wrong = type === 'ranges' && (rule as readonly string[]).find((range) => parsePrefix(range) === undefined)
     if (wrong !== false && wrong !== undefined)
       throw new TypeError(`${key}: ${JSON.stringify(wrong)} is not a CIDR, such as 10.0.0.0/8`)
   }

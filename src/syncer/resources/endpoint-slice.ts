@@ -10,6 +10,7 @@ import type { Endpoint, EndpointSlice } from '../../machinery/types/kinds.ts'
 import type { Descriptor, Translation } from '../types.ts'
 import { getServiceRoutingLabel } from './pod/node-agent.ts'
 import type { Fields } from '../policy/fields.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 /** The value of the managed-by label on the host. The host's controllers ignore the slices of other managers. */
 const HOST_MANAGED_BY = 'tenantry'
@@ -29,7 +30,7 @@ export const ENDPOINT_SLICE_FIELDS = {
 } as const satisfies Fields
 const SYNCED_FIELDS = ENDPOINT_SLICE_FIELDS.Endpoint.carried.split(' ') as (keyof Endpoint)[]
 
-const endpointsOf = (slice: KubeObject): readonly Endpoint[] => (slice as EndpointSlice).endpoints ?? []
+const endpointsOf = (slice: PartialObject<EndpointSlice>): readonly Endpoint[] => slice.endpoints ?? []
 
 /** The Service of a slice, as `namespace/name`. */
 export function serviceOf({ metadata }: KubeObject): string | undefined {
@@ -42,7 +43,7 @@ export function listSyncedAddresses(slice: KubeObject): readonly string[] {
   return endpointSlices.shouldSync!(slice) ? endpointsOf(slice).flatMap(({ addresses }) => addresses) : []
 }
 
-export const endpointSlices: Descriptor = {
+export const endpointSlices: Descriptor<PartialObject<EndpointSlice>> = {
   kind: 'EndpointSlice',
   resource: resources.endpointslices,
   // The host's own slices inherit the labels of their Service, including the syncer's labels.
@@ -59,7 +60,7 @@ export const endpointSlices: Descriptor = {
 
   addresses: listSyncedAddresses,
 
-  toHost(slice: EndpointSlice, view, host): Translation {
+  toHost(slice, view, host): Translation {
     const { placement } = view.tenant
     const namespace = slice.metadata.namespace!
     const service = view.hostName('Service', namespace, slice.metadata.labels![SERVICE_NAME]!)
@@ -106,7 +107,7 @@ export const endpointSlices: Descriptor = {
     }
   },
 
-  buildPatch(desired: EndpointSlice, host: EndpointSlice) {
+  buildPatch(desired, host) {
     const body: Record<string, unknown> = {}
     for (const field of ['endpoints', 'ports'] as const)
       if (!equalJson(desired[field] ?? [], host[field] ?? [])) body[field] = desired[field] ?? null

@@ -16,6 +16,7 @@ import { publishAnnotations } from './publishing/annotations.ts'
 import { claimHosts } from './publishing/host-names.ts'
 import { compileFieldCheck, type Fields } from '../policy/fields.ts'
 import { isAllowedAnnotation } from '../policy/host-keys.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 export const INGRESS_FIELDS: Fields = {
   IngressSpec: { carried: 'defaultBackend tls rules', offered: 'ingressClassName' },
@@ -42,7 +43,7 @@ const CONDITIONS_PREFIX = 'alb.ingress.kubernetes.io/conditions.'
 /** Characters of an annotation key after its slash. */
 const MAX_KEY_NAME_LENGTH = 63
 
-const specOf = (ingress: KubeObject): IngressSpec => (ingress as Ingress).spec ?? {}
+const specOf = ({ spec }: PartialObject<Ingress>): IngressSpec => spec ?? {}
 const classOf = (ingress: KubeObject): string | undefined =>
   specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.[CLASS_ANNOTATION]
 

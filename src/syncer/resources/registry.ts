@@ -1,7 +1,14 @@
 /** The translations of all synced kinds, by kind. */
 import type { Informer } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { NetworkPolicy, Pod, PodDisruptionBudget, Service } from '../../machinery/types/generated/kinds.ts'
+import type {
+  ConfigMap,
+  NetworkPolicy,
+  Pod,
+  PodDisruptionBudget,
+  Secret,
+  Service,
+} from '../../machinery/types/generated/kinds.ts'
 import type { Descriptor } from '../types.ts'
 import { withGenerationCheck } from '../translate/generation.ts'
 import { podDisruptionBudgets } from './disruption-budget.ts'
@@ -48,6 +55,8 @@ export const KINDS = Object.keys(descriptors) as readonly SyncedKind[]
 interface GeneratedTypes {
   readonly Pod: Pod
   readonly Service: Service
+  readonly ConfigMap: ConfigMap
+  readonly Secret: Secret
   readonly PodDisruptionBudget: PodDisruptionBudget
   readonly NetworkPolicy: NetworkPolicy
 }

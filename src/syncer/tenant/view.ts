@@ -136,7 +136,7 @@ export class CachedTenantView implements TenantView {
   }
 
   keysOf(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): readonly string[] {
-    return Object.keys(this.get(kind, namespace, name)?.['data'] ?? {})
+    return Object.keys(this.get(kind, namespace, name)?.data ?? {})
   }
 
   hasCopy(namespace: string, made: GeneratedSecret, { metadata }: KubeObject): boolean {

@@ -1,12 +1,19 @@
 /** Translates host events about a tenant's objects to the tenant's names. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Tenant } from '../types.ts'
+import type { Event } from '../../machinery/types/generated/kinds.ts'
+import type { PartialObject } from '../policy/partial-object.ts'
 
 /**
  * Translates an event about `host`, the host object of `object`. The name derives from the host event's name, so a
  * repeated event updates its earlier copy.
  */
-export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeObject, tenant: Tenant): KubeObject {
+export function toTenantEvent(
+  event: PartialObject<Event>,
+  host: KubeObject,
+  object: KubeObject,
+  tenant: Tenant,
+): KubeObject {
   const { namespace } = object.metadata
   const out: KubeObject = {
     apiVersion: 'v1',
@@ -17,13 +24,13 @@ export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeO
       namespace: namespace ?? 'default',
     },
     involvedObject: {
-      ...event['involvedObject'],
+      ...event.involvedObject,
       name: object.metadata.name!,
       ...(namespace !== undefined && { namespace }),
       uid: object.metadata.uid!,
       resourceVersion: object.metadata.resourceVersion!,
     },
-    message: translateMessage(event['message'] ?? '', host, object, tenant),
+    message: translateMessage(event.message ?? '', host, object, tenant),
   }
   for (const field of [
     'reason',
@@ -37,7 +44,7 @@ export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeO
     'action',
     'reportingComponent',
     'reportingInstance',
-  ]) {
+  ] as const) {
     if (event[field] !== undefined) out[field] = event[field]
   }
   return out

@@ -40,7 +40,7 @@ test('declared resources persist and are allocatable, and host resources are unc
 test('a resource that the tenant removes is no longer declared', () => {
   const noted = { 'tenantry.dev/own-resources': 'example.com/seat' }
   const before = mergeDeclaredResources(seen(), declared(seen(), { 'example.com/seat': '5' }), NONE)
-  const { 'example.com/seat': _, ...capacity } = before['status'].capacity
+  const { 'example.com/seat': _, ...capacity } = before.status!.capacity!
   const view = declared({ ...before, status: { ...before['status'], capacity } }, {}, noted)
   const desired = mergeDeclaredResources(seen(), view, NONE)
   assert.deepEqual(structuredClone(buildNodeStatusPatch(desired, view)), { allocatable: { 'example.com/seat': null } })

@@ -5,18 +5,19 @@
  */
 import { OWN_RESOURCES } from '../../controllers/scheduler/tenant-resources.ts'
 import { isExtended } from '../../machinery/kinds/resources.ts'
-import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { StringMap } from '../../machinery/object.ts'
 import { DOMAIN } from '../identity.ts'
+import type { NodeObject } from '../policy/partial-object.ts'
 
 /** Comma-separated names of the extended resources that came from the host. */
 export const HOST_RESOURCES_ANNOTATION = `${DOMAIN}/host-resources`
 
-export function listExtendedResources({ status }: KubeObject): string[] {
+export function listExtendedResources({ status }: NodeObject): string[] {
   return Object.keys(status?.capacity ?? {}).filter((name) => isExtended(name))
 }
 
 /** Returns the names of the resources that the tenant declared on a mirrored node. */
-export function listDeclaredResources(view: KubeObject): string[] {
+export function listDeclaredResources(view: NodeObject): string[] {
   const names = listExtendedResources(view)
   if (names.length === 0) return names
   const given = new Set(view.metadata.annotations?.[HOST_RESOURCES_ANNOTATION]?.split(','))
@@ -24,11 +25,11 @@ export function listDeclaredResources(view: KubeObject): string[] {
 }
 
 /** Merges the tenant's declared resources into the desired state of a mirrored node. */
-export function mergeDeclaredResources(desired: KubeObject, view: KubeObject, hosts: ReadonlySet<string>): KubeObject {
+export function mergeDeclaredResources(desired: NodeObject, view: NodeObject, hosts: ReadonlySet<string>): NodeObject {
   const names = listDeclaredResources(view).filter((name) => !hosts.has(name))
   if (names.length === 0) return desired
-  const { capacity, allocatable, ...status } = desired['status']
-  const own: StringMap = Object.fromEntries(names.map((name) => [name, view['status'].capacity[name]]))
+  const { capacity, allocatable, ...status } = desired.status!
+  const own: StringMap = Object.fromEntries(names.map((name) => [name, view.status!.capacity![name]!]))
   return {
     ...desired,
     metadata: {

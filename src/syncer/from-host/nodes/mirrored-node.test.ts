@@ -135,7 +135,7 @@ test('a status patch ignores heartbeats but not conditions', () => {
   const before = buildMirroredNode(host(), view)
   assert.equal(buildNodeStatusPatch(buildMirroredNode(beat, view), before), undefined)
   assert.deepEqual(structuredClone(buildNodeStatusPatch(buildMirroredNode(down, view), before)), {
-    conditions: buildMirroredNode(down, view)['status'].conditions,
+    conditions: buildMirroredNode(down, view).status!.conditions,
   })
   assert.deepEqual(structuredClone(buildNodeStatusPatch(before, { metadata: { name: 'node-1' } })), before['status'])
   assert.deepEqual(

@@ -7,10 +7,9 @@
  * has a DaemonSet sees every node that accepts its pods.
  */
 import { formatHostTaints, HOST_TAINTS_ANNOTATION, isHostTaint } from '../../../controllers/eviction/host-taints.ts'
-import type { Node, Taint } from '../../../controllers/objects.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { StringMap } from '../../../machinery/object.ts'
 import { annotations, DOMAIN } from '../../identity.ts'
 import { getReservedTaints, matches, type HostRules } from '../../policy/host-rules.ts'
 import type { IsolationPolicy } from '../../policy/isolation.ts'
@@ -21,6 +20,8 @@ import {
   listExtendedResources,
   HOST_RESOURCES_ANNOTATION,
 } from '../../translate/node-resources.ts'
+import type { NodeObject } from '../../policy/partial-object.ts'
+import type { NodeStatus, Taint } from '../../../machinery/types/generated/kinds.ts'
 
 /** Comma-separated keys of the labels that came from the host. */
 const HOST_LABELS_ANNOTATION = `${DOMAIN}/host-labels`
@@ -39,13 +40,13 @@ export interface NodeRules {
   readonly isolation: IsolationPolicy
 }
 
-export function buildMirroredNode(host: KubeObject, { rules, isolation }: NodeRules): KubeObject {
+export function buildMirroredNode(host: NodeObject, { rules, isolation }: NodeRules): NodeObject {
   const labels: StringMap = {}
   for (const [key, value] of Object.entries(host.metadata.labels ?? {}))
     if (matches(rules.nodeLabels, key) && !key.startsWith(`${DOMAIN}/`)) labels[key] = value
   const taints = getHostTaints(host)
-    .filter((taint) => !tolerates(isolation.tolerations as never, taint))
-    .map((taint) => (taint.key === CORDON_TAINT ? { key: HOST_CORDON_TAINT, effect: 'NoSchedule' } : taint))
+    .filter((taint) => !tolerates(isolation.tolerations, taint))
+    .map((taint): Taint => (taint.key === CORDON_TAINT ? { key: HOST_CORDON_TAINT, effect: 'NoSchedule' } : taint))
   const extended = listExtendedResources(host)
   return {
     apiVersion: 'v1',
@@ -66,8 +67,8 @@ export function buildMirroredNode(host: KubeObject, { rules, isolation }: NodeRu
 }
 
 /** Returns a host node's taints. A cordon is included even if no controller has added its taint yet. */
-function getHostTaints(host: KubeObject): Taint[] {
-  const { taints = [], unschedulable } = (host['spec'] ?? {}) as { taints?: Taint[]; unschedulable?: boolean }
+function getHostTaints(host: NodeObject): Taint[] {
+  const { taints = [], unschedulable } = host.spec ?? {}
   const cordoned = unschedulable === true && !taints.some(({ key }) => key === CORDON_TAINT)
   return cordoned ? [...taints, { key: CORDON_TAINT, effect: 'NoSchedule' }] : taints
 }
@@ -75,7 +76,7 @@ function getHostTaints(host: KubeObject): Taint[] {
 /**
  * Whether the tenant's new pods can ever be scheduled to a node: it matches the isolation settings and is not reserved.
  */
-export function isOpenToTenant(host: KubeObject, { rules, isolation }: NodeRules): boolean {
+export function isOpenToTenant(host: NodeObject, { rules, isolation }: NodeRules): boolean {
   const labels = host.metadata.labels ?? {}
   for (const [key, value] of Object.entries(isolation.nodeSelector ?? {})) if (labels[key] !== value) return false
   return getHostTaints(host).every(
@@ -84,12 +85,12 @@ export function isOpenToTenant(host: KubeObject, { rules, isolation }: NodeRules
       // These taints describe a node's current condition, not its purpose.
       taint.key.startsWith('node.kubernetes.io/') ||
       !matches(getReservedTaints(rules), taint.key) ||
-      tolerates(isolation.tolerations as never, taint),
+      tolerates(isolation.tolerations, taint),
   )
 }
 
 /** Returns the labels that the tenant added to a mirrored node. */
-export function getTenantLabels({ metadata }: KubeObject): StringMap {
+export function getTenantLabels({ metadata }: NodeObject): StringMap {
   const out: StringMap = {}
   const listed = metadata.annotations?.[HOST_LABELS_ANNOTATION]
   // Release 0.1.0 did not record the host's labels. The next sync adds the annotation.
@@ -100,15 +101,15 @@ export function getTenantLabels({ metadata }: KubeObject): StringMap {
 }
 
 /** Returns the taints that the tenant added to a mirrored node. */
-export function getTenantTaints(view: KubeObject): readonly Taint[] {
-  const taints: readonly Taint[] = view['spec']?.taints ?? []
-  return taints.filter((taint) => taint.key !== NOT_READY_TAINT && !isHostTaint(view as Node, taint))
+export function getTenantTaints(view: NodeObject): readonly Taint[] {
+  const taints: readonly Taint[] = view.spec?.taints ?? []
+  return taints.filter((taint) => taint.key !== NOT_READY_TAINT && !isHostTaint({ metadata: view.metadata }, taint))
 }
 
 /** Whether the tenant has customised a mirrored node. Such a node is kept for as long as the host node exists. */
-export function isCustomized(view: KubeObject): boolean {
+export function isCustomized(view: NodeObject): boolean {
   return (
-    view['spec']?.unschedulable === true ||
+    view.spec?.unschedulable === true ||
     getTenantTaints(view).length > 0 ||
     Object.keys(getTenantLabels(view)).length > 0 ||
     listDeclaredResources(view).length > 0
@@ -116,7 +117,7 @@ export function isCustomized(view: KubeObject): boolean {
 }
 
 /** Returns the merge patch for a mirrored node's metadata and spec, or undefined if they are up to date. */
-export function buildNodePatch(desired: KubeObject, view: KubeObject): Record<string, unknown> | undefined {
+export function buildNodePatch(desired: NodeObject, view: NodeObject): Record<string, unknown> | undefined {
   const labels: Record<string, string | null> = {}
   for (const [key, value] of Object.entries(desired.metadata.labels ?? {}))
     if (view.metadata.labels?.[key] !== value) labels[key] = value
@@ -128,13 +129,13 @@ export function buildNodePatch(desired: KubeObject, view: KubeObject): Record<st
     const [now, wanted] = [view.metadata.annotations?.[key], desired.metadata.annotations![key]]
     if (now !== wanted) notes[key] = wanted ?? null
   }
-  const given: readonly Taint[] = desired['spec'].taints ?? []
+  const given: readonly Taint[] = desired.spec?.taints ?? []
   const taints = [...given, ...getTenantTaints(view).filter((own) => !given.some((taint) => isSameTaint(taint, own)))]
   const metadata = {
     ...(Object.keys(labels).length > 0 && { labels }),
     ...(Object.keys(notes).length > 0 && { annotations: notes }),
   }
-  const spec = !equalJson(taints, view['spec']?.taints ?? []) && { taints: taints.length > 0 ? taints : null }
+  const spec = !equalJson(taints, view.spec?.taints ?? []) && { taints: taints.length > 0 ? taints : null }
   if (Object.keys(metadata).length === 0 && !spec) return undefined
   return { metadata, ...(spec && { spec }) }
 }
@@ -142,28 +143,28 @@ export function buildNodePatch(desired: KubeObject, view: KubeObject): Record<st
 const isSameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
 
 /** Returns the status that a tenant sees. It omits images, volumes and the kubelet's endpoint. */
-function buildNodeStatus(host: KubeObject): Record<string, unknown> {
-  const { capacity, allocatable, conditions, addresses, nodeInfo } = host['status'] ?? {}
-  const out: Record<string, unknown> = {}
-  if (capacity !== undefined) out['capacity'] = capacity
-  if (allocatable !== undefined) out['allocatable'] = allocatable
-  if (conditions !== undefined) out['conditions'] = conditions
-  if (addresses !== undefined) out['addresses'] = addresses
-  if (nodeInfo !== undefined) out['nodeInfo'] = nodeInfo
+function buildNodeStatus(host: NodeObject): Partial<NodeStatus> {
+  const { capacity, allocatable, conditions, addresses, nodeInfo } = host.status ?? {}
+  const out: Partial<NodeStatus> = {}
+  if (capacity !== undefined) out.capacity = capacity
+  if (allocatable !== undefined) out.allocatable = allocatable
+  if (conditions !== undefined) out.conditions = conditions
+  if (addresses !== undefined) out.addresses = addresses
+  if (nodeInfo !== undefined) out.nodeInfo = nodeInfo
   return out
 }
 
 /** Returns the merge patch for a mirrored node's status, or undefined if only heartbeat times differ. */
-export function buildNodeStatusPatch(desired: KubeObject, view: KubeObject): unknown {
-  const [wanted, now] = [desired['status'], pick(desired['status'], view['status'])]
+export function buildNodeStatusPatch(desired: NodeObject, view: NodeObject): unknown {
+  const [wanted, now] = [desired.status!, pick(desired.status!, view.status)]
   return equalJson(withoutHeartbeats(wanted), withoutHeartbeats(now)) ? undefined : mergeDiff(now, wanted)
 }
 
 /** Whether an update to a host node is visible to tenants. */
-export function isVisibleNodeChange(old: KubeObject, now: KubeObject): boolean {
+export function isVisibleNodeChange(old: NodeObject, now: NodeObject): boolean {
   return (
     !equalJson(old.metadata.labels, now.metadata.labels) ||
-    !equalJson(old['spec'], now['spec']) ||
+    !equalJson(old.spec, now.spec) ||
     !equalJson(withoutHeartbeats(buildNodeStatus(old)), withoutHeartbeats(buildNodeStatus(now)))
   )
 }
@@ -174,8 +175,8 @@ function pick(like: Record<string, unknown>, from: Record<string, unknown> | und
   return out
 }
 
-function withoutHeartbeats(status: Record<string, unknown>): Record<string, unknown> {
-  const conditions = status['conditions'] as { lastHeartbeatTime?: string }[] | undefined
+function withoutHeartbeats(status: Partial<NodeStatus>): object {
+  const { conditions } = status
   if (conditions === undefined) return status
   return { ...status, conditions: conditions.map((c) => ({ ...c, lastHeartbeatTime: undefined })) }
 }

@@ -10,6 +10,8 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { listDeclaredResources } from '../../translate/node-resources.ts'
 import { getTenantLabels, getTenantTaints } from './mirrored-node.ts'
 import type { LabelledNodes } from '../../types.ts'
+import type { NodeObject, PartialObject } from '../../policy/partial-object.ts'
+import type { DaemonSet } from '../../../machinery/types/generated/kinds.ts'
 
 const CLOSED_INDEX = 'closing'
 const NONE: ReadonlySet<string> = new Set()
@@ -34,7 +36,7 @@ export class TenantNodes implements LabelledNodes {
   readonly #host: Informer
   /** Cached until a mirrored node changes. */
   #keys: ReadonlySet<string> | undefined
-  #declared: readonly KubeObject[] | undefined
+  #declared: readonly NodeObject[] | undefined
   readonly #hostResources: () => ReadonlySet<string>
 
   /**
@@ -78,7 +80,7 @@ export class TenantNodes implements LabelledNodes {
   }
 
   /** The mirrored nodes on which the tenant has declared resources. */
-  get declaring(): readonly KubeObject[] {
+  get declaring(): readonly NodeObject[] {
     return (this.#declared ??= this.#informer
       .list()
       .filter((node) => isMirroredNode(node) && listDeclaredResources(node).length > 0))
@@ -104,7 +106,7 @@ export class TenantNodes implements LabelledNodes {
     return [this.#informer, this.daemonSets]
   }
 
-  get(name: string): KubeObject | undefined {
+  get(name: string): NodeObject | undefined {
     return this.#informer.get('', name)
   }
 
@@ -141,16 +143,17 @@ export class TenantNodes implements LabelledNodes {
   }
 
   /** Whether the host has a node of this name. The host scheduler cannot choose any other node. */
-  #isHostNode({ metadata }: KubeObject): boolean {
+  #isHostNode({ metadata }: NodeObject): boolean {
     return this.#host.get('', metadata.name!) !== undefined
   }
 }
 
 /** Whether a DaemonSet targets only the virtual cluster's private nodes. */
-const targetsPrivateNodes = (set: KubeObject): boolean => runsOnOwnNodes((set['spec']?.template ?? {}) as KubeObject)
+const targetsPrivateNodes = ({ spec }: PartialObject<DaemonSet>): boolean =>
+  runsOnOwnNodes((spec?.template ?? {}) as KubeObject)
 
 /** Returns the tenant's changes to a node that affect scheduling. */
-function getSchedulingChanges(node: KubeObject): unknown[] {
+function getSchedulingChanges(node: NodeObject): unknown[] {
   const [labels, declared] = [getTenantLabels(node), listDeclaredResources(node)]
   return [
     ...getBlockingTaints(node),
@@ -159,17 +162,17 @@ function getSchedulingChanges(node: KubeObject): unknown[] {
   ]
 }
 
-function isSameNode(old: KubeObject, now: KubeObject): boolean {
+function isSameNode(old: NodeObject, now: NodeObject): boolean {
   return (
-    equalJson(old['spec'], now['spec']) &&
-    equalJson(old['status']?.capacity, now['status']?.capacity) &&
-    equalJson(old['status']?.allocatable, now['status']?.allocatable) &&
+    equalJson(old.spec, now.spec) &&
+    equalJson(old.status?.capacity, now.status?.capacity) &&
+    equalJson(old.status?.allocatable, now.status?.allocatable) &&
     equalJson(old.metadata.labels, now.metadata.labels) &&
     equalJson(old.metadata.annotations, now.metadata.annotations)
   )
 }
 
-function getBlockingTaints(node: KubeObject): Taint[] {
+function getBlockingTaints(node: NodeObject): Taint[] {
   const taints = getTenantTaints(node).filter(({ effect }) => effect !== 'PreferNoSchedule')
-  return node['spec']?.unschedulable === true ? [...taints, CORDON] : taints
+  return node.spec?.unschedulable === true ? [...taints, CORDON] : taints
 }

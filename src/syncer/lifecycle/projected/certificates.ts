@@ -20,7 +20,7 @@ import {
   parseCertificateKey,
   type CertificateUse,
 } from '../../resources/projected/certificate-use.ts'
-import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import type { Pod, Secret } from '../../../machinery/types/generated/kinds.ts'
 
 const USE_ANNOTATION = `${DOMAIN}/certificate`
 /** The signer's refresh time, in milliseconds since the epoch. */
@@ -32,6 +32,13 @@ interface Condition {
   readonly type: string
   readonly reason?: string
   readonly message?: string
+}
+
+/** The status of a PodCertificateRequest. */
+interface RequestStatus {
+  readonly conditions?: readonly Condition[]
+  readonly certificateChain?: string
+  readonly beginRefreshAt?: string
 }
 
 export class Certificates {
@@ -95,8 +102,8 @@ export class Certificates {
       certificates.setPending(use, undefined)
       return this.#createRequest(session, use, pod)
     }
-    const status = (request['status'] ?? {}) as KubeObject['status']
-    const outcome = (status.conditions as Condition[] | undefined)?.[0]
+    const status = (request['status'] ?? {}) as RequestStatus
+    const outcome = status.conditions?.[0]
     if (outcome === undefined) return
     if (outcome.type !== 'Issued') {
       // A denied or failed request is final, as it is for a kubelet.
@@ -105,12 +112,12 @@ export class Certificates {
       this.#recordWarning(session, pod, 'NotSynced', what)
       return
     }
-    const chain = status.certificateChain as string
+    const chain = status.certificateChain!
     const text = { key: pending.key, chain, bundle: pending.key + chain }
     const data = Object.fromEntries(
       Object.entries(text).map(([part, value]) => [part, Buffer.from(value).toString('base64')]),
     )
-    const renew = { [RENEW_ANNOTATION]: String(Date.parse(status.beginRefreshAt as string)) }
+    const renew = { [RENEW_ANNOTATION]: String(Date.parse(status.beginRefreshAt!)) }
     if (there !== undefined) {
       const metadata = { uid: there.metadata.uid, annotations: renew }
       await this.#host.patch(resources.secrets, there, 'merge', { metadata, data })
@@ -140,11 +147,11 @@ export class Certificates {
    * Clears the pending request once its Secret is in the host cache. Clearing it earlier would let a sync request a
    * second certificate.
    */
-  onSecretObserved({ certificates }: Session, secret: KubeObject): void {
+  onSecretObserved({ certificates }: Session, secret: Secret): void {
     const use = this.useOf(secret)
     const pending = use && certificates.pending(use)
     if (pending === undefined) return
-    if (secret['data']?.key === Buffer.from(pending.key).toString('base64')) certificates.setPending(use!, undefined)
+    if (secret.data?.['key'] === Buffer.from(pending.key).toString('base64')) certificates.setPending(use!, undefined)
   }
 
   /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */

@@ -44,7 +44,7 @@ export class TrustBundles {
     }
     const data = { [TRUST_KEY]: text }
     if (there !== undefined) {
-      if (there['data']?.[TRUST_KEY] === text) return
+      if (there.data?.[TRUST_KEY] === text) return
       await this.#host.patch(resources.configmaps, there, 'merge', { metadata: { uid: there.metadata.uid }, data })
       return
     }

@@ -7,7 +7,7 @@
  * orphan.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ipsOf } from '../../../apiserver/registry/services/spec.ts'
+import { ipsOf, specOf } from '../../../apiserver/registry/services/spec.ts'
 import type { AskedService, GivenService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
 import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
@@ -73,7 +73,7 @@ export class ServiceRequests {
       const { host, warnings } = await withHostTimeout(
         queues.runRequest(session, () => writer.dryRun(session, service, old)),
       )
-      return { spec: host['spec'], warnings, end: () => {} }
+      return { spec: specOf(host), warnings, end: () => {} }
     }
     const end = this.#lock(session, service)
     const pending: HasPendingRequest = (host) => {
@@ -86,9 +86,9 @@ export class ServiceRequests {
     const undo = (done: HostWrite): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
     try {
       const done = await withHostTimeout(writing)
-      for (const ip of ipsOf(done.host['spec'])) this.#options.ranges.observeAllocation(ip)
+      for (const ip of ipsOf(specOf(done.host))) this.#options.ranges.observeAllocation(ip)
       return {
-        spec: done.host['spec'],
+        spec: specOf(done.host),
         warnings: done.warnings,
         end: (revision) => (revision === undefined ? undo(done) : end(done, revision)),
       }

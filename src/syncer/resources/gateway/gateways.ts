@@ -1,7 +1,7 @@
 /** Syncs the Gateways of offered GatewayClasses to the host, and their status back. */
 import type { Resource } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { StringMap } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { labels } from '../../identity.ts'
@@ -20,11 +20,14 @@ import {
   type FieldTranslator,
 } from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
+import type { PartialObject } from '../../policy/partial-object.ts'
 
 export interface Listener {
   readonly name: string
   readonly allowedRoutes?: { readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector } }
 }
+
+export type Gateway = PartialObject<{ spec: { gatewayClassName: string; listeners?: readonly Listener[] } }>
 
 const caValidation = allowFields({
   validation: allowFields({ caCertificateRefs: translateCertificateRef, mode: copyField }),
@@ -112,35 +115,34 @@ const resource: Resource = {
   namespaced: true,
 }
 
-function translateSpec(
-  gateway: KubeObject,
-  view: TenantView,
-): { readonly spec: unknown; readonly walk: SpecTranslation } {
+function translateSpec(gateway: Gateway, view: TenantView): { readonly spec: unknown; readonly walk: SpecTranslation } {
   const own = new SpecTranslation(view, { kind: 'Gateway', namespace: gateway.metadata.namespace! })
-  const { listeners = [], ...rest } = gateway['spec'] as { listeners?: readonly Listener[] }
+  const { listeners = [], ...rest } = gateway.spec!
   // The default, `Same`, does not fit the host, whose namespaces differ, so `namespaces` is always translated.
   const all = listeners.map((one) => ({ ...one, allowedRoutes: { ...one.allowedRoutes, namespaces: {} } }))
   return { spec: spec({ ...rest, listeners: all }, 'spec', own), walk: own }
 }
 
-const classOf = (gateway: KubeObject, view: TenantView) =>
-  view.classOf('GatewayClass', gateway['spec'].gatewayClassName as string)
+/** Returns which cluster serves the class of a Gateway. */
+export const getGatewayClassOwner = (gateway: Gateway, view: TenantView): 'host' | 'own' | undefined =>
+  view.classOf('GatewayClass', gateway.spec!.gatewayClassName)
 
 export const gateways: Descriptor = {
   kind: 'Gateway',
   resource,
   versions: ['v1', 'v1beta1'],
 
-  uses: (gateway, view) => (classOf(gateway, view) === 'host' ? [...translateSpec(gateway, view).walk.uses] : []),
+  uses: (gateway, view) =>
+    getGatewayClassOwner(gateway, view) === 'host' ? [...translateSpec(gateway, view).walk.uses] : [],
 
-  toHost(gateway, view, host): Translation {
+  toHost(gateway: Gateway, view, host): Translation {
     const { placement } = view.tenant
     const namespace = gateway.metadata.namespace!
-    const servedBy = classOf(gateway, view)
+    const servedBy = getGatewayClassOwner(gateway, view)
     if (servedBy === 'own') return { absent: undefined }
     if (servedBy === undefined) {
       const offered = view.offered('GatewayClass').join(', ') || 'none'
-      return { absent: `spec.gatewayClassName is ${gateway['spec'].gatewayClassName}, which the host administrator does not offer; offered: ${offered}` } // prettier-ignore
+      return { absent: `spec.gatewayClassName is ${gateway.spec!.gatewayClassName}, which the host administrator does not offer; offered: ${offered}` } // prettier-ignore
     }
     const translated = translateSpec(gateway, view)
     if (translated.walk.errors.length > 0) return { absent: translated.walk.errors.join('; ') }
@@ -181,8 +183,8 @@ export const gateways: Descriptor = {
 }
 
 /** Returns the names of the listeners of a tenant's Gateway that accept routes from a namespace. */
-export function listAcceptingListeners(gateway: KubeObject, namespace: string, view: TenantView): readonly string[] {
-  const { listeners = [] } = gateway['spec'] as { listeners?: readonly Listener[] }
+export function listAcceptingListeners(gateway: Gateway, namespace: string, view: TenantView): readonly string[] {
+  const { listeners = [] } = gateway.spec!
   const open = listeners.filter(({ allowedRoutes }) => {
     const { from = 'Same', selector = {} } = allowedRoutes?.namespaces ?? {}
     if (from === 'Selector') return view.selectNamespaces(selector).includes(namespace)

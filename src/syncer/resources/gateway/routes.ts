@@ -1,13 +1,12 @@
 /** Syncs routes that attach to the tenant's Gateways or to Gateways that the host administrator offers. */
 import type { Resource } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { publishAnnotations } from '../publishing/annotations.ts'
 import { claimHosts } from '../publishing/host-names.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
-import { listAcceptingListeners } from './gateways.ts'
+import { getGatewayClassOwner, listAcceptingListeners, type Gateway } from './gateways.ts'
 import {
   translateBackendRef,
   copyField,
@@ -17,6 +16,7 @@ import {
   SpecTranslation,
 } from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
+import type { PartialObject } from '../../policy/partial-object.ts'
 
 interface ParentRef {
   readonly group?: string
@@ -26,6 +26,11 @@ interface ParentRef {
   readonly sectionName?: string
   readonly port?: number
 }
+
+export type Route = PartialObject<{
+  kind: string
+  spec: { parentRefs?: readonly ParentRef[]; hostnames?: readonly string[] }
+}>
 
 interface Parent {
   readonly parentRef: ParentRef
@@ -72,20 +77,20 @@ interface ResolvedParents {
 }
 
 /** Resolves the parents of a route. Gateways that a controller in the virtual cluster serves are skipped. */
-function resolveParents(route: KubeObject, view: TenantView): ResolvedParents {
+function resolveParents(route: Route, view: TenantView): ResolvedParents {
   const { placement } = view.tenant
   const namespace = route.metadata.namespace!
   const walk = new SpecTranslation(view, { kind: route.kind!, namespace })
   const parents: { own: ParentRef; host: ParentRef }[] = []
   let shared = false
-  for (const [i, own] of ((route['spec'].parentRefs ?? []) as readonly ParentRef[]).entries()) {
+  for (const [i, own] of (route.spec!.parentRefs ?? []).entries()) {
     const { group = GATEWAY_API_GROUP, kind = 'Gateway', namespace: there = namespace, name, ...place } = own
     const path = `spec.parentRefs[${i}]`
     if (group !== GATEWAY_API_GROUP || kind !== 'Gateway') {
       walk.errors.push(`${path} is a ${kind}: only a Gateway can be the parent of a synced route`)
       continue
     }
-    const gateway = view.gateway(there, name)
+    const gateway: Gateway | undefined = view.gateway(there, name)
     if (gateway === undefined) {
       if (!matches(view.rules.gateways, `${there}/${name}`)) {
         const offered = view.rules.gateways.join(', ') || 'none'
@@ -96,14 +101,14 @@ function resolveParents(route: KubeObject, view: TenantView): ResolvedParents {
       parents.push({ own, host: { group, kind, namespace: there, name, ...place } })
       continue
     }
-    if (view.classOf('GatewayClass', gateway['spec'].gatewayClassName as string) === 'own') continue
+    if (getGatewayClassOwner(gateway, view) === 'own') continue
     const host = view.hostName('Gateway', there, name)
     // The route is reconciled again when the Gateway is on the host.
     if (host === undefined) continue
     const open = listAcceptingListeners(gateway, namespace, view)
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
     if (sections.length === 0) walk.warnings.push(`${path}: no listener of Gateway ${there}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
-    const all = open.length === (gateway['spec'].listeners ?? []).length
+    const all = open.length === (gateway.spec!.listeners ?? []).length
     const otherNamespace = placement.mode === 'namespaces' &&
       there !== namespace && { namespace: placement.namespace(there) }
     const target = { group, kind, ...otherNamespace, name: host }
@@ -114,7 +119,7 @@ function resolveParents(route: KubeObject, view: TenantView): ResolvedParents {
 }
 
 /** Whether a host route attaches to a Gateway that the host administrator offers. */
-export function hasSharedParent({ spec: own }: KubeObject, { gateways }: HostRules): boolean {
+export function hasSharedParent({ spec: own }: Route, { gateways }: HostRules): boolean {
   const parents: readonly ParentRef[] = own?.parentRefs ?? []
   return parents.some(({ namespace, name }) => namespace !== undefined && matches(gateways, `${namespace}/${name}`))
 }
@@ -157,7 +162,7 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
       if ('absent' in published) return published
       const claimed = shared ? claimHosts(view, route, host) : { object: route, annotations: {}, warnings: [] }
       if ('absent' in claimed) return claimed
-      const narrowed = claimed.object !== route && { hostnames: claimed.object['spec'].hostnames }
+      const narrowed = claimed.object !== route && { hostnames: (claimed.object as Route).spec!.hostnames }
       return {
         object: {
           kind,

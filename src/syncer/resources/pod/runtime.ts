@@ -1,8 +1,15 @@
 /** Maps a pod's `runtimeClassName` to one of the host's runtime classes. */
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView, HostRuntimeClass } from '../../types.ts'
+import type { PartialObject } from '../../policy/partial-object.ts'
 
 type RuntimeClassLookup = Pick<TenantView, 'runtimes' | 'class'>
+
+/** Returns the handler of a class in the virtual cluster. */
+function getHandler(view: RuntimeClassLookup, name: string): string | undefined {
+  const found: PartialObject<{ handler: string }> | undefined = view.class('RuntimeClass', name)
+  return found?.handler
+}
 
 /**
  * Returns the allowed class with the pod's class name. A class that the tenant created maps to the allowed class with
@@ -14,7 +21,7 @@ export function resolveRuntimeClass(pod: Pod, view: RuntimeClassLookup): HostRun
   const offered = view.runtimes()
   const named = offered.find((one) => one.name === name)
   if (named !== undefined) return named
-  const handler: unknown = view.class('RuntimeClass', name)?.['handler']
+  const handler = getHandler(view, name)
   return offered.find((one) => one.handler === handler)
 }
 
@@ -22,7 +29,7 @@ export function resolveRuntimeClass(pod: Pod, view: RuntimeClassLookup): HostRun
 export function checkRuntimeClass(pod: Pod, view: RuntimeClassLookup): string | undefined {
   const name = pod.spec.runtimeClassName
   if (name === undefined || resolveRuntimeClass(pod, view) !== undefined) return undefined
-  const handler = view.class('RuntimeClass', name)?.['handler'] as string | undefined
+  const handler = getHandler(view, name)
   const asked = handler === undefined ? '' : ` with the handler ${handler}`
   const offered = view.runtimes().map((one) => `${one.name} (${one.handler})`)
   const all = offered.length === 0 ? 'none is allowed' : `allowed: ${offered.join(', ')}`

@@ -1,12 +1,14 @@
 /** Watches one tenant's ClusterTrustBundles for as long as a pod uses any. */
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../../machinery/selector/labels.ts'
 import { parseTrustKey, trustKey, type TrustUse } from './trust-use.ts'
+import type { PartialObject } from '../../policy/partial-object.ts'
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g
 const PEM_LINE_LENGTH = 64
+
+type TrustBundle = PartialObject<{ spec: { signerName?: string; trustBundle?: string } }>
 
 export class TrustBundleWatch {
   readonly #client: Client
@@ -43,7 +45,7 @@ export class TrustBundleWatch {
     await informer.ready()
     const found = informer.list().filter((bundle) => matchesBundle(use, bundle))
     if (found.length === 0) return use.optional ? '' : undefined
-    return mergeCertificates(found.map((bundle) => bundle['spec']?.trustBundle ?? ''))
+    return mergeCertificates(found.map((bundle: TrustBundle) => bundle.spec?.trustBundle ?? ''))
   }
 
   stop(): void {
@@ -68,9 +70,9 @@ export class TrustBundleWatch {
   }
 }
 
-function matchesBundle({ name, signer, selector }: TrustUse, bundle: KubeObject): boolean {
+function matchesBundle({ name, signer, selector }: TrustUse, bundle: TrustBundle): boolean {
   if (name !== undefined) return bundle.metadata.name === name
-  if (selector === undefined || (bundle['spec']?.signerName ?? '') !== signer) return false
+  if (selector === undefined || (bundle.spec?.signerName ?? '') !== signer) return false
   return matchesLabels(labelSelectorOf(selector), bundle.metadata.labels)
 }
 

@@ -76,7 +76,7 @@ export class CertificateRequests {
       for (const id of this.#uses.keys()) {
         const slash = id.indexOf('/')
         const use = parseCertificateKey(id.slice(0, slash), id.slice(slash + 1))
-        if (use.pod.uid === object['spec']?.podUID) this.#changed(use)
+        if (use.pod.uid === (object['spec'] as { podUID?: string } | undefined)?.podUID) this.#changed(use)
       }
     })
     return {
