@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../machinery/object.ts'
 import { errors } from '../machinery/status.ts'
-import type { Client, Patch } from './contract.ts'
-import { createEventRecorder } from './events.ts'
+import type { Patch } from './contract.ts'
+import { createEventRecorder, type EventClient } from './events.ts'
 
 function setup(options: { pending?: number } = {}) {
   const created: KubeObject[] = []
@@ -20,7 +20,8 @@ function setup(options: { pending?: number } = {}) {
       if (state.fail !== undefined) throw state.fail
       patches.push({ name, body: patch.body })
     },
-  } as unknown as Pick<Client, 'create' | 'patch'>
+    get: async (_: unknown, name: string) => created.find(({ metadata }) => metadata.name === name),
+  } as unknown as EventClient
   const recorder = createEventRecorder(client, {
     component: 'test',
     now: () => state.now,
@@ -89,7 +90,7 @@ test('the event recorder writes events in batches, each once', async () => {
   const { recorder, created } = setup()
   const resolvers: (() => void)[] = []
   const client = { create: () => new Promise<void>((resolve) => resolvers.push(resolve)) }
-  const slow = createEventRecorder(client as unknown as Pick<Client, 'create' | 'patch'>, { component: 'test' })
+  const slow = createEventRecorder(client as unknown as EventClient, { component: 'test' })
   for (let i = 0; i < 100; i++) {
     slow.record(object(`p${i}`), hello)
     recorder.record(object(`p${i}`), hello)
@@ -148,4 +149,46 @@ test('the event recorder writes events of cluster-scoped objects to the default 
   await recorder.flush()
   assert.equal(created[0]!.metadata.namespace, 'default')
   assert.equal('namespace' in created[0]!['involvedObject'], false)
+})
+
+test('recordOnce names the Event after the object, the reason and the key', async () => {
+  const { recorder, created, state } = setup()
+  await recorder.recordOnce(object('p'), hello)
+  state.now += 60_000
+  await recorder.recordOnce(object('p'), hello)
+  await recorder.recordOnce(object('p'), { ...hello, message: 'hi' }, { key: 'hello' })
+  await recorder.recordOnce({ ...object('p'), metadata: { ...object('p').metadata, uid: 'other' } }, hello)
+  await recorder.recordOnce(object('p'), { ...hello, reason: 'Waved' })
+  await recorder.recordOnce(object('p'), { ...hello, message: 'hi' })
+  const names = created.map(({ metadata }) => metadata.name!)
+  assert.match(names[0]!, /^p\.[0-9a-f]{16}$/)
+  assert.deepEqual(
+    names.map((name) => name === names[0]),
+    [true, true, true, false, false, false],
+  )
+})
+
+test('recordOnce keeps a long message, and a valid name for the longest object name', async () => {
+  const { recorder, created } = setup()
+  const message = 'm'.repeat(2000)
+  await recorder.recordOnce(object(`${'p'.repeat(199)}-${'p'.repeat(53)}`), { ...hello, message })
+  assert.match(created[0]!.metadata.name!, /^p{199}\.[0-9a-f]{16}$/)
+  assert.equal(created[0]!['message'], message)
+})
+
+test('recordOnce changes an existing Event only with renew, and rejects on other errors', async () => {
+  const patches: unknown[] = []
+  let failure: Error = errors.alreadyExists({ group: '', resource: 'events' }, 'e')
+  const client = {
+    create: () => Promise.reject(failure),
+    get: async () => ({ metadata: {}, count: 2 }),
+    patch: async (_: unknown, __: string, patch: Patch) => void patches.push(patch.body),
+  } as unknown as EventClient
+  const recorder = createEventRecorder(client, { component: 'test', now: () => Date.UTC(2030, 0, 1) })
+  await recorder.recordOnce(object('p'), hello)
+  assert.deepEqual(patches, [])
+  await recorder.recordOnce(object('p'), hello, { renew: true })
+  assert.deepEqual(patches, [{ message: 'hello', lastTimestamp: '2030-01-01T00:00:00Z', count: 3 }])
+  failure = new Error('unreachable')
+  await assert.rejects(recorder.recordOnce(object('p'), hello), /unreachable/)
 })

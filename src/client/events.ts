@@ -1,4 +1,5 @@
-/** Records Kubernetes Events. Repeats are counted in one Event, each object is rate-limited, and callers never wait. */
+/** Records Kubernetes Events. The controllers, the manager and the syncer all write their Events through this recorder. */
+import { hash } from 'node:crypto'
 import { timestamp } from '../machinery/codec/times.ts'
 import { randomSuffix } from '../machinery/names.ts'
 import type { KubeObject } from '../machinery/object.ts'
@@ -14,11 +15,28 @@ export interface EventText {
 }
 
 export interface EventRecorder {
-  /** Queues an event about the object. Returns immediately and never throws. */
+  /**
+   * Queues an event about the object. Repeats are counted in one Event, and each object is rate-limited. Returns immediately
+   * and never throws.
+   */
   record(object: KubeObject, event: EventText): void
+  /**
+   * Writes an event about a lasting condition now, in full and without a rate limit. The Event is named after its content and
+   * the API server detects repeats, so the recorder keeps no state and a restart creates no duplicates. Rejects on failure.
+   */
+  recordOnce(object: KubeObject, event: EventText, options?: RecordOnceOptions): Promise<void>
   /** Resolves when everything recorded so far is written or dropped. */
   flush(): Promise<void>
 }
+
+export interface RecordOnceOptions {
+  /** Identifies the condition when its message varies. @default the message */
+  readonly key?: string
+  /** Whether an existing Event gets the new message and time, and a higher count. @default false */
+  readonly renew?: boolean
+}
+
+export type EventClient = Pick<Client, 'create' | 'get' | 'patch'>
 
 export interface EventRecorderOptions {
   /** The reporting component, such as `tenantry-manager`. */
@@ -75,14 +93,14 @@ interface ObjectBudget {
 }
 
 class Recorder implements EventRecorder {
-  readonly #client: Pick<Client, 'create' | 'patch'>
+  readonly #client: EventClient
   readonly #options: EventRecorderOptions
   readonly #queue = new Map<string, QueuedEvent>()
   readonly #written = new Map<string, WrittenEvent>()
   readonly #budgets = new Map<string, ObjectBudget>()
   #work: Promise<void> | undefined
 
-  constructor(client: Pick<Client, 'create' | 'patch'>, options: EventRecorderOptions) {
+  constructor(client: EventClient, options: EventRecorderOptions) {
     this.#client = client
     this.#options = options
   }
@@ -110,6 +128,25 @@ class Recorder implements EventRecorder {
     if (!this.#written.has(key)) budget.messages.set(text.reason, messages + 1)
     this.#queue.set(key, { object, event, isCombined, count: 1 })
     this.#work ??= this.#run()
+  }
+
+  async recordOnce(object: KubeObject, text: EventText, options: RecordOnceOptions = {}): Promise<void> {
+    const { key = text.message, renew = false } = options
+    const { resourceVersion: _, ...metadata } = object.metadata
+    const suffix = hash('sha256', `${metadata.uid!}/${text.reason}/${key}`, 'hex').slice(0, 16)
+    const name = `${metadata.name!.slice(0, 200).replace(/[-.]+$/, '')}.${suffix}`
+    const now = this.#now()
+    const event = this.#buildEvent({ ...object, metadata }, name, text, 1, now)
+    const where = { namespace: event.metadata.namespace! }
+    try {
+      await this.#client.create(resources.events, event, where)
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+      if (!renew) return
+      const { count = 1 } = await this.#client.get(resources.events, name, where)
+      const body = { message: text.message, lastTimestamp: timestamp(now), count: count + 1 }
+      await this.#client.patch(resources.events, name, { type: 'merge', body }, where)
+    }
   }
 
   async flush(): Promise<void> {
@@ -176,8 +213,13 @@ class Recorder implements EventRecorder {
         if (!isReason(error, 'NotFound')) throw error
       }
     }
-    const created = this.#buildEvent(object, event, count, now)
-    const { name = '', namespace = '' } = created.metadata
+    const { nameEvent, random = Math.random } = this.#options
+    const { name: objectName = '' } = object.metadata
+    const name =
+      nameEvent?.(objectName, now) ?? `${objectName.slice(0, 200)}.${now.toString(16)}${randomSuffix(5, random)}`
+    const message = event.message.slice(0, MAX_MESSAGE_LENGTH)
+    const created = this.#buildEvent(object, name, { ...event, message }, count, now)
+    const { namespace = '' } = created.metadata
     this.#remember(this.#written, key, { name, namespace, count, last: now })
     try {
       await this.#client.create(resources.events, created, { namespace })
@@ -188,12 +230,17 @@ class Recorder implements EventRecorder {
     }
   }
 
-  #buildEvent(object: KubeObject, { type, reason, message }: EventText, count: number, now: number): KubeObject {
+  #buildEvent(
+    object: KubeObject,
+    eventName: string,
+    { type, reason, message }: EventText,
+    count: number,
+    now: number,
+  ): KubeObject {
     const { name = '', namespace = '', uid, resourceVersion } = object.metadata
-    const { component, regarding = object, nameEvent, random = Math.random } = this.#options
+    const { component, regarding = object } = this.#options
     // Events of cluster-scoped objects live in `default`.
     const eventNamespace = namespace === '' ? 'default' : namespace
-    const eventName = nameEvent?.(name, now) ?? `${name.slice(0, 200)}.${now.toString(16)}${randomSuffix(5, random)}`
     return {
       apiVersion: 'v1',
       kind: 'Event',
@@ -208,7 +255,7 @@ class Recorder implements EventRecorder {
       },
       type,
       reason,
-      message: message.slice(0, MAX_MESSAGE_LENGTH),
+      message,
       source: { component },
       reportingComponent: component,
       reportingInstance: '',
@@ -219,9 +266,6 @@ class Recorder implements EventRecorder {
   }
 }
 
-export function createEventRecorder(
-  client: Pick<Client, 'create' | 'patch'>,
-  options: EventRecorderOptions,
-): EventRecorder {
+export function createEventRecorder(client: EventClient, options: EventRecorderOptions): EventRecorder {
   return new Recorder(client, options)
 }

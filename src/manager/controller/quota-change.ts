@@ -5,10 +5,9 @@ import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { isReason } from '../../machinery/status.ts'
 import { quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities } from '../../machinery/quantity.ts'
-import { buildWarningEvent } from '../../syncer/work/warning-events.ts'
+import { recordSyncerEvent } from '../../syncer/work/warning-events.ts'
 
 /** The ResourceQuota that shows the usage follows a change of the quota after about half a second. */
 const POLL_MS = 250
@@ -27,11 +26,7 @@ export async function reportExceededQuota(tenant: Client, hard: Amounts, now: nu
     if (mirrored === undefined || !isMirroredFromHost(mirrored) || !equalJson(mirrored['status']?.hard, hard)) continue
     const message = describeExcess(hard, mirrored['status'].used ?? {})
     if (message === undefined) return undefined
-    await tenant
-      .create(resources.events, buildWarningEvent(mirrored, 'QuotaExceeded', message, now), where)
-      .catch((error: unknown) => {
-        if (!isReason(error, 'AlreadyExists')) throw error
-      })
+    await recordSyncerEvent(tenant, mirrored, { reason: 'QuotaExceeded', message }, now)
     return message
   }
   return undefined

@@ -20,7 +20,7 @@ import { Queues, type Direction, type Work } from '../work/queues.ts'
 import { PendingTracker, type Outcome } from '../work/tracker.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
 import { HostWatch } from './host-watch.ts'
-import { EventRecorder } from './pending/recorder.ts'
+import { WarningReporter } from './pending/warnings.ts'
 import { describeFailure, findSubjects, isTracked, type TrackedWork } from './pending/subjects.ts'
 import { Purger } from './purge.ts'
 import { PeriodicResync } from './resync.ts'
@@ -53,7 +53,7 @@ export class Engine {
   readonly #limiter: ConcurrencyLimiter
   readonly #namespaces: HostNamespaces
   readonly #pending: PendingTracker<TrackedWork>
-  readonly #recorder: EventRecorder
+  readonly #warnings: WarningReporter
   readonly #toHost: ToHostReconciler
   readonly #toTenant: ToTenantReconciler
   readonly #watch: HostWatch
@@ -76,7 +76,7 @@ export class Engine {
         if (isTracked(work) && !work.session.stopped) pending.noteQueued(work.session.tenant.uid, key, work)
       },
     ))
-    this.#recorder = new EventRecorder(clock, logError('event was not written'))
+    this.#warnings = new WarningReporter(clock, logError('event was not written'))
     this.ranges = new ServiceRanges(client, () => {
       for (const session of sessions.values()) queues.addServiceCidrs(session)
     })
@@ -87,7 +87,7 @@ export class Engine {
       sessions,
       now: () => clock.now(),
       steady,
-      recordWarning: ({ tenant }, ...warning) => this.#recorder.record(tenant.client, ...warning),
+      recordWarning: ({ tenant }, ...warning) => this.#warnings.record(tenant.client, ...warning),
       sync: (...key) => this.#toHost.sync(...key),
       getPending: ({ tenant }, kind, namespace, name) => pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
     }
@@ -249,7 +249,7 @@ export class Engine {
     const { client, uid } = work.session.tenant
     try {
       for (const { object, reason, message } of findSubjects(this.host, this.lifecycle, work, blocker))
-        await this.#recorder.record(client, object, reason, message, !repeated)
+        await this.#warnings.record(client, object, reason, message, !repeated)
     } catch (error) {
       this.#options.onError?.('event was not written', { tenant: uid, error: String(error) })
     }

@@ -1,7 +1,7 @@
 /** The events that the syncer records on tenant objects. */
-import { createHash } from 'node:crypto'
+import type { Client } from '../../client/contract.ts'
+import { createEventRecorder, type RecordOnceOptions } from '../../client/events.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { timestamp } from '../../machinery/codec/times.ts'
 import type { Session } from '../tenant/session.ts'
 
 /** The event reasons and their meanings. docs/reference/conditions-and-events.md is generated from them. */
@@ -25,44 +25,18 @@ export type RecordWarning = (session: Session, object: KubeObject, reason: Event
 /** Reasons that keep an object or a change off the host. The object's top-level owner gets these events too. */
 export const BLOCKING_REASONS: ReadonlySet<string> = new Set<EventReason>(['NotSynced', 'SyncDelayed', 'SyncError'])
 
-/** The `source.component` of the syncer's events. */
-export const EVENT_SOURCE = 'tenantry-syncer'
-
-/**
- * Builds an event on an object. Its name is a hash of the problem, so reporting a problem twice gives one event.
- *
- * @param now milliseconds since the epoch
- * @param problem identifies the problem when its message varies
- */
-export function buildWarningEvent(
+/** Records an event of the syncer in a virtual cluster: see `EventRecorder.recordOnce`. @param now milliseconds since the epoch */
+export function recordSyncerEvent(
+  client: Client,
   object: KubeObject,
-  reason: EventReason,
-  message: string,
+  { reason, message, ...options }: { readonly reason: EventReason; readonly message: string } & RecordOnceOptions,
   now: number,
-  problem: string = message,
-): KubeObject {
-  const { name, namespace, uid } = object.metadata
-  const hash = createHash('sha256').update(`${uid!}/${reason}/${problem}`).digest('hex').slice(0, 16)
-  const time = timestamp(now)
-  return {
-    apiVersion: 'v1',
-    kind: 'Event',
-    // Events about cluster-scoped objects go to the default namespace.
-    metadata: { name: `${name!.slice(0, 200).replace(/[-.]+$/, '')}.${hash}`, namespace: namespace ?? 'default' },
-    involvedObject: {
-      apiVersion: object.apiVersion ?? 'v1',
-      kind: object.kind!,
-      name: name!,
-      ...(namespace !== undefined && { namespace }),
-      uid: uid!,
-    },
-    type: reason === 'ChangedByHost' ? 'Normal' : 'Warning',
-    reason,
-    message,
-    count: 1,
-    firstTimestamp: time,
-    lastTimestamp: time,
-    source: { component: EVENT_SOURCE },
-    reportingComponent: EVENT_SOURCE,
-  }
+): Promise<void> {
+  const regarding = { apiVersion: object.apiVersion ?? 'v1', kind: object.kind! }
+  const recorder = createEventRecorder(client, { component: 'tenantry-syncer', regarding, now: () => now })
+  return recorder.recordOnce(
+    object,
+    { type: reason === 'ChangedByHost' ? 'Normal' : 'Warning', reason, message },
+    options,
+  )
 }

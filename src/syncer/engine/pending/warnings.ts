@@ -1,22 +1,15 @@
-/**
- * Writes the syncer's events into a virtual cluster. An event about a blocked object is also written on its top-level owner.
- *
- * Unlike client/events.ts, this recorder names an Event after its content and lets the API server detect repeats. It
- * therefore keeps no cache of Events per tenant, and a restart creates no duplicates.
- */
+/** Decides which objects get a warning of the syncer: the affected object and, if it is blocked, its top-level owner. */
 import type { Clock } from '../../../client/clock.ts'
 import type { Client } from '../../../client/contract.ts'
-import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { isReason } from '../../../machinery/status.ts'
-import { BLOCKING_REASONS, buildWarningEvent, type EventReason } from '../../work/warning-events.ts'
+import { BLOCKING_REASONS, recordSyncerEvent, type EventReason } from '../../work/warning-events.ts'
 import { findTopOwner, ownerReferenceOf } from './owners.ts'
 
 /** For this time, further replicas with the same problem cause no further request about their owner. */
 const OWNER_MEMORY_MS = 30_000
 const MAX_REMEMBERED_OWNERS = 256
 
-export class EventRecorder {
+export class WarningReporter {
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #onError: (error: unknown) => void
   /** By tenant: when an owner was last given a message, the oldest first. */
@@ -33,7 +26,7 @@ export class EventRecorder {
    * @param renew whether an existing event with this message becomes the object's latest again
    */
   async record(client: Client, object: KubeObject, reason: EventReason, message: string, renew = false): Promise<void> {
-    const writes = [this.#write(client, buildWarningEvent(object, reason, message, this.#clock.now()), renew)]
+    const writes = [recordSyncerEvent(client, object, { reason, message, renew }, this.#clock.now())]
     if (BLOCKING_REASONS.has(reason)) writes.push(this.#recordOnOwner(client, object, reason, message))
     await Promise.all(writes.map((write) => write.catch(this.#onError)))
   }
@@ -47,8 +40,8 @@ export class EventRecorder {
     if (!this.#remember(client, `${reference.uid}/${problem}`)) return
     const owner = await findTopOwner(client, object)
     if (owner === undefined) return
-    const event = buildWarningEvent(owner, reason, `${object.kind!} ${name}: ${message}`, this.#clock.now(), problem)
-    await this.#write(client, event, true)
+    const event = { reason, message: `${object.kind!} ${name}: ${message}`, key: problem, renew: true }
+    await recordSyncerEvent(client, owner, event, this.#clock.now())
   }
 
   /** Returns whether the key is new. */
@@ -63,18 +56,5 @@ export class EventRecorder {
     if (recent.has(key)) return false
     recent.set(key, now)
     return true
-  }
-
-  async #write(client: Client, event: KubeObject, renew: boolean): Promise<void> {
-    const where = { namespace: event.metadata.namespace! }
-    try {
-      await client.create(resources.events, event, where)
-    } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) throw error
-      if (!renew) return
-      const { count = 1 } = await client.get(resources.events, event.metadata.name!, where)
-      const body = { message: event['message'], lastTimestamp: event['lastTimestamp'], count: count + 1 }
-      await client.patch(resources.events, event.metadata.name!, { type: 'merge', body }, where)
-    }
   }
 }
