@@ -30,3 +30,8 @@ export function setCondition<C extends Condition>(
   const next = status === condition.status && hasTime ? { ...condition, lastTransitionTime } : condition
   return moveToEnd ? [...conditions.filter(({ type }) => type !== condition.type), next] : conditions.with(index, next)
 }
+
+/** Returns the `lastTransitionTime` for callers that build a whole list: that of `old` while the status is unchanged. */
+export function getTransitionTime(old: Condition | undefined, status: string, now: string): string {
+  return (old?.status === status ? old.lastTransitionTime : undefined) ?? now
+}

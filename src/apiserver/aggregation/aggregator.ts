@@ -27,6 +27,7 @@ import { RemoteDiscovery, type VersionDiscovery } from './remote-discovery.ts'
 import { RemoteOpenApi, type SpecV2 } from './remote-openapi.ts'
 import { ApiServices } from './services.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { getTransitionTime } from '../../machinery/conditions.ts'
 
 export interface AggregatorOptions {
   readonly range: Range
@@ -336,8 +337,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     if (before?.status === verdict.status && before.reason === verdict.reason && before.message === verdict.message) {
       return
     }
-    const time = timestamp(now())
-    const lastTransitionTime = before?.status === verdict.status ? (before?.lastTransitionTime ?? time) : time
+    const lastTransitionTime = getTransitionTime(before, verdict.status, timestamp(now()))
     const { status: state, reason, message } = verdict
     const fresh = { type: 'Available', status: state, lastTransitionTime, reason, message }
     const rest = conditions.filter((condition) => condition !== before)

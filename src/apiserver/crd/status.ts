@@ -1,6 +1,6 @@
 /** Computes the status of a CustomResourceDefinition. */
 import { isBundle } from '../../machinery/kinds/crd/conversion.ts'
-import { setCondition } from '../../machinery/conditions.ts'
+import { getTransitionTime, setCondition } from '../../machinery/conditions.ts'
 import type { Condition, Definition, Names } from './definition.ts'
 import { FINALIZER, conditionOf, isTrue } from './definition.ts'
 
@@ -72,8 +72,7 @@ function condition(
   message: string,
   now: string,
 ): Condition {
-  const old = conditionOf(definition, type)
-  const lastTransitionTime = old?.status === status ? (old.lastTransitionTime ?? now) : now
+  const lastTransitionTime = getTransitionTime(conditionOf(definition, type), status, now)
   return { type, status, lastTransitionTime, reason, message }
 }
 

@@ -23,6 +23,7 @@ import { createMetricsClient } from './metrics-client.ts'
 import { limitReplicas, newHistory, recordRescale, type History } from './stabilization.ts'
 import type { Tolerance } from './replica-calculator.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 
 /** Milliseconds between metric queries. */
 const PERIOD = 15_000
@@ -335,11 +336,8 @@ class ReconcilePass {
 
   /** Sets a condition. Conditions keep their order, and the transition time changes only with the status. */
   condition(type: string, status: string, reason: string, message: string): void {
-    const current = findCondition(this.conditions, type)
-    const since = current?.status === status ? current.lastTransitionTime : undefined
-    const next = { type, status, lastTransitionTime: since ?? timestamp(this.now), reason, message }
-    this.conditions =
-      current === undefined ? [...this.conditions, next] : this.conditions.map((one) => (one === current ? next : one))
+    const lastTransitionTime = timestamp(this.now)
+    this.conditions = setCondition(this.conditions, { type, status, lastTransitionTime, reason, message })
   }
 }
 

@@ -6,6 +6,7 @@ import type { Condition, LabelSelectorObject, Pod } from '../objects.ts'
 import { isReady, isTerminal } from '../pods.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 
 export interface Budget extends KubeObject {
   spec?: {
@@ -126,9 +127,7 @@ function allowedCondition(
   const next: Condition = { type: ALLOWED, status, reason, message, observedGeneration }
   const same = current?.status === status && current.reason === reason && current.message === message
   if (same && current.observedGeneration === observedGeneration) return conditions
-  const since = current?.status === status ? current.lastTransitionTime : undefined
-  const rest = conditions.filter(({ type }) => type !== ALLOWED)
-  return [...rest, { ...next, lastTransitionTime: since ?? timestamp(now) }]
+  return setCondition(conditions, { ...next, lastTransitionTime: timestamp(now) }, { moveToEnd: true })
 }
 
 /** Milliseconds until the pod's `DisruptionTarget` is stale; undefined if the pod has no such condition. */

@@ -1,6 +1,7 @@
 /** The five conditions that report the progress of a namespace deletion. Pure. */
 import type { Condition } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 
 /** The result of one pass over a namespace's contents. */
 export interface Findings {
@@ -52,10 +53,8 @@ export function namespaceConditions(current: Condition[], findings: Findings, no
     const { reason, message } = problem ?? fine
     const old = out.find(({ type }) => type === fine.type)
     if (old !== undefined && old.status === status && old.reason === reason && old.message === message) continue
-    const same = old !== undefined && old.status === status && old.lastTransitionTime !== undefined
-    const lastTransitionTime = same ? old.lastTransitionTime! : timestamp(now)
-    const fresh: Condition = { type: fine.type, status, lastTransitionTime, reason, message }
-    out = old === undefined ? [...out, fresh] : out.map((one) => (one === old ? fresh : one))
+    const fresh: Condition = { type: fine.type, status, lastTransitionTime: timestamp(now), reason, message }
+    out = setCondition(out, fresh, { keepNullTime: true })
   }
   return out
 }

@@ -1,7 +1,8 @@
 /** Builds the status of an unschedulable pod. Pure. */
-import { findCondition, withoutCondition } from '../conditions.ts'
+import { findCondition } from '../conditions.ts'
 import type { Pod } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 
 /**
  * Returns a strategic merge patch for the pod's status, or undefined if the status is up to date.
@@ -13,20 +14,19 @@ export function unschedulable(pod: Pod, message: string, now: number, nominated?
   const old = findCondition(conditions, 'PodScheduled')
   const known = nominated === undefined || pod.status?.nominatedNodeName === nominated
   if (known && old?.status === 'False' && old.reason === 'Unschedulable' && old.message === message) return undefined
-  const same = old?.status === 'False' && old.lastTransitionTime !== undefined
   const condition = {
     type: 'PodScheduled',
     status: 'False',
     reason: 'Unschedulable',
     message,
     lastProbeTime: null,
-    lastTransitionTime: same ? old.lastTransitionTime! : timestamp(now),
+    lastTransitionTime: timestamp(now),
     ...(pod.metadata.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
   }
   return {
     metadata: { uid: pod.metadata.uid! },
     status: {
-      conditions: [...withoutCondition(conditions, 'PodScheduled'), condition],
+      conditions: setCondition(conditions, condition, { moveToEnd: true, keepNullTime: true }),
       ...(nominated === undefined ? {} : { nominatedNodeName: nominated }),
     },
   }

@@ -11,6 +11,7 @@ import { findCondition } from '../conditions.ts'
 import { nodeAddress, podCidr } from './addresses.ts'
 import { BY, isSimulated, isSimulatedBy, NODE, RANGE, type Simulator } from './annotations.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { getTransitionTime } from '../../machinery/conditions.ts'
 
 export interface SimulatedNodesOptions {
   /** The number of nodes. This simulator's nodes beyond that number are removed. */
@@ -225,7 +226,7 @@ function nodeStatus(
       type,
       status,
       lastHeartbeatTime: fresh ? old.lastHeartbeatTime! : timestamp(now),
-      lastTransitionTime: (same ? old.lastTransitionTime : undefined) ?? timestamp(now),
+      lastTransitionTime: getTransitionTime(old, status, timestamp(now)),
       reason,
       message,
     }

@@ -6,6 +6,7 @@ import { behaviourOf } from './behaviour.ts'
 import type { ConfigState } from './config-waits.ts'
 import { type ContainerSnapshot, containerStateAt, type Restart, type Run } from './timeline.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { getTransitionTime } from '../../machinery/conditions.ts'
 
 export interface Placement {
   readonly podIP: string
@@ -272,14 +273,12 @@ function conditionsOf(pod: Pod, summary: Summary, now: number): Condition[] {
   return [
     ...fresh.map(([type, ok, reason]) => {
       const status = ok ? 'True' : 'False'
-      const old = findCondition(before, type)
-      const same = old?.status === status && old.lastTransitionTime !== undefined
       return {
         type,
         ...(pod.metadata.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
         status,
         lastProbeTime: null,
-        lastTransitionTime: same ? old.lastTransitionTime! : timestamp(now),
+        lastTransitionTime: getTransitionTime(findCondition(before, type), status, timestamp(now)),
         // A finished pod is Initialized, and its Ready condition gives the reason.
         ...(ok ? (type === 'Initialized' && phase === 'Succeeded' ? { reason: 'PodCompleted' } : {}) : reason),
       }
