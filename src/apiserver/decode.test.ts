@@ -37,7 +37,7 @@ test('a decoded object matches its stored bytes, whatever they contain', () => {
   )
 })
 
-test('managed fields are the same list each time, in copies, too', () => {
+test('managedFields is the same list on every read, also in copies', () => {
   const { metadata } = decoded({ metadata: { name: 'a', managedFields: [{ manager: 'x' }] } }) as { metadata: { managedFields: unknown[] } } // prettier-ignore
   const copy = { ...metadata }
   assert.deepEqual(copy.managedFields, [{ manager: 'x' }])

@@ -121,7 +121,7 @@ test('a stopped cluster is left alone, and can be added again', async () => {
   await engine.close()
 })
 
-test('keys that wait for nothing leave the event loop to others in between', async () => {
+test('synchronous reconciles yield the event loop in between', async () => {
   const { log } = recording()
   const engine = new ControllerEngine({ log })
   let inTick = 0

@@ -255,7 +255,7 @@ for (const policy of ['Background', 'Foreground', 'Orphan'] as const) {
   })
 }
 
-test('a namespace goes with everything in it, pods first', async () => {
+test('deleting a namespace deletes its contents, pods first', async () => {
   await using cluster = await host()
   await cluster.create(resources.namespaces, { metadata: { name: 'gone' } })
   const pod = (name: string, finalizers: string[]) => ({

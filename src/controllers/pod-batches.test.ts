@@ -60,7 +60,7 @@ test('after a failure no more pods are tried, and only created pods are expected
   assert.equal(by.expectations.satisfied('n/o'), true)
 })
 
-test('a namespace that goes is no failure of the owner, and nothing is awaited', async () => {
+test("a terminating namespace is not the owner's failure, and no pod is expected", async () => {
   const going = new StatusError({
     kind: 'Status',
     apiVersion: 'v1',

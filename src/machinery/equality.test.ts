@@ -59,7 +59,7 @@ test('absent and undefined members are the same; null, empty and missing ones ar
   assert.equal(equalJson([undefined], [null]), false)
 })
 
-test('a number that is kept as text is what is written like it, and nothing else', () => {
+test('a raw JSON number equals only a number with the same text', () => {
   const great = '9007199254740993'
   assert.equal(equalJson(JSON.rawJSON(great), JSON.rawJSON(great)), true)
   assert.equal(equalJson([JSON.rawJSON(great)], [JSON.rawJSON('9007199254740995')]), false)

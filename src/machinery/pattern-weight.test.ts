@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { TOO_LARGE, patternWeight, rejectExpensivePattern } from './pattern-weight.ts'
 import { leastTime } from './time-fixture.ts'
 
-test('patterns that people write are light', () => {
+test('typical patterns have a low weight', () => {
   for (const pattern of [
     '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
     '^(?i)[\\p{L}\\p{N}_.-]{1,253}$',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Semaphore } from './semaphore.ts'
 
-test('no more work at once than may, in order, whatever fails', async () => {
+test('Semaphore limits concurrency and keeps the order, also when tasks fail', async () => {
   const semaphore = new Semaphore(2)
   const started: number[] = []
   const ends = Array.from({ length: 5 }, () => Promise.withResolvers<void>())

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from './small-set.ts'
 
-test('a set of few members is a set', () => {
+test('a small set behaves like a Set', () => {
   const [a, b, c] = [{ a: 1 }, { b: 2 }, { c: 3 }] as object[] as [object, object, object]
   let few: SmallSet<object> = undefined
   assert.deepEqual(listMembers(few), [])

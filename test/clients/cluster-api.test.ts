@@ -34,7 +34,7 @@ spec: { selector: { app: web }, ports: [{ port: 80 }] }
 
 const skip = skipWithout(kubernetes, 'Kubernetes') || skipWithout(kubectl, 'kubectl') || skipWithoutClusterApi()
 
-test('a Cluster from its template to its end', { skip, timeout: 1_800_000 }, async (t) => {
+test('the lifecycle of a Cluster, from its template to its deletion', { skip, timeout: 1_800_000 }, async (t) => {
   const programs: ManagementPrograms = {
     kubernetes: kubernetes!,
     kubectl: kubectl!,

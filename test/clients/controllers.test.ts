@@ -95,7 +95,7 @@ function suite(start: () => Promise<Running>): void {
     await eventually('slices gone', async () => (await count('endpointslices -l kubernetes.io/service-name=web')) === 0)
   })
 
-  it('what is orphaned stays and is adopted again', async () => {
+  it('orphaned objects are kept and adopted again', async () => {
     const set = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'rs' }, spec: { replicas: 2, ...labelled('rs', pod()) } } // prettier-ignore
     await apply(set)
     await eventually('two pods', async () => (await read('rs rs'))['status'].readyReplicas === 2)

@@ -167,7 +167,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     assert.equal(now['spec'].replicas, 3)
   })
 
-  it('an upgrade that fails is taken back', async () => {
+  it('a failed upgrade is rolled back', async () => {
     const failed = await attempt(`upgrade web ${CHART} --set broken=true ${major.atomic} --timeout 20s`)
     assert.notEqual(failed.code, 0)
     assert.match(failed.stderr, /has been rolled back due to .*(atomic|rollback-on-failure)/)
@@ -225,7 +225,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     )
   })
 
-  it('what is not its own is left alone', async () => {
+  it('objects that the release does not own are left unchanged', async () => {
     await client.create(resources.configmaps, configMap('other', {}), at)
     const rejected = await attempt(`install other ${CHART} --skip-crds --no-hooks`)
     assert.notEqual(rejected.code, 0)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { KUBERNETES_VERSION } from '../support/kubernetes.ts'
 import { focusOf, formatList, lists, parseList, readList, sampleOf } from './list.ts'
 
-test('a list is read as it is written', () => {
+test('a list round-trips through its file format', () => {
   const text = formatList(['b [x]', 'a (y).', 'b [x]'], 'some.')
   assert.equal(text, `# Kubernetes ${KUBERNETES_VERSION}: some.\na (y).\nb [x]\n`)
   assert.deepEqual(parseList(text), ['a (y).', 'b [x]'])

@@ -61,7 +61,7 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
     }
   })
 
-  await t.test('only what pods need goes down', async () => {
+  await t.test('only the objects that pods need are synced to the host', async () => {
     const names = async (kind: 'configmaps' | 'secrets') =>
       (await ours(host, kind)).map((o) => o.metadata.annotations!['tenantry.dev/name']!).sort()
     const configMaps = await names('configmaps')
@@ -134,7 +134,7 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
     )
   })
 
-  await t.test('a tenant’s credentials open nothing else', async () => {
+  await t.test('a tenant’s credentials are not accepted elsewhere', async () => {
     const server = (kubeconfig: string) => /server: (\S+)/.exec(kubeconfig)![1]!
     for (const other of [harness.tenants.blue, harness.hostKubeconfig]) {
       const ran = await red.try(['--server', server(other), '--insecure-skip-tls-verify', 'get', 'secrets', '-A'])

@@ -53,7 +53,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       (await tenant.list(resources.configmaps, where)).items.map(({ metadata }) => metadata.name!)
     const pods = async () => (await host.listSyncedObjects()).filter((line) => line.startsWith('pods'))
 
-    test('is saved at one revision while it is written to', async () => {
+    test('is backed up at one revision during concurrent writes', async () => {
       await host.create('red', { spec: { engine } })
       const tenant = await served('red')
       await deploy(tenant)
@@ -79,7 +79,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.deepEqual(JSON.parse(lines.at(-1)!), { objects: lines.length - 2 })
     })
 
-    test('goes back to that: what came later is gone, what did not change runs on', async () => {
+    test('is restored to that revision: later objects are deleted, and unchanged pods keep running', async () => {
       const tenant = await served('red')
       const synced = await pods()
       const before = Number((await tenant.list(resources.configmaps, where)).metadata.resourceVersion)
@@ -108,7 +108,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.notEqual(red, blue)
     })
 
-    test('comes back into a manager that has lost it, and its pods run on', async () => {
+    test('is restored into a manager that has lost it, and its pods keep running', async () => {
       const synced = await pods()
       await manager[Symbol.asyncDispose]()
       manager = await host.manager('empty')
@@ -136,7 +136,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.ok((await names(tenant)).includes('settings'))
     })
 
-    test('stays as it is when a file is no good', { skip }, async () => {
+    test('is left unchanged when a backup file is invalid', { skip }, async () => {
       const text = gunzipSync(readFileSync(file)).toString()
       const state = async () => {
         const { items } = await (await served('red')).list(resources.configmaps, where)

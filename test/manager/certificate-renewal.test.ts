@@ -10,7 +10,7 @@ import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/api/virtu
 import { eventually } from '../support/eventually.ts'
 import { findChildByTitle } from '../support/process-title.ts'
 
-test('the kubeconfig of a dedicated control plane is renewed while it runs, and copies from before work on', async () => {
+test('the kubeconfig of a dedicated control plane is renewed while it runs, and earlier copies keep working', async () => {
   await using host = await createCluster({ nodes: 1 })
   const { NODE_OPTIONS = '' } = process.env
   process.env['NODE_OPTIONS'] =

@@ -124,7 +124,7 @@ suite('a provider of the Cluster API', () => {
     await management.condition('far', 'Available', 'False', /has exec, which refers to a file or program/)
   })
 
-  test('infrastructure is there at once', async () => {
+  test('infrastructure is ready immediately', async () => {
     const { metadata } = await host.client.create(kinds.clusters, { apiVersion: CLUSTER_API_VERSION, kind: 'Cluster', metadata: { name: 'topology' }, spec: {} }, at) // prettier-ignore
     const owner = { apiVersion: CLUSTER_API_VERSION, kind: 'Cluster', name: 'topology', uid: metadata.uid! }
     const infrastructure = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'TenantryCluster', metadata: { name: 'topology', ownerReferences: [owner] }, spec: {} } // prettier-ignore

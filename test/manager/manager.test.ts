@@ -93,7 +93,7 @@ suite('the manager', () => {
     })
   })
 
-  test('many deletions that wait keep no creation waiting', async () => {
+  test('many blocked deletions do not delay a creation', async () => {
     const names = Array.from({ length: 20 }, (_, i) => `slow-${i}`)
     const all = await Promise.all(names.map((name) => createVirtualCluster({ host, name })))
     const held = (finalizers: string[]) =>

@@ -6,7 +6,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
-test('waits by tenant on the host, nothing of it in a tenant', async () => {
+test('the host exposes queue waits by tenant, and tenants see none of them', async () => {
   await using host = await createCluster()
   await using red = await createVirtualCluster({ host, name: 'red' })
   await using blue = await createVirtualCluster({ host, name: 'blue' })

@@ -42,7 +42,7 @@ suite('nodes of the host and others', () => {
       .map(({ metadata }) => metadata.annotations!['tenantry.dev/name']!)
       .sort()
 
-  test('pods choose: those without a word are on the host', async () => {
+  test('pods select their nodes, and run on the host by default', async () => {
     await create(podOf('shared'))
     await create(podOf('home', HOME))
     if ((await runs('shared'))['spec'].nodeName !== used) [used, taken] = [taken, used]
@@ -55,7 +55,7 @@ suite('nodes of the host and others', () => {
     assert.deepEqual(await onHost(), ['shared'])
   })
 
-  test('what the host forbids and counts is no matter of the others', async () => {
+  test("the host's restrictions and quota do not apply to pods on the tenant's own nodes", async () => {
     const containers = [{ name: 'c', image: 'registry.example/c:1', securityContext: { privileged: true } }]
     await assert.rejects(create(podOf('rude', { containers })), /violates PodSecurity/)
     for (const name of ['free', 'freer', 'freest', 'last']) await create(podOf(name, { ...HOME, containers }))
@@ -153,7 +153,7 @@ suite('nodes of the host and others', () => {
     })
   })
 
-  test('a pod ends where it is', async () => {
+  test('a pod is deleted wherever it runs', async () => {
     for (const name of ['home', 'shared']) await tenant.client.delete(resources.pods, name, at)
     await eventually('the objects are deleted', async () => {
       const { items } = await tenant.client.list(resources.pods, at)

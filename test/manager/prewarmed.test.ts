@@ -12,7 +12,7 @@ import { findChildByTitle } from '../support/process-title.ts'
 
 const spare = () => eventually('a process waits', () => findChildByTitle('tenantry spare'))
 
-test('the second virtual cluster gets the process that waited, and nothing that was in it', async () => {
+test('the second virtual cluster gets the prewarmed process, without any earlier state', async () => {
   {
     await using host = await createCluster({ nodes: 1 })
     await using _first = await createVirtualCluster({ host, name: 'first', engine: 'dedicated' })

@@ -106,7 +106,7 @@ const outward = Object.values(networkInterfaces())
 suite('webhooks of a virtual cluster', () => {
   for (const engine of ['packed', 'dedicated'] as const) {
     test(
-      `a Service is called at the endpoints that the host has of it (${engine})`,
+      `a Service is called at its endpoints on the host (${engine})`,
       { skip: outward === undefined && 'no network' },
       async (t) => {
         const hook = await webhook(t, outward)

@@ -237,7 +237,7 @@ describe('requests to an aggregated server', () => {
     )
   })
 
-  it('are those of the impersonated', async () => {
+  it('carry the impersonated identity', async () => {
     const headers = {
       'impersonate-user': 'jane',
       'impersonate-group': 'team',
@@ -285,11 +285,11 @@ describe('requests to an aggregated server', () => {
     assert.equal(createHash('sha256').update(body).digest('hex'), hash)
   })
 
-  it('that break off are seen to', async () => {
+  it('that are truncated are detected', async () => {
     await assert.rejects(send('GET', `${ROOT}/broken`), /aborted|hang up|reset|content-length/i)
   })
 
-  it('can become another protocol, when the other server agrees', async () => {
+  it('can be upgraded when the aggregated server accepts', async () => {
     const socket = await open(`${ROOT}/talk`)
     let text = ''
     for await (const piece of socket) {
@@ -301,7 +301,7 @@ describe('requests to an aggregated server', () => {
     assert.match(text, /^HTTP\/1\.1 101 [\s\S]*\nhello kubernetes-admin\nLOUD$/)
   })
 
-  it('stay requests when it does not', async () => {
+  it('are not spliced when it rejects the upgrade', async () => {
     const socket = await open(`${ROOT}/refused`)
     let text = ''
     socket.on('data', (piece: Buffer) => (text += piece.toString()))
@@ -366,7 +366,7 @@ describe('a server with version 2 of OpenAPI alone', () => {
     assert.deepEqual([moved.status, moved.headers['location']], [301, url])
   })
 
-  it('is had in protobuf', async () => {
+  it('is available in protobuf', async () => {
     const accept = 'application/com.github.proto-openapi.spec.v3@v1.0+protobuf'
     const { body, headers } = await send('GET', url, { headers: { accept } })
     assert.match(String(headers['content-type']), /proto-openapi/)

@@ -200,7 +200,7 @@ describe('audit of admission', { skip: skipWithout(programs, 'a control plane') 
   })
   after(() => rmSync(dir, { recursive: true, force: true }))
 
-  it('the real server noted something of every kind', () => {
+  it('the real server recorded annotations of every kind', () => {
     const keys = [...new Set(found.real.flatMap(({ annotations }) => Object.keys(annotations)))]
     for (const key of [
       'patch.webhook.admission.k8s.io/',

@@ -224,7 +224,7 @@ async function measured(t: TestContext, engine: 'packed' | 'dedicated'): Promise
 const programs = findControlPlane()
 
 suite('autoscalers', { skip: skipWithout(programs, 'a control plane') }, () => {
-  test('come to what kube-controller-manager comes to', async () => {
+  test('reach the same status as with kube-controller-manager', async () => {
     await using upstream = await Side.start(await embeddedServer('--controllers nodes --nodes 3'), [
       '--horizontal-pod-autoscaler-sync-period=3s',
     ])

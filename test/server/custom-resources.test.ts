@@ -172,7 +172,7 @@ test(
       assert.match(rejected.stderr, /there is no nowhere/)
     })
 
-    await t.test('another version stores', async () => {
+    await t.test('the storage version can be changed', async () => {
       const patch = JSON.stringify([
         { op: 'replace', path: '/spec/versions/0/storage', value: false },
         { op: 'replace', path: '/spec/versions/1/storage', value: true },

@@ -141,7 +141,7 @@ async function find(session: Session): Promise<Found> {
 
 describe(`an API server killed under mixed load, ${rounds} times`, () => {
   it(
-    'loses no acknowledged write, halves none, counts each once, and its revisions never go back',
+    'loses no acknowledged write, applies none partially, counts each once, and never decreases its revision',
     { timeout: 120_000 + rounds * 60_000 },
     async () => {
       using tenantry = new Tenantry()

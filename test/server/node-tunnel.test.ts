@@ -109,7 +109,7 @@ function offer(
   return { told: messages, kept }
 }
 
-test('a kubelet is reached through the tunnel of its node alone, and again when that broke', async () => {
+test("a kubelet is reached only through its node's tunnel, also after the tunnel broke", async () => {
   await assert.rejects(getThroughTunnel('/metrics'), /address not allowed/)
   offer('far', over.signal)
   await eventually(
@@ -130,7 +130,7 @@ test('a kubelet is reached through the tunnel of its node alone, and again when 
   assert.equal(sockets.length, 2)
 })
 
-test('a server that is silent is left for a new connection', async () => {
+test('a node replaces the connection to an unresponsive server', async () => {
   const before = sockets.length
   const others = new Set(timerCallbacks)
   const server = new URL(parseKubeconfig(cluster.kubeconfig).server)

@@ -32,7 +32,7 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
     await server?.[Symbol.asyncDispose]()
   })
 
-  it('events come as messages, and the end of the time as the end', async () => {
+  it('events arrive as messages, and the timeout closes the WebSocket', async () => {
     const map = (name: string) => ({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name, namespace: 'web' } })
     await client.create(resources.configmaps, map('one'))
     const large = { ...map('large'), data: { text: 'x'.repeat(100_000) } }

@@ -143,7 +143,7 @@ test('runtime classes: overhead and placement', async () => {
   )
 })
 
-test('new nodes wait; claims get the default class', async () => {
+test('new nodes are tainted as not ready, and claims get the default class', async () => {
   const cluster = await testCluster()
   const node = await cluster.create('v1/nodes', { metadata: { name: 'n' } })
   assert.deepEqual(node['spec'].taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
@@ -178,7 +178,7 @@ test('the chain reruns the mutating pass after a webhook or policy changed the o
   assert.deepEqual(log, ['a', 'b', 'c', 'a again', 'b again', 'c again'])
 })
 
-test('the chain: order, one choice per kind, and waiting where a plug-in waits', async () => {
+test('the chain runs plug-ins in order, selects them once per kind, and awaits asynchronous ones', async () => {
   const log: string[] = []
   const plugin = (name: string, wait: boolean): AdmissionPlugin => ({
     name,

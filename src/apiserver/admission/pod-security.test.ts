@@ -28,7 +28,7 @@ test('an enforced level rejects pods and warns about workloads that would create
   assert.deepEqual(warnings, ['would violate PodSecurity "baseline:latest": host namespaces (hostPID=true)'])
 })
 
-test('a level that is only warned of lets pods through with a warning', async () => {
+test('a level in warn mode admits pods with a warning', async () => {
   const cluster = await testCluster()
   await relabelled(cluster, { [`${LABEL}/warn`]: 'baseline', [`${LABEL}/warn-version`]: 'v1.30' })
   const warnings: string[] = []

@@ -36,7 +36,7 @@ test('an APIService is parsed into a remote service', () => {
   })
 })
 
-test('what is wrong with its Service', () => {
+test('availability reports problems with the Service', () => {
   const service = (spec: object) => ({ metadata: { name: 'api' }, spec }) as unknown as KubeObject
   const slice = (more: object) => ({ metadata: { name: 'x' }, ...more }) as unknown as KubeObject
   const remoteApi = remote('a', 'v1')
@@ -58,7 +58,7 @@ test('what is wrong with its Service', () => {
   assert.equal(reason(service({ type: 'ExternalName', externalName: 'a.example.com' }), []), undefined)
 })
 
-test('groups of other servers take the place of their priority, versions too', async () => {
+test('remote groups and versions are ordered by priority', async () => {
   const { api } = await testServer()
   const remotes: RemoteService[] = []
   const merged = mergedDiscovery(

@@ -45,7 +45,7 @@ const expected = {
   },
 }
 
-test('a large document comes in pieces that are one', () => {
+test('a large document is converted in chunks that concatenate to the whole', () => {
   const converted = finish(convertSpec(document, MOST))
   assert.ok([...converted.body()].length > 4)
   assert.deepEqual(parsed(converted.body()), expected)
@@ -66,21 +66,21 @@ test('the hash of a converted document matches its content', () => {
   assert.notEqual(hash(document), hash({ ...document, securityDefinitions: {} }))
 })
 
-test('documents without anything are documents', () => {
+test('an empty document converts to a valid document', () => {
   const empty = finish(convertSpec({ swagger: '2.0' }, MOST))
   assert.deepEqual(parsed(empty.body()), { openapi: '3.0.0', paths: {}, components: {} })
   const types = finish(convertSpec({ definitions: { A: {} } }, MOST))
   assert.deepEqual(parsed(types.body()), { openapi: '3.0.0', paths: {}, components: { schemas: { A: {} } } })
 })
 
-test('it has a bound', () => {
+test('a converted document has a size limit', () => {
   assert.throws(() => finish(convertSpec(document, 100_000)), RangeError)
   let deep: object = {}
   for (let i = 0; i < 100_000; i++) deep = { items: deep }
   assert.throws(() => finish(convertSpec({ definitions: { deep } }, MOST)), RangeError)
 })
 
-test('what has no place in protobuf is left out of it', () => {
+test('values that protobuf cannot represent are omitted from it', () => {
   const odd = { type: 'string', maxLength: 'Infinity', description: { toString: 1 }, required: 5, externalDocs: 'x' }
   const converted = finish(convertSpec({ definitions: { A: odd } }, MOST))
   const plain = encodeV3({ openapi: '3.0.0', components: { schemas: { A: { externalDocs: {}, type: 'string' } } } })

@@ -10,7 +10,7 @@ describe('audit log', () => {
   beforeEach(() => (dir = mkdtempSync(join(tmpdir(), 'tenantry-audit-'))))
   afterEach(() => rmSync(dir, { recursive: true, force: true }))
 
-  it('appends lines in order, for the owner alone', async () => {
+  it('appends lines in order to a file that only its owner can read', async () => {
     const path = join(dir, 'logs', 'audit.log')
     for (const lines of [['a\n', 'b\n'], ['c\n']]) {
       const log = new AuditLog({ path })

@@ -42,7 +42,7 @@ test('the first rule that matches counts', () => {
   assert.equal(level(attributesOf({ resource: 'secrets', name: 'one' })).omitManagedFields, true)
 })
 
-test('broken policies are rejected in upstream’s words', () => {
+test('invalid policies are rejected with upstream’s messages', () => {
   const cases: [string, RegExp][] = [
     ['apiVersion: v1\nkind: Policy\nrules: []', /^unknown group version field "v1", Kind="Policy" in policy$/],
     [policy('  []'), /^loaded illegal policy with 0 rules$/],
@@ -66,7 +66,7 @@ test('broken policies are rejected in upstream’s words', () => {
   for (const [text, message] of cases) assert.throws(() => readAuditPolicy(text), { name: 'AuditPolicyError', message })
 })
 
-test('what a policy does not have is found: a misspelt field would log too much or too little', () => {
+test('unknown policy fields are reported, because a misspelt field would log too much or too little', () => {
   const typed = policy('- {level: Metadata, namspaces: [a], resources: [{group: apps, resource: [x]}]}')
   assert.deepEqual(unknownIn(readAuditPolicy(typed)), ['rules[0].namspaces', 'rules[0].resources[0].resource'])
   assert.deepEqual(unknownIn(readAuditPolicy(policy('- {level: None, omitStages: [Panic]}'))), [])

@@ -58,7 +58,7 @@ beforeEach(() => {
 })
 
 describe('tokens', () => {
-  test('stand for their service account', () => {
+  test('authenticate their service account', () => {
     assert.deepEqual(authenticateToken(issue()), {
       name: 'system:serviceaccount:web:app',
       uid: 'u1',
@@ -90,7 +90,7 @@ describe('tokens', () => {
     assert.equal(authenticateToken(token), undefined, 'not valid yet')
   })
 
-  test('die with what they are bound to', () => {
+  test('become invalid when their bound object is deleted', () => {
     const cases: [string, object, () => void, () => void][] = [
       ['account', {}, () => {}, () => accounts.delete('web/app')],
       ['account again', {}, () => {}, () => accounts.set('web/app', { name: 'app', uid: 'u2' })],
@@ -161,7 +161,7 @@ describe('certificates', () => {
     assert.deepEqual(user?.groups, ['system:authenticated'])
   })
 
-  test('expire also on a connection that stays', () => {
+  test('also expire on a long-lived connection', () => {
     const certificate = der({})
     assert.ok(show(certificate))
     now += 25 * HOUR
@@ -175,7 +175,7 @@ describe('certificates', () => {
   })
 })
 
-test('a token counts as a protocol of a WebSocket, also behind a wrong one', () => {
+test('a token in a WebSocket subprotocol is accepted, also after an invalid header token', () => {
   const protocols = (token: string) =>
     `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}, v5.channel.k8s.io`
   const show = (token: string, more: object = {}) =>

@@ -38,7 +38,7 @@ describe('impersonation', () => {
     assert.equal(as({ accept: '*/*' }, allowing()), requester)
   })
 
-  test('a user, with the groups that belong to it', () => {
+  test('an impersonated user gets its implied groups', () => {
     assert.deepEqual(as({ 'impersonate-user': 'bob' }, allowing('impersonate users bob')), {
       name: 'bob',
       groups: ['system:authenticated'],
@@ -88,7 +88,7 @@ describe('impersonation', () => {
     assert.match(denialOf({ 'impersonate-user': 'system:node:n1' }, allowing()), /impersonate-on:arbitrary-node:list/)
   })
 
-  test('constrained modes: what may be done, and as whom', () => {
+  test('constrained modes authorize both the identity and the action', () => {
     const both = allowing(
       'impersonate-on:user-info:list pods ',
       'impersonate:user-info users.authentication.k8s.io bob',

@@ -16,7 +16,7 @@ test('a token is verified by the key that signed it, and by no other', () => {
   assert.equal(isSignedBy(parsed, [other]), false)
 })
 
-test('nothing in it can be changed', () => {
+test('a modified token fails verification', () => {
   const [head, claims, signature] = token.split('.') as [string, string, string]
   const forged = Buffer.from(JSON.stringify({ iss: 'me', sub: 'root' })).toString('base64url')
   assert.equal(isSignedBy(parseToken(`${head}.${forged}.${signature}`)!, [key]), false)
@@ -24,7 +24,7 @@ test('nothing in it can be changed', () => {
   assert.equal(isSignedBy(parseToken(`${head}.${claims}.`)!, [key]), false)
 })
 
-test('other algorithms and forms are no tokens', () => {
+test('tokens with other algorithms or encodings are rejected', () => {
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url')
   const none = `${part({ alg: 'none' })}.${part({ iss: 'me' })}.`
   const signed = `${part({ alg: 'HS256', kid: key.id })}.${part({ iss: 'me' })}`

@@ -52,12 +52,12 @@ const role = (...rules: object[]) => ({ metadata: { name: 'b2' }, rules })
 const binding = (kind: string, name: string) => ({ metadata: { name: 'b2' }, roleRef: { kind, name } })
 
 describe('escalation', () => {
-  test('a role may grant what its writer has', async () => {
+  test('a role may grant the permissions that its writer holds', async () => {
     assert.equal(await check({ object: role({ verbs: ['get'], apiGroups: [''], resources: ['pods'] }) }), 'allowed')
   })
 
   // The message was recorded from a real server.
-  test('and nothing more', async () => {
+  test('a role may not grant more than its writer holds', async () => {
     const object = role(
       { apiGroups: ['', 'apps'], resources: ['pods', 'pods/log'], verbs: ['get', 'delete'] },
       { apiGroups: [''], resources: ['secrets'], resourceNames: ['a', 'b'], verbs: ['get'] },
@@ -76,7 +76,7 @@ describe('escalation', () => {
     )
   })
 
-  test('escalate, bind and system:masters open it', async () => {
+  test('escalate, bind and system:masters bypass the check', async () => {
     const rbac = { apiGroups: ['rbac.authorization.k8s.io'] }
     const escalate = [{ ...rbac, verbs: ['escalate'], resources: ['clusterroles'] }]
     const bind = [{ ...rbac, verbs: ['bind'], resources: ['clusterroles'], resourceNames: ['admin'] }]
@@ -91,7 +91,7 @@ describe('escalation', () => {
     assert.match(await check(edit, bind), /^403/)
   })
 
-  test('aggregation needs everything', async () => {
+  test('an aggregation rule requires all permissions', async () => {
     const object = { ...role(), aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: 'b' } }] } }
     assert.equal(
       await check({ object }),
@@ -110,7 +110,7 @@ describe('escalation', () => {
     assert.equal(await check(attributes), '404 rolebindings.rbac.authorization.k8s.io "nosuch" not found')
   })
 
-  test('only finalizers and owners: nothing is granted', async () => {
+  test('changing only finalizers and owners grants nothing', async () => {
     const old = { ...role({ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }) }
     const object = { ...old, metadata: { ...old.metadata, finalizers: ['x'] } }
     assert.equal(await check({ object, old }), 'allowed')

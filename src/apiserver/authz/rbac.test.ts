@@ -49,7 +49,7 @@ const viewers = {
 }
 
 describe('RBAC', () => {
-  test('bootstrap roles give what they give upstream', async () => {
+  test('bootstrap roles grant the same permissions as upstream', async () => {
     const authorizer = rbacAuthorizer(await newRange(), rbacObjects())
     assert.deepEqual(authorizer.authorize(pods(user('root', 'system:masters'), 'delete')), {
       allowed: true,
@@ -68,7 +68,7 @@ describe('RBAC', () => {
     assert.equal(authorizer.authorize(pods(scheduler, 'create', { subresource: 'binding' })).allowed, true)
   })
 
-  test('a binding counts from its commit, and no longer when it is gone', async () => {
+  test('a binding takes effect at its commit and ends with its deletion', async () => {
     const range = await newRange()
     const authorizer = rbacAuthorizer(range, rbacObjects())
     assert.equal(authorizer.authorize(pods(bob, 'list')).allowed, false)
@@ -101,7 +101,7 @@ describe('RBAC', () => {
     assert.equal(authorizer.authorize({ user: bob, verb: 'get', path: '/version' }).allowed, false)
   })
 
-  test('what one cluster writes means nothing to another', async () => {
+  test("one cluster's roles do not affect another cluster", async () => {
     const store = memoryStore()
     const [one, two] = await Promise.all(['a', 'b'].map((id) => store.open(id, { base: bootstrapEntries() })))
     const [first, second] = [rbacAuthorizer(one!, rbacObjects()), rbacAuthorizer(two!, rbacObjects())]
@@ -149,7 +149,7 @@ describe('RBAC', () => {
     )
   })
 
-  test('a closed authorizer no longer follows', async () => {
+  test('a closed authorizer stops watching', async () => {
     const range = await newRange()
     const authorizer = rbacAuthorizer(range, rbacObjects())
     assert.equal(authorizer.authorize(pods(bob, 'list')).allowed, false)

@@ -34,7 +34,7 @@ test('the set is that of Kubernetes 1.37, sorted and unique', () => {
   })
 })
 
-test('bytes have the order of Go, and a uid and times of their cluster', () => {
+test("entries have Go's field order, and their cluster's uid and timestamps", () => {
   assert.equal(
     text('core/namespaces//default'),
     `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"default","uid":"${bootstrapUid(identity.seed, 'core/namespaces//default')}","resourceVersion":"1","creationTimestamp":"2026-01-02T03:04:05Z","labels":{"kubernetes.io/metadata.name":"default"}},"spec":{"finalizers":["kubernetes"]},"status":{"phase":"Active"}}`,
@@ -53,7 +53,7 @@ test('bytes have the order of Go, and a uid and times of their cluster', () => {
   }
 })
 
-test('uids differ by cluster and by object, and stay', () => {
+test('uids are stable, and differ by cluster and by object', () => {
   const one = bootstrapUid(identity.seed, 'core/namespaces//default')
   assert.equal(one, bootstrapUid(identity.seed, 'core/namespaces//default'))
   assert.notEqual(one, bootstrapUid(identity.seed, 'core/namespaces//kube-system'))
@@ -69,7 +69,7 @@ test('aggregated roles hold the rules of what they select', () => {
   for (const rule of [...edit, ...role('system:aggregate-to-admin')]) assert.ok(has(admin, rule))
 })
 
-test('clusters share the array, and the CIDR is their own', () => {
+test('clusters share the entries except for the ServiceCIDR', () => {
   assert.equal(bootstrapEntries(), bootstrapEntries({ serviceCidr: '10.96.0.0/16' }))
   const cidr = text('networking.k8s.io/servicecidrs//kubernetes', { serviceCidr: '10.0.0.0/24,fd00::/112' })
   assert.match(cidr, /"spec":\{"cidrs":\["10.0.0.0\/24","fd00::\/112"\]\}/)

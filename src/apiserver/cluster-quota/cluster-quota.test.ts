@@ -25,7 +25,7 @@ const requesting = (cpu: string, more: object = {}): object => ({
   ...more,
 })
 
-test('writers of several namespaces together get what is allowed, and not one more', async () => {
+test('concurrent writers in several namespaces get exactly the quota', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '20', 'requests.cpu': '1' } })
   const all = Array.from({ length: 150 }, (_, i) =>
     captureStatusError(cluster.create('v1/pods', pod(`p${i}`, ['a', 'b', 'c'][i % 3]!, requesting('100m')))),
@@ -78,7 +78,7 @@ test('the overhead of a runtime class comes from the host, also for pods without
   assert.equal(ledger.used['requests.cpu'], '3550m')
 })
 
-test('services, claims and numbers of anything', async () => {
+test('Services, claims and object counts are limited', async () => {
   const quota = {
     'services.loadbalancers': '1',
     'requests.storage': '10Gi',
@@ -108,7 +108,7 @@ test('services, claims and numbers of anything', async () => {
   )
 })
 
-test('many objects that were there already are counted in slices, and writes wait for it', async () => {
+test('existing objects are counted in time slices, and writes wait for the count', async () => {
   const { cluster, ledger } = await limited({})
   await Promise.all(Array.from({ length: 350 }, (_, i) => cluster.create('v1/pods', pod(`p${i}`, 'a'))))
   ledger.set({ quota: { pods: '351' } })
@@ -156,7 +156,7 @@ test('usage is published as a ResourceQuota that is restored after edits and enf
   view.stop()
 })
 
-test('limits hold in every namespace, and fill in what pods leave out', async () => {
+test('limits apply in every namespace and supply defaults for pods', async () => {
   const limits = [{ type: 'Container', default: { memory: '64Mi' }, defaultRequest: { memory: '32Mi' }, max: { memory: '1Gi' } }] // prettier-ignore
   const { cluster } = await limited({ quota: { 'limits.memory': '1Gi' }, limits })
   const created = await cluster.create('v1/pods', pod('one', 'b'))

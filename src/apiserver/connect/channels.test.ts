@@ -27,7 +27,7 @@ function started() {
 
 const settle = () => new Promise((resolve) => setTimeout(resolve, 5))
 
-test('messages go to their channels, in pieces as they come', async () => {
+test('messages are delivered to their channels as their chunks arrive', async () => {
   const frames = Buffer.concat([
     frame(0x82, '\x00abc'),
     frame(0x02, '\x04d'),
@@ -60,7 +60,7 @@ test('messages are prefixed with their channel, and closing a channel is signall
   assert.equal(heard.at(-1), 'closed')
 })
 
-test('a client that does not mask its frames is let go', async () => {
+test('a client that does not mask its frames is disconnected', async () => {
   const { there, heard } = started()
   there.write(Buffer.from([0x82, 1, 0]))
   await settle()

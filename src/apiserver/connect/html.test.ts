@@ -30,11 +30,11 @@ test('references are rewritten, everything else stays as it is', () => {
   assert.equal(whole(PAGE), REWRITTEN)
 })
 
-test('pieces may end anywhere', () => {
+test('chunk boundaries may fall anywhere', () => {
   for (const size of [1, 2, 3, 7, 64]) assert.equal(whole(PAGE, size), REWRITTEN, `pieces of ${size}`)
 })
 
-test('what never ends is passed on, in little time', () => {
+test('an unterminated tag is passed through quickly', () => {
   for (const part of ['<a ', '<a "', '<!--', '<a \'"', '<script>', '</', '< ']) {
     const text = part.repeat(400_000 / part.length)
     const before = process.cpuUsage().user
@@ -44,7 +44,7 @@ test('what never ends is passed on, in little time', () => {
   }
 })
 
-test('a packed body is packed again; an unknown packing is left alone', async () => {
+test('a compressed body is recompressed, and an unknown encoding is left unchanged', async () => {
   const body = rewrittenBody(Readable.from([gzipSync(PAGE)]), 'gzip', rewrite)!
   const pieces: Buffer[] = []
   for await (const piece of body) pieces.push(piece as Buffer)

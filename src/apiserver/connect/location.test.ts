@@ -31,7 +31,7 @@ test('only global unicast addresses are proxied to', () => {
     assert.ok(!isGlobalUnicast(bad), bad)
 })
 
-test('names of what is proxied to', () => {
+test('proxy target names are split into scheme, name and port', () => {
   assert.deepEqual(splitName('a'), { scheme: '', name: 'a', port: '' })
   assert.deepEqual(splitName('a:1'), { scheme: '', name: 'a', port: '1' })
   assert.deepEqual(splitName('https:a:'), { scheme: 'https', name: 'a', port: '' })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { belongsToNode } from './node-tunnels.ts'
 
-test('a pod offers the tunnel of its own node, a node its own, and others what they may get', () => {
+test("a pod or node may open only its own node's tunnel, and other users any that they are authorized for", () => {
   const account = { name: 'system:serviceaccount:kube-system:tunnel', groups: [] }
   const onNode = { ...account, extra: { 'authentication.kubernetes.io/node-name': ['a'] } }
   assert.deepEqual(

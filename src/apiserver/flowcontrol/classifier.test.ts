@@ -69,7 +69,7 @@ test('the bootstrap schemas, as upstream matches them', async () => {
   }
 })
 
-test('a cluster’s own schemas count at once, unless their level is missing', async () => {
+test('a cluster’s own FlowSchemas apply immediately, unless their priority level is missing', async () => {
   const range = await memoryStore().open('a', { base: bootstrapEntries() })
   const flows = new FlowClassifier(range)
   const attributes = attributesOf('jane', allUsers, { resource: 'pods', namespace: 'a' })

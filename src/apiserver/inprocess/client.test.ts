@@ -16,7 +16,7 @@ const map = (name: string, namespace = 'default', labels: Record<string, string>
   data: { k: 'v' },
 })
 
-test('objects in are not kept, objects out are the stored ones', async () => {
+test('the client copies its input and returns the stored objects', async () => {
   const { cluster, client } = await connected()
   const mine = map('a')
   const created = await client.create(resources.configmaps, mine)

@@ -133,7 +133,7 @@ async function collectResponses(many: boolean): Promise<string[]> {
 }
 
 describe('objects of many members', () => {
-  it('fare on the helper thread as others do', async () => {
+  it('get the same results on the helper thread as other objects', async () => {
     const [plain, many] = [await collectResponses(false), await collectResponses(true)]
     for (const [i, line] of plain.entries()) assert.equal(many[i], line)
   })

@@ -120,7 +120,7 @@ test('unbounded label values from a tenant create a bounded number of series', (
   assert.equal(lines(), full)
 })
 
-test('a cluster that is gone leaves nothing', () => {
+test('a deleted cluster leaves no series', () => {
   const registry = new Registry()
   const waits = waitMetrics(registry)
   waits.waited('t1', 0.2)

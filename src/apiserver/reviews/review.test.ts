@@ -199,7 +199,7 @@ describe('TokenRequest', () => {
     )
   })
 
-  test('rejects in upstream’s words', () => {
+  test('rejects invalid requests with upstream’s messages', () => {
     const ref = (kind: string, more = {}) => ({ boundObjectRef: { kind, apiVersion: 'v1', name: 'nope', ...more } })
     const invalid = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value: '
     assert.equal(request({ expirationSeconds: 100 }), `${invalid}100: may not specify a duration less than 10 minutes`)

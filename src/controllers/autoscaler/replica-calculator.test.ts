@@ -66,7 +66,7 @@ test('unusable metrics are reported as errors', () => {
   assert.throws(() => byRequests(pods('r'), 'cpu', 'side', 50), /container side not found in Pod p0/)
 })
 
-test('CPU of a start counts when a whole window of it is from after the pod was ready', () => {
+test("CPU usage after a start counts once a whole window follows the pod's readiness", () => {
   const [pod] = pods('r')
   pod!.status!.startTime = ago(60)
   const ready = (seconds: number): Pod => ({
@@ -95,7 +95,7 @@ test('requests of the pod as a whole, of sidecars, of one container', () => {
   assert.equal(percent({ ...pod!, spec: { ...pod!.spec, resources: { requests: { cpu: '1' } } } }), 20)
 })
 
-test('one number for all pods, and one that they share', () => {
+test('object and external metrics apply as a total or as an average per pod', () => {
   const at = { pods: pods('rrru'), replicas: 4, tolerance: TOLERANCE }
   assert.equal(replicasOfValue(200n, 100n, at), 6)
   assert.equal(replicasOfValue(105n, 100n, at), 4)

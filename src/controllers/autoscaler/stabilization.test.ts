@@ -40,7 +40,7 @@ test('without behaviour: bounds, at most double, and no shrinking for five minut
   ])
 })
 
-test('the standard behaviour does the same by rules', () => {
+test('the default behaviour gives the same results through policies', () => {
   assert.deepEqual(follow({ ...plain, behavior: standard }, 2, { 0: 9, 15: 9, 30: 3, 329: 1, 331: 1 }), [
     '6 ReadyForNewScale ScaleUpLimit!',
     '9 ReadyForNewScale DesiredWithinRange',

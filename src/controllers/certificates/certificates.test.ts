@@ -64,7 +64,7 @@ test('an approved request is signed by the cluster CA for the requested duration
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('kubelets get theirs by their own rules; what breaks them has failed, and others are left alone', async () => {
+test("kubelet certificates follow their signers' rules: violations fail, and other signers are ignored", async () => {
   await using cluster = await started()
   const node = { commonName: 'system:node:a', organizations: ['system:nodes'] }
   const serving = 'kubernetes.io/kubelet-serving'

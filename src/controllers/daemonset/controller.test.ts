@@ -40,7 +40,7 @@ for (const [how, rollingUpdate] of [
   ['one by one', { maxUnavailable: 1, maxSurge: 0 }],
   ['with a surge', { maxUnavailable: 0, maxSurge: 1 }],
 ] as const) {
-  test(`a pod on each node, updates ${how}, a roll-back restarts nothing that fits`, async () => {
+  test(`a pod runs on each node, updates ${how}, and a rollback restarts no matching pod`, async () => {
     await using cluster = await host(3)
     await cluster.create(workloads.daemonsets, set('d', { updateStrategy: { type: 'RollingUpdate', rollingUpdate } }))
     await rolledOut(cluster, 'd', 3)

@@ -53,7 +53,7 @@ const rolling = (strategy: object, ...pods: string[]): string => {
   return `+${create.join(' ')} -${names(remove)}`
 }
 
-test('one pod on each node; doubles and ended ones go; what ends is waited for', () => {
+test('each node gets one pod, duplicate and finished pods are deleted, and terminating ones are awaited', () => {
   assert.equal(keeping(set(), NODES), '+a b c -')
   assert.equal(keeping(set(), NODES, 'a:new', 'b:new', 'b:old'), '+c -b:old')
   assert.equal(keeping(set(), NODES, 'a:new', 'b:new?', 'c:old-'), '+ -b:new?')
@@ -61,7 +61,7 @@ test('one pod on each node; doubles and ended ones go; what ends is waited for',
   assert.equal(names(remove), '')
 })
 
-test('nodes that the set is not for, by selector and by taint', () => {
+test('nodes are excluded by selector and by taint', () => {
   const tainted = (effect: string): Node => node('a', [{ key: 'k', effect }])
   assert.deepEqual(placementOn(tainted('NoSchedule'), set()), { run: false, keep: true })
   assert.deepEqual(placementOn(tainted('NoExecute'), set()), { run: false, keep: false })
@@ -93,7 +93,7 @@ test('pods are bound to their node by affinity', () => {
   assert.equal(names(lost.remove), 'x')
 })
 
-test('roll-outs within maxUnavailable: what does not run anyway goes at once', () => {
+test('a rollout stays within maxUnavailable and replaces unavailable pods immediately', () => {
   assert.equal(rolling({ maxUnavailable: 1 }, 'a:old', 'b:old', 'c:old'), '+ -a:old')
   assert.equal(rolling({ maxUnavailable: 1 }, 'a:new!', 'b:old', 'c:old'), '+ -')
   assert.equal(rolling({ maxUnavailable: 1 }, 'a:new', 'b:old', 'c:old'), '+ -b:old')
@@ -103,7 +103,7 @@ test('roll-outs within maxUnavailable: what does not run anyway goes at once', (
   assert.deepEqual(limitsOf(set({ maxUnavailable: 0, maxSurge: 0 }), 3), { surge: 0, unavailable: 1 })
 })
 
-test('roll-outs with a surge: the new one first', () => {
+test('a rollout with a surge creates the new pod first', () => {
   const surge = { maxSurge: 1, maxUnavailable: 0 }
   assert.equal(rolling(surge, 'a:old', 'b:old', 'c:old'), '+a -')
   assert.equal(rolling(surge, 'a:old', 'a:new!', 'b:old', 'c:old'), '+ -')

@@ -39,7 +39,7 @@ for (const [spec, pods, scale, expected, desired] of expectations) {
   })
 }
 
-test('evictions are awaited for two minutes, and pods that go are done with', () => {
+test('evictions stay pending for two minutes, or until their pod terminates', () => {
   const known = { young: ago(30), old: ago(121), going: ago(5), gone: ago(1) }
   const pods = [pod('young', true), pod('old', true), pod('going', true, { deletionTimestamp: ago(1) })]
   const { awaited, forgotten, recheck } = disruptedPods(budget({}, { disruptedPods: known }), pods, NOW)
@@ -59,7 +59,7 @@ test('a pod called __proto__ is a pod like any other', () => {
   assert.equal(healthyPods([pod('__proto__', true), pod('toString', true)], awaited), 1)
 })
 
-test('the status, and what it is when nothing is known', () => {
+test('the status reports the counts, and fails safe when they are unknown', () => {
   const counts = { expected: 3, desired: 2, healthy: 3, disrupted: {} }
   const first = budgetStatus(budget({}), counts, NOW)
   assert.deepEqual(first, {
@@ -92,7 +92,7 @@ test('the status, and what it is when nothing is known', () => {
   assert.equal(failed.conditions![0]!.message, 'found no controllers')
 })
 
-test('a disruption that does not come is stale after two minutes', () => {
+test('a DisruptionTarget condition without a deletion is stale after two minutes', () => {
   const target = (reason: string, seconds: number): Pod => ({
     ...pod('p', true),
     status: { conditions: [{ type: 'DisruptionTarget', status: 'True', reason, lastTransitionTime: ago(seconds) }] },

@@ -70,7 +70,7 @@ test('a budget repeatedly allows the specified number of disruptions', async () 
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('pods of custom resources are counted by their scale; without one nothing may go', async () => {
+test('pods of custom resources are counted by their scale, and without one no disruption is allowed', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
   const scale = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' }

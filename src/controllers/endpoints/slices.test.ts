@@ -70,7 +70,7 @@ test('without endpoints one empty slice stays, headless ones are marked', () => 
   assert.equal(summarise(apply(apply(empty, [pod(1)], headless), [], headless)), '[]')
 })
 
-test('terminating pods serve but are not ready; finished ones are none', () => {
+test('terminating pods are serving but not ready, and finished pods are not endpoints', () => {
   const ending = pod(1, true, { deletionTimestamp: '2026-01-01T00:00:00Z' })
   const done: Pod = { ...pod(2), status: { ...pod(2).status!, phase: 'Succeeded' } }
   const [slice] = apply([], [ending, done])
@@ -94,7 +94,7 @@ test('named ports split slices by what they mean in each pod', () => {
   assert.equal(findPort(withPort(1, 1), { port: 80 }), 80)
 })
 
-test('slices of another address type or owner go', () => {
+test('slices of another address type or owner are deleted', () => {
   const foreign = apply([], [pod(1)], { ...service, metadata: { ...service.metadata, uid: 'older' } })
   const six = [{ ...foreign[0]!, addressType: 'IPv6', metadata: { ...foreign[0]!.metadata, name: 'six' } }]
   assert.equal(summarise(apply([...foreign, ...six], [pod(1)])), '[p1]')

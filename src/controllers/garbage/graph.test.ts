@@ -41,7 +41,7 @@ function describeWork({ check, orphan }: Work): string {
     .join(', ')
 }
 
-test('what has no owners and owns nothing is not kept', () => {
+test('the graph does not keep objects without owners or dependents', () => {
   const graph = new OwnerGraph()
   assert.equal(describeWork(graph.put(resources.pods, object('a'))), '')
   assert.equal(graph.size, 0)

@@ -29,7 +29,7 @@ const ended = (cluster: LoopCluster, name: string, type: string): Promise<Job> =
 
 const types = (found: Job): string[] => found.status!.conditions!.map((one) => one.type)
 
-test('a job completes, and its pods are counted and freed', async () => {
+test('a Job completes, its pods are counted, and their finalizers are removed', async () => {
   await using cluster = await host()
   await cluster.create(workloads.jobs, job('ok', ['true'], { completions: 3, parallelism: 2 }))
   const done = await ended(cluster, 'ok', 'Complete')
@@ -117,7 +117,7 @@ test('suspending a Job deletes its pods, resuming recreates them, and the deadli
   await cluster.until('no pods', async () => (await podsOf(cluster, 'nap')).length === 0)
 })
 
-test('a success policy ends what is left', async () => {
+test('a success policy terminates the remaining pods', async () => {
   await using cluster = await host()
   const command = ['sh', '-c', 'true']
   const successPolicy = { rules: [{ succeededCount: 1 }] }
@@ -130,7 +130,7 @@ test('a success policy ends what is left', async () => {
   )
 })
 
-test('a finished job goes after its time, with its pods; an orphaned pod is freed', async () => {
+test('a finished Job is deleted with its pods after its TTL, and an orphaned pod loses its finalizer', async () => {
   await using cluster = await host()
   await cluster.create(workloads.jobs, job('brief', ['true']))
   await ended(cluster, 'brief', 'Complete')

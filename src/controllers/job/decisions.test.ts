@@ -35,7 +35,7 @@ function pod(name: string, phase: string, index?: number, more: object = {}): Po
 
 const view = (of: Job, pods: Pod[]) => summarizeJob(of, pods, new Set(), NO_FAILURES, NOW)
 
-test('indexes: text and set are the same thing', () => {
+test('index sets round-trip through their string form', () => {
   const sets = fc.uniqueArray(fc.integer({ min: 0, max: 40 }))
   const property = fc.property(sets, sets, fc.integer({ min: 0, max: 10 }), (a, b, count) => {
     const [left, right] = [Indexes.of(a), Indexes.of(b)]
@@ -52,7 +52,7 @@ test('indexes: text and set are the same thing', () => {
   assert.equal(String(Indexes.parse('0,x,2-9', 5)), '0,2-4')
 })
 
-test('back-off: doubles, ends with a success, has a longest', () => {
+test('the back-off doubles up to a maximum and resets after a success', () => {
   const failures = failuresAfter(NO_FAILURES, [], [pod('a', 'Failed'), pod('b', 'Failed')])
   assert.deepEqual(failures, { count: 2, last: NOW - 30_000 })
   assert.equal(remainingBackoff(failures, NOW), 0)
@@ -110,7 +110,7 @@ test('success policies', () => {
   assert.equal(met({ succeededIndexes: '0-2', succeededCount: 2 }, [0, 2]), 'Matched rules at index 1')
 })
 
-test('plans: never more than is left to do, doubles go, suspended jobs have none', () => {
+test('plans never exceed the remaining work, delete duplicates, and are empty for suspended Jobs', () => {
   const plan = (of: Job, pods: Pod[]) => planFor(view(of, pods), NOW)
   assert.deepEqual(plan(job({}), []), { do: 'create', count: 2 })
   assert.deepEqual(plan(job({}, { succeeded: 3 }), []), { do: 'create', count: 1 })
@@ -129,7 +129,7 @@ test('plans: never more than is left to do, doubles go, suspended jobs have none
   assert.deepEqual(plan(workQueue, [pod('a', 'Running'), pod('b', 'Succeeded')]), { do: 'nothing' })
 })
 
-test('replacement waits: of all after failures, and for pods that are ending when only failed ones are replaced', () => {
+test('replacement waits for the back-off after failures, and for terminating pods under the policy Failed', () => {
   const failed = pod('a', 'Failed')
   const fresh = summarizeJob(job({}), [failed], new Set(), { count: 3, last: NOW - 5000 }, NOW)
   assert.deepEqual(planFor(fresh, NOW), { do: 'wait', milliseconds: 50_000 })
@@ -139,7 +139,7 @@ test('replacement waits: of all after failures, and for pods that are ending whe
   assert.equal(view(job({}), [ending]).failed, 1)
 })
 
-test('a pod is noted, freed and counted, each once', () => {
+test('a finished pod is recorded, finalized and counted exactly once', () => {
   const of = job({})
   const pods = [pod('won', 'Succeeded'), pod('lost', 'Failed'), pod('runs', 'Running')]
   const first = track(view(of, pods), of.status!, undefined, NOW)

@@ -35,7 +35,7 @@ async function over(cluster: LoopCluster, name: string): Promise<KubeObject> {
   })
 }
 
-test('objects are stored in the version of today, and the definition forgets the old one', async () => {
+test('objects are rewritten in the current storage version, and the CRD drops the old one', async () => {
   await using cluster = await loopCluster([storageVersionMigrator])
   await cluster.create(resources.customresourcedefinitions, {
     metadata: { name: 'gauges.example.com' },

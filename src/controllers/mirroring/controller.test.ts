@@ -59,7 +59,7 @@ test('hand-written Endpoints are mirrored, follow changes, and go', async () => 
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('Endpoints of services with a selector, and those of the API itself, are not', async () => {
+test('Endpoints of Services with a selector, and those of the API server, are not mirrored', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   await cluster.create(resources.pods, {
     metadata: { name: 'p', labels: { app: 'x' } },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QuietPeriod } from './quiet-period.ts'
 
-test('the contents go when nothing has changed for a second', () => {
+test('the contents are deleted once nothing has changed for a second', () => {
   const lull = new QuietPeriod()
   const left = (now: number, revision: string) => lull.left('a', 0, revision, now)
   assert.equal(left(10, '7'), 1000)

@@ -64,7 +64,7 @@ async function reportReady(cluster: LoopCluster, node: Node): Promise<void> {
   )
 }
 
-test('a node whose kubelet is silent is lost, its pods are not ready, and it comes back', async () => {
+test('a node without heartbeats becomes unreachable, its pods become not ready, and it can recover', async () => {
   await using cluster = await loopCluster([])
   for (const name of ['quiet', 'lively', 'bare']) await ready(cluster, name)
   await cluster.create(resources.serviceaccounts, { metadata: { name: 'default' } })
@@ -101,7 +101,7 @@ test('a node whose kubelet is silent is lost, its pods are not ready, and it com
   assert.deepEqual(await state('quiet'), ['True'])
 })
 
-test('pods stay where most nodes are lost', () => {
+test('pods are not evicted when most nodes are unreachable', () => {
   assert.deepEqual(
     [[0, 1], [1, 2], [1, 3], [1, 4], [2, 5], [3, 6]].map(([some, all]) => mayEvict(some!, all!)), // prettier-ignore
     [false, true, true, false, false, true],

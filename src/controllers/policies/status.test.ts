@@ -49,7 +49,7 @@ const KNOBS = {
   },
 }
 
-test('what type checking finds, once for each generation', async () => {
+test('type-checking warnings are reported once per generation', async () => {
   await using cluster = await loopCluster([policyStatusController])
   await cluster.create(DEFINITIONS, KNOBS)
   for (const { name, spec, status } of cases) {

@@ -22,7 +22,7 @@ const pod = (name: string, uses: string, more: object = {}): object => ({
   },
 })
 
-test('claims stay while pods are there that use them; unused ones go at once', async () => {
+test('a claim is kept while pods use it, and an unused one is deleted immediately', async () => {
   await using cluster = await loopCluster([claimProtection, volumeProtection])
   await cluster.create(resources.serviceaccounts, { metadata: { name: 'x' } })
   const isKept = (name: string) => async () =>

@@ -47,7 +47,7 @@ const pairs: readonly [why: string, first: Shape, second: Shape][] = [
 ]
 
 for (const [why, first, second] of pairs) {
-  test(`goes first: ${why}`, () => {
+  test(`deleted first: ${why}`, () => {
     const pods = [pod('second', second), pod('first', first)]
     assert.deepEqual(
       podsToDelete(pods, [], 1, NOW).map(({ metadata }) => metadata.name),
@@ -56,7 +56,7 @@ for (const [why, first, second] of pairs) {
   })
 }
 
-test('goes first: on a node with more of its kin; ages of the same magnitude are alike', () => {
+test('deleted first: on a node with more related pods; ages of the same magnitude are equal', () => {
   const crowd = ['a', 'b', 'c'].map((name) => pod(name, { node: 'full', ready: 1000 }))
   const alone = pod('alone', { node: 'free', ready: 990 })
   const doomed = podsToDelete([alone, ...crowd], [alone, ...crowd], 2, NOW)

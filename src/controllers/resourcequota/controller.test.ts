@@ -72,7 +72,7 @@ test('usage is charged, rejected beyond the limit, and released', async () => {
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('many writers together get exactly what there is', async () => {
+test('concurrent writers get exactly the quota', async () => {
   await using cluster = await host()
   await cluster.create(workloads.resourcequotas, quota({ pods: '5', 'count/secrets': '7' }))
   await usedIs(cluster, { pods: '0', 'count/secrets': '0' })
@@ -98,7 +98,7 @@ test('a rejected, failed or dry-run write is not charged', async () => {
   assert.deepEqual(now['status'].used, { 'count/configmaps': '2' })
 })
 
-test('scopes: a quota is about what fits them, and finished pods are given back', async () => {
+test('a scoped quota counts only matching objects, and finished pods release their usage', async () => {
   await using cluster = await host()
   await cluster.create(workloads.resourcequotas, quota({ pods: '1' }, { scopes: ['NotBestEffort'] }))
   await usedIs(cluster, { pods: '0' })
@@ -116,7 +116,7 @@ test('scopes: a quota is about what fits them, and finished pods are given back'
   assert.match(await outcome(cluster.create(resources.pods, pod('more', { cpu: '1m' }))), /^403/)
 })
 
-test('services are charged by what they take, and a change is charged by its difference', async () => {
+test('Services are charged by their allocations, and an update by its difference', async () => {
   await using cluster = await host()
   await cluster.create(workloads.resourcequotas, quota({ services: '2', 'services.nodeports': '1' }))
   await usedIs(cluster, { services: '1', 'services.nodeports': '0' })
@@ -138,7 +138,7 @@ test('services are charged by what they take, and a change is charged by its dif
   await usedIs(cluster, { services: '2', 'services.nodeports': '0' })
 })
 
-test('claims of devices are charged per class, and give back what they held', async () => {
+test('device claims are charged per class and release their usage when deleted', async () => {
   await using cluster = await host()
   const name = 'gpu.deviceclass.resource.k8s.io/devices'
   const claim = (called: string, request: object): object => ({

@@ -188,7 +188,7 @@ test('a pod does not preempt again while its first victims terminate', () => {
   assert.equal(mayPreempt(never, undefined), false)
 })
 
-test('any preemption: the victims are less important, all are needed, the pod fits then, and nothing is left changed', () => {
+test('in any preemption, the victims have lower priority and are all needed, the pod then fits, and no state is mutated', () => {
   const shape = fc.record({ priority: fc.integer({ min: 0, max: 3 }), cpu: fc.constantFrom('0', '1', '2', '3') })
   const nodes = fc.array(fc.array(shape, { maxLength: 5 }), { minLength: 1, maxLength: 4 })
   fc.assert(

@@ -41,7 +41,7 @@ test('an unschedulable pod is retried after a cluster change, with increasing ba
   assert.equal(line.bringBack(1000), 200)
 })
 
-test('a new state keeps the place, another wish need not wait', () => {
+test("a status update keeps a pod's position, and changed requirements skip the wait", () => {
   const line = new SchedulingQueue()
   line.enter(pod('a'))
   line.enter(pod('b'))

@@ -176,7 +176,7 @@ test('long crash loops are counted without walking through them', () => {
   )
 })
 
-test('addresses are in their range, never given twice, and come back', () => {
+test('addresses are in their range, never allocated twice, and can be released', () => {
   assert.equal(podCidr(0), '10.128.0.0/19')
   assert.equal(podCidr(511), '10.191.224.0/19')
   assert.equal(podCidr(512), '10.192.0.0/24')

@@ -77,7 +77,7 @@ test('pods come one after the other, with names, and go highest first', async ()
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('updates go from the highest down, stop at the partition, and can be taken back', async () => {
+test('updates proceed from the highest ordinal, stop at the partition, and can be rolled back', async () => {
   await using cluster = await host()
   await cluster.create(workloads.statefulsets, set('up', 3, { podManagementPolicy: 'Parallel' }))
   const first = (await rolledOut(cluster, 'up')).status!.currentRevision

@@ -40,7 +40,7 @@ const rolling = (rollingUpdate: object): Partial<StatefulSet['spec']> => ({
   updateStrategy: { type: 'RollingUpdate', rollingUpdate },
 })
 
-test('roll-outs take the highest, not more than may be missing', () => {
+test('a rollout replaces the highest ordinals first, within maxUnavailable', () => {
   assert.deepEqual(next({}, 'old', 'old', 'old', 'old'), [3])
   assert.deepEqual(next({}, 'old', 'old', 'old', 'new!'), [])
   assert.deepEqual(next({}, 'old', 'old', 'old', 'new'), [2])
@@ -85,7 +85,7 @@ const kinds = (of: Claim, ordinal: number, whenDeleted: string, whenScaled: stri
     ?.map(({ kind }) => kind)
     .join()
 
-test('claims are owned by whom they are to go with', () => {
+test('claim owners follow the retention policy', () => {
   const mine = owner('StatefulSet', 's', 'set')
   assert.equal(kinds(claim(), 0, 'Retain', 'Retain'), undefined)
   assert.equal(kinds(claim(mine), 0, 'Retain', 'Retain'), '')
@@ -101,7 +101,7 @@ test('claims are owned by whom they are to go with', () => {
   assert.equal(kinds(claim(other, mine), 0, 'Delete', 'Delete'), 'Widget')
 })
 
-test('a claim of a pod that was is waited for', () => {
+test('a new pod waits for the stale claim of its predecessor', () => {
   const stale = claim(owner('Pod', 's-0', 'another'))
   assert.equal(isStale(stale, set(), pod(0, 'new')), true)
   assert.equal(kinds(stale, 0, 'Delete', 'Delete'), undefined)

@@ -13,7 +13,7 @@ import { bootstrapTokenCleaner } from './bootstrap-cleaner.ts'
 const decoded = (text: string): string => Buffer.from(text, 'base64').toString()
 
 describe('tokens', () => {
-  test('Secrets of an account are filled, and go with it', async () => {
+  test("a service account's token Secrets are populated, and deleted with the account", async () => {
     const sign = (account: object): string => JSON.stringify(account)
     const renewals: (() => void)[] = []
     const ca = { certificate: 'CA', onRenewal: (run: () => void) => void renewals.push(run) }
@@ -68,7 +68,7 @@ describe('tokens', () => {
     assert.deepEqual(cluster.loggedErrors, [])
   })
 
-  test('bootstrap tokens go when their time is over', async () => {
+  test('bootstrap tokens are deleted when they expire', async () => {
     await using cluster = await loopCluster([bootstrapTokenCleaner])
     const token = (id: string, expiration: string) => ({
       apiVersion: 'v1',
@@ -100,7 +100,7 @@ describe('tokens', () => {
     assert.equal(sign(''), `${head}7Ui1ALizW4jXphVUB7xUqC9vLYLL9RZeOFfVLoB7Tgk`)
   })
 
-  test('cluster-info is signed by the tokens that may, as long as they are there', async () => {
+  test('cluster-info is signed by the signing tokens for as long as they exist', async () => {
     await using cluster = await loopCluster([bootstrapSigner])
     const token = (id: string, more: object = {}) => ({
       apiVersion: 'v1',

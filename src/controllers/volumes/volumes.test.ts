@@ -82,7 +82,7 @@ test('volumes are provisioned for pods, expanded, and deleted with their claims'
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('volumes that are there: the smallest that fits, at the node that has it', async () => {
+test('a claim binds the smallest existing volume that fits, on the node that has it', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 3 }))
   const see = watchStates(cluster)
   const at = (node: string) => ({
@@ -134,7 +134,7 @@ test('volumes that are there: the smallest that fits, at the node that has it', 
   assert.deepEqual(cluster.loggedErrors, [])
 })
 
-test('a volume that belongs to its pod', async () => {
+test('an ephemeral volume is owned by its pod', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   const see = watchStates(cluster)
   const spec = { accessModes: ['ReadWriteOncePod'], resources: { requests: { storage: '1Gi' } } }

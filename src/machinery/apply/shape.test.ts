@@ -111,7 +111,7 @@ test('many pods have the shape of another one', () => {
   assert.ok(known > 250, `${known} of 500`)
 })
 
-test('the managers of a creation are the same with and without memory, and have a text', () => {
+test('the managers of a create are the same with and without the cache, and have cached JSON', () => {
   const tracking = { manager: 'm', versions: ONE_VERSION, ignored: () => undefined, now: '2026-01-01T00:00:00Z' }
   const typed = (object: object) => ({ object: object as KubeObject, schema, apiVersion: 'v1' })
   fc.assert(
@@ -126,7 +126,7 @@ test('the managers of a creation are the same with and without memory, and have 
   )
 })
 
-test('what is owned by one object has the same managers as if nothing were remembered', () => {
+test('an object with one owner gets the same managers as without the cache', () => {
   const tracking = { manager: 'm', versions: ONE_VERSION, ignored: () => undefined, now: '2026-01-01T00:00:00Z' }
   const owner = (uid: string, more: object = {}) => ({ apiVersion: 'v1', kind: 'Namespace', name: 'n', uid, ...more })
   const owners = fc.oneof(

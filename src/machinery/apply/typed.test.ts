@@ -150,7 +150,7 @@ test('extraction keeps what is named', () => {
   })
 })
 
-test('what does not fit', () => {
+test('values that do not fit the schema are rejected', () => {
   const problems = (object: object): string => {
     try {
       checkTyped(object, schema)

@@ -79,7 +79,7 @@ test('compile errors are reported at their position', () => {
   assert.equal(evaluate('self.foo'), "ERROR: <input>:1:5: undefined field 'foo'\n | self.foo\n | ....^")
 })
 
-test('the budget ends an evaluation, and nothing absorbs that', () => {
+test('an exhausted budget ends an evaluation, and no operator absorbs that', () => {
   const compiled = compile('object.list.all(x, object.list.all(y, x == y || true)) || true', {
     profile: 'admission',
     variables,

@@ -194,7 +194,7 @@ const word = fc.constantFrom(
   '.toString()',
 )
 
-test('no text makes it throw', () => {
+test('no expression makes the compiler throw', () => {
   fc.assert(
     fc.property(
       fc.array(word, { maxLength: 25 }),
@@ -213,7 +213,7 @@ test('no text makes it throw', () => {
   )
 })
 
-test('data of any shape makes nothing throw', () => {
+test('no input data makes an evaluation throw', () => {
   const expressions = [
     'o.a.b',
     'o.a[0]',

@@ -121,6 +121,6 @@ for (const fixture of Object.keys(fixtures)) {
   })
 }
 
-test('the corpus is not thinned out', () => {
+test('the corpus keeps its size', () => {
   assert.ok(cases.length >= 1500)
 })

@@ -56,7 +56,7 @@ describe('JSON in steps', () => {
       }
   })
 
-  it('closes what has very many members, but for what the registry writes into', () => {
+  it('very wide objects become non-extensible, except those that the registry writes to', () => {
     const many = Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`k${i}`, '']))
     const fields = [{ fieldsV1: many }]
     const text = JSON.stringify({ ...many, metadata: { ...many, labels: many, fields }, data: many, few: { a: '' } })

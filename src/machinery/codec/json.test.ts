@@ -123,7 +123,7 @@ function isInfinite(value: unknown): boolean {
   return typeof value === 'object' && value !== null && Object.values(value).some(isInfinite)
 }
 
-test('both rejecte the same broken documents', () => {
+test('both parsers reject the same invalid documents', () => {
   fc.assert(
     fc.property(
       fc.json({ maxDepth: 3 }),
@@ -145,7 +145,7 @@ test('both rejecte the same broken documents', () => {
   )
 })
 
-test('a key with an escape is none of those that came before it', () => {
+test('an escaped key is not confused with an earlier key', () => {
   for (const key of ['\\', '"', '\n', '\\']) {
     const text = JSON.stringify({ a: 1, [key]: 2 })
     assert.deepEqual(Object.keys(decodeJson(text).value as object), ['a', key])

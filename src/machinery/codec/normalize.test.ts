@@ -11,7 +11,7 @@ import { encodeBody } from './protobuf-encode.ts'
 const core = (name: string): TypeInfo => typeTable.type(`io.k8s.api.core.v1.${name}`)
 const text = (value: unknown, type: TypeInfo): string => JSON.stringify(normalize(value, type).object)
 
-test('what Go always writes is there, and what it leaves out is not', () => {
+test('fields that Go always writes are added, and those that it omits are removed', () => {
   assert.equal(
     text(
       { spec: { containers: [{ name: 'a', ports: [], env: null, stdin: false, securityContext: {} }] } },
@@ -50,7 +50,7 @@ test('emptied fields are reported and can be restored: those that Go always writ
   assert.equal(withEmptied(other, emptied, 'all'), other)
 })
 
-test('what is empty in items of lists and maps is put back where they still are', () => {
+test('emptied fields in list items and maps are restored if their parent still exists', () => {
   const container = { name: 'c', args: [], resources: { limits: {}, requests: {} } }
   const { object, emptied } = normalize({ spec: { containers: [container, container] } }, core('Pod'))
   const { containers } = withEmptied(object, emptied, 'all')['spec'] as { containers: unknown[] }
@@ -61,7 +61,7 @@ test('what is empty in items of lists and maps is put back where they still are'
   assert.deepEqual(shorter, { spec: { containers: [{ name: 'c', resources: {} }] } })
 })
 
-test('a place that is gone is no place of a prototype', () => {
+test('a missing path is not looked up on a prototype', () => {
   const emptied = [{ path: ['a', '__proto__', 'polluted'], empty: [] as const, omitted: true }]
   const object = { a: {} }
   assert.equal(withEmptied(object, emptied, 'all'), object)

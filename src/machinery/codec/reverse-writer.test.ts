@@ -50,7 +50,7 @@ function backwards(writer: ReverseWriter, fields: readonly Field[]): void {
   }
 }
 
-test('backwards gives what forwards gives', () => {
+test('the reverse writer produces the same bytes as the forward writer', () => {
   fc.assert(
     fc.property(fc.array(field, { maxLength: 8 }), (fields) => {
       const writer = new ReverseWriter()

@@ -13,7 +13,7 @@ const PROTOBUF = 'application/vnd.kubernetes.protobuf'
 const decode = (body: string | Buffer, type = 'application/json') => decodeBody(Buffer.from(body), type, POD, EXPECTED)
 const textOf = (body: string | Buffer, type?: string) => JSON.stringify(decode(body, type))
 
-test('an object is the same whether its spec came before or not', () => {
+test('an object decodes the same with and without a cached spec', () => {
   const spec =
     '{"containers":[{"name":"a","image":"i","resources":{"limits":{"cpu":"0.5"}}}],"nodeSelector":{"b":"]}","a":"\\""}}'
   const bodies = ['one', 'two', 'three', 'four'].map(
@@ -79,7 +79,7 @@ test('messages, too', () => {
   for (let i = 0; i < 3; i++) assert.match(textOf(pod('a', text(10, 'x'), text(10, 'y')), PROTOBUF), /"nodeName":"y"/)
 })
 
-test('a message that looks like a text is not taken for it', () => {
+test('a protobuf spec that resembles JSON is not confused with it', () => {
   const spec = '{"nodeName":"a"}'
   const object = Buffer.concat([Buffer.from([0x12, spec.length]), Buffer.from(spec)])
   const head = [0x6b, 0x38, 0x73, 0, 0x0a, 9, 0x0a, 2, 0x76, 0x31, 0x12, 3, 0x50, 0x6f, 0x64, 0x12, object.length]
@@ -112,7 +112,7 @@ test('defaults are the same the first time and later', () => {
   }
 })
 
-test('where a spec lies', () => {
+test('the spec is located in a body', () => {
   const found = (text: string) => {
     const span = specIn(text)
     return span && text.slice(span.from, span.to)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cidrWarnings, ipWarnings } from './ip-warnings.ts'
 
-test('addresses that are not written as they should be', () => {
+test('non-canonical addresses get warnings', () => {
   for (const good of ['10.0.0.1', '2001:db8::1', 'nothing']) assert.deepEqual(ipWarnings(good, 'ip'), [])
   assert.deepEqual(ipWarnings('010.0.0.1', 'ip'), [
     'ip: non-standard IP address "010.0.0.1" is invalid: use "10.0.0.1"',

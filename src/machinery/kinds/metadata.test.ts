@@ -32,7 +32,7 @@ test('an update keeps identity', () => {
   ])
 })
 
-test('finalizers may go while an object is being deleted, not come', () => {
+test('finalizers can be removed from a terminating object, but not added', () => {
   const deleting = { ...stored, deletionTimestamp: '2026-01-02T00:00:00Z' }
   assert.deepEqual(texts({ ...deleting, finalizers: [] }, deleting), [])
   assert.deepEqual(texts({ ...deleting, finalizers: ['x/y', 'b/c', 'a/b'] }, deleting), [

@@ -9,7 +9,7 @@ const problems = (text: string): string[] => {
   return out.map(({ message }) => message.replace(/: a lowercase RFC 1123 subdomain.*/, ': no subdomain'))
 }
 
-test('none, the root, and segments that are subdomains, with a slash at the end or without', () => {
+test('an empty path, the root, and subdomain segments are valid, with or without a trailing slash', () => {
   for (const text of ['', '/', '/a', '/a/', '/a.b/c-d']) assert.deepEqual(problems(text), [], text)
 })
 

@@ -15,7 +15,7 @@ const specOf = (schema: Record<string, unknown>): Record<string, unknown> =>
 const open: SchemaProps = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 const withSpec = (spec: SchemaProps): SchemaProps => ({ type: 'object', properties: { spec } })
 
-test('what is open at its root has no property in version 2', () => {
+test('a schema that preserves unknown fields at its root has no properties in v2', () => {
   for (const schema of [undefined, open, { ...open, properties: { a: { type: 'string' } } }])
     assert.deepEqual(v2(schema as SchemaProps), { type: 'object', ...kinds })
   assert.deepEqual(v3(), { type: 'object', ...kinds })
@@ -66,7 +66,7 @@ test('embedded objects get apiVersion and kind', () => {
   })
 })
 
-test('a property may be called like a part of every JavaScript object', () => {
+test('a property may have the name of an Object.prototype member', () => {
   const properties = JSON.parse('{"__proto__":{"type":"string"}}') as Record<string, SchemaProps>
   assert.ok(Object.hasOwn(specOf(v2(withSpec({ type: 'object', properties })))['properties'] as object, '__proto__'))
 })

@@ -65,7 +65,7 @@ test('all references resolve', () => {
   })
 })
 
-test('what is no OpenAPI is left out', () => {
+test('malformed members are omitted', () => {
   const document = JSON.parse(
     `{"info":1,"paths":{"/a":{"get":{"parameters":5,"responses":{"200":7,"__proto__":{},"x":{}},"tags":null}},"/b":null},
       "definitions":{"A":{"type":"object","properties":{"__proto__":{"type":"string"},"a":1},"items":3,"allOf":{},"required":null,"default":null}},

@@ -178,7 +178,7 @@ test('ten thousand operations on one list take no quadratic time', () => {
   assert.ok(leastTime(500, () => applyJsonPatch({ m: labels }, operations)) < 500)
 })
 
-test('what clients see of a failed patch', () => {
+test("a failed patch is reported with upstream's status", () => {
   assert.deepEqual(patchStatus(new PatchError('Invalid', 'secret detail')).status, {
     kind: 'Status',
     apiVersion: 'v1',

@@ -89,7 +89,7 @@ const moments = fc
   )
   .map((text) => Date.parse(text))
 
-test('is what a search minute by minute finds', () => {
+test('the next time matches a minute-by-minute search', () => {
   const zones = fc.constantFrom('UTC', 'Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe', 'Asia/Kathmandu')
   const days = fc.oneof(fieldOf(1, 31), fc.constant({ text: '*', has: () => true, any: true }))
   const weekdays = fc.oneof(fieldOf(0, 6), fc.constant({ text: '*', has: () => true, any: true }))

@@ -41,7 +41,7 @@ const objects = values.map(
 const copy = (object: Data): Data => JSON.parse(JSON.stringify(object)) as Data
 
 describe('pruning and defaulting', () => {
-  test('what is pruned is what is reported as unknown', () => {
+  test('pruned fields are the ones reported as unknown', () => {
     fc.assert(
       fc.property(roots, objects, (root, object) => {
         const schema = compileSchema(root)
@@ -98,7 +98,7 @@ test('equal schemas are compiled once', () => {
   assert.equal(compileSchema(build()), compileSchema(build()))
 })
 
-test('on an update, what was wrong and has not changed is let through', () => {
+test('on an update, invalid values that are unchanged are accepted', () => {
   const item = {
     type: 'object',
     required: ['id'],
@@ -172,14 +172,14 @@ describe('hostile patterns', () => {
     assert.deepEqual(finish(large.validate(old, { old })), [])
   })
 
-  test('patterns that take long to compile are none', () => {
+  test('patterns that take long to compile are rejected', () => {
     for (const pattern of ['x'.repeat(5000), `(?i)${'\\pL'.repeat(1000)}`, '(a{1000}){1000}', '(a{200}){200}']) {
       const rejected = (): void => assert.throws(() => compilePattern(pattern), /error parsing regexp/)
       assert.ok(leastTime(50, rejected) < 50)
     }
   })
 
-  test('alternatives share what may be spent on them', () => {
+  test('alternatives share one work budget', () => {
     const pattern = '^([a-z]{1,50}){1,10}$'
     const anyOf = Array.from({ length: 200 }, () => ({ pattern }))
     const schema = compileSchema({ type: 'object', properties: { s: { type: 'string', anyOf } } })

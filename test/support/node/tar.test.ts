@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { writeTar } from '../../../scripts/image/tar.ts'
 import { tarFiles } from './tar.ts'
 
-test('tar reads what is written', () => {
+test('an archive round-trips through tar', () => {
   const directories = ['d'.repeat(60), 'e'.repeat(60)]
   const long = `${directories.join('/')}/file`
   const archive = writeTar([

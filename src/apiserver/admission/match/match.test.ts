@@ -68,7 +68,7 @@ test('rules: operations, groups, versions, resources with their parts, scopes an
   assert.equal(namespace!.namespace, 'n')
 })
 
-test('equivalents: another version of the same objects, unless the match is to be exact', async () => {
+test('rules match another version of the same objects unless matchPolicy is Exact', async () => {
   const [created] = await seenBy((cluster) =>
     cluster.create('autoscaling/v1/horizontalpodautoscalers', {
       metadata: { name: 'a', namespace: 'default' },
@@ -92,7 +92,7 @@ test('equivalents: another version of the same objects, unless the match is to b
   assert.equal(other.old, null)
 })
 
-test('selectors: of the namespace as it is, of a namespace as it is written, of the new and the old object', async () => {
+test('selectors match the stored namespace, a namespace being written, and the new or old object', async () => {
   const labelled = (name: string, labels: Record<string, string>): KubeObject => ({
     metadata: { name, namespace: 'n', labels },
   })

@@ -38,7 +38,7 @@ function sink(): AuditSink & { readonly notes: Record<string, string> } {
   }
 }
 
-test('a policy counts from its first moment to its last', async () => {
+test('a policy applies from its creation until its deletion', async () => {
   const cluster = await testCluster()
   const rejected =
     /^422 Invalid: configmaps "a" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'p' denied request/
@@ -50,7 +50,7 @@ test('a policy counts from its first moment to its last', async () => {
   assert.equal(await attempt(), 'no error')
 })
 
-test('clusters with the same text share what is compiled', async () => {
+test('clusters with identical policies share the compiled form', async () => {
   const spec = { validations: [{ expression: 'object.metadata.name != "shared"' }] }
   const [one, two, other] = await Promise.all([
     policy(await testCluster(), 'p', spec),

@@ -6,7 +6,7 @@ const issuer = { url: 'https://a.example', audiences: ['one'] }
 const claimMappings = { username: { claim: 'sub', prefix: '' } }
 const jwt = (more: object) => ({ jwt: [{ issuer, claimMappings, ...more }] })
 
-test('what is good is compiled', () => {
+test('a valid configuration is compiled', () => {
   const checked = readAuthentication(`apiVersion: apiserver.config.k8s.io/v1
 kind: AuthenticationConfiguration
 jwt:

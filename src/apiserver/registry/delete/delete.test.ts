@@ -15,7 +15,7 @@ async function bound(cluster: TestCluster, name: string, seconds = 30): Promise<
   await cluster.api.create(call, cluster.target('v1/pods', 'default', name, 'binding'), binding)
 }
 
-test('an object that nothing keeps is gone; the event has its last state at the deletion', async () => {
+test("an object without finalizers is removed, and the event has its last state at the deletion's revision", async () => {
   const cluster = await testCluster()
   const created = await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
   const events: StoreEvent[] = []
@@ -32,7 +32,7 @@ test('an object that nothing keeps is gone; the event has its last state at the 
   )
 })
 
-test('finalizers keep it until the last is taken off', async () => {
+test('finalizers keep an object until the last is removed', async () => {
   const cluster = await testCluster()
   const created = await cluster.create('v1/configmaps', {
     metadata: { name: 'a', namespace: 'default', finalizers: ['example.com/x', 'example.com/y'] },
@@ -92,7 +92,7 @@ test('propagation policies are finalizers', async () => {
   )
 })
 
-test('a pod on a node gets its grace, which may only become shorter', async () => {
+test('a scheduled pod gets its grace period, which can only be shortened', async () => {
   const cluster = await testCluster()
   await bound(cluster, 'a')
   const before = (await cluster.api.get(call, cluster.target('v1/pods', 'default', 'a'))).object.metadata.generation!
@@ -108,7 +108,7 @@ test('a pod on a node gets its grace, which may only become shorter', async () =
   assert.ok((await remove(cluster, 'v1/pods', 'a', { gracePeriodSeconds: 0 })).deleted)
 })
 
-test('a pod without a node, or one that has ended, goes at once', async () => {
+test('an unscheduled or terminated pod is removed immediately', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('a'))
   assert.ok((await remove(cluster, 'v1/pods', 'a')).deleted)
@@ -118,7 +118,7 @@ test('a pod without a node, or one that has ended, goes at once', async () => {
   assert.ok((await remove(cluster, 'v1/pods', 'b')).deleted)
 })
 
-test('namespaces end by finalize; three stay', async () => {
+test('a namespace is removed by finalize, and three system namespaces cannot be deleted', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/namespaces', { metadata: { name: 'n' } })
   const { pending } = await remove(cluster, 'v1/namespaces', 'n', {}, '')

@@ -63,7 +63,7 @@ test('apply creates, changes, shares and drops', async () => {
   assert.equal(gone.object['data'], undefined)
 })
 
-test('a conflict names what it is about, and force wins', async () => {
+test('a conflict names its fields, and force overrides it', async () => {
   const cluster = await testCluster()
   const map = writer(cluster, 'v1/configmaps', 'c')
   await cluster.create(
@@ -141,7 +141,7 @@ test('writes of every kind are recorded', async () => {
   assert.deepEqual(managersOf(deleted), managersOf(status))
 })
 
-test('time stays when nothing else changes', async () => {
+test("a manager's timestamp is kept when nothing else changes", async () => {
   const cluster = await testCluster()
   const map = writer(cluster, 'v1/configmaps', 'c')
   const object = await cluster.create(
@@ -156,7 +156,7 @@ test('time stays when nothing else changes', async () => {
   assert.deepEqual(managersOf(changed), ['a Update v1 00:00:05 {"f:data":{".":{},"f:k":{}}}'])
 })
 
-test('managers can be forgotten, and named', async () => {
+test('managedFields can be reset and set explicitly', async () => {
   const cluster = await testCluster()
   const map = writer(cluster, 'v1/configmaps', 'c')
   const object = await cluster.create(
@@ -227,7 +227,7 @@ test('scale takes ownership of replicas from the previous manager', async () => 
   )
 })
 
-test('what cannot be applied', async () => {
+test('invalid apply configurations are rejected', async () => {
   const cluster = await testCluster()
   const map = writer(cluster, 'v1/configmaps', 'c')
   const apply = (body: object, subresource?: string): Promise<string> =>

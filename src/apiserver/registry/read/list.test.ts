@@ -102,7 +102,7 @@ test('revisions: exact, not older than, in the future', async () => {
   assert.equal((await future).entries.length, 5)
 })
 
-test('a revision that does not come: 504 with the cause that reflectors know', async () => {
+test('waiting for a future revision times out with 504 and the cause that reflectors recognize', async () => {
   const cluster = await withMaps(1)
   const rejected = await list(cluster, { resourceVersion: '999999' }).catch((error: unknown) => error)
   assert.ok(rejected instanceof StatusError)

@@ -46,7 +46,7 @@ test('state first, then changes; or changes since a revision', async () => {
   assert.deepEqual(all.texts(), [])
 })
 
-test('what enters a selection is added, what leaves it is deleted with its previous state', async () => {
+test('an object that enters a selection is added, and one that leaves it is deleted with its previous state', async () => {
   const cluster = await testCluster()
   await create(cluster, 'a', { app: 'x' })
   await create(cluster, 'b')
@@ -103,7 +103,7 @@ test('WatchList: state, the bookmark that ends it, then changes', async () => {
   )
 })
 
-test('a forgotten revision is a 410 before anything is sent', async () => {
+test('a compacted revision yields 410 before any event', async () => {
   const cluster = await testCluster()
   await create(cluster, 'a')
   const old = String(cluster.api.range.revision - 1)

@@ -111,7 +111,7 @@ test('the health check of a load balancer gets a node port, too', async () => {
   )
 })
 
-test('updates keep, take and free', async () => {
+test('updates keep, allocate and release addresses and ports', async () => {
   const cluster = await testCluster()
   const { clusterIP } = (await create(cluster, 'a'))['spec']
   const asNodePort = await patch(cluster, 'a', { type: 'NodePort' })
@@ -148,7 +148,7 @@ test('only the syncer may change an address that the host assigned', async () =>
   assert.match(await captureStatusError(create(cluster, 'c', { clusterIP: '10.96.200.7' })), /already allocated/)
 })
 
-test('the pools come from what is stored', async () => {
+test('the pools are rebuilt from the stored Services', async () => {
   const first = await testCluster()
   await create(first, 'a', { clusterIP: '10.96.3.4' })
   const api = createApi({ range: first.api.range, authorizer: allowAll, random: sequence() })
@@ -161,7 +161,7 @@ test('the pools come from what is stored', async () => {
   assert.match(await captureStatusError(create(again, 'b', { clusterIP: '10.96.3.4' })), /already allocated/)
 })
 
-test('pools: every member once, then none', () => {
+test('a pool allocates every member once and is then exhausted', () => {
   const ips = ipPool('192.168.7.0/28', sequence())
   const taken = new Set<string>()
   for (let ip = ips.allocate(); ip !== undefined; ip = ips.allocate()) taken.add(ip)

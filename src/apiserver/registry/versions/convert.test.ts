@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { call, testCluster } from '../fixture.ts'
 import { convert } from './convert.ts'
 
-test('an event has two faces and one state', async () => {
+test('an Event has the same state in both API groups', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/events', {
     metadata: { name: 'e', namespace: 'default' },
@@ -34,7 +34,7 @@ test('an event has two faces and one state', async () => {
   assert.match(listed!.bytes.toString(), /"note":"changed"/)
 })
 
-test('a v1 autoscaler is its v2 with one metric, there and back', () => {
+test('a v1 autoscaler round-trips as a v2 autoscaler with one metric', () => {
   const v1 = {
     kind: 'HorizontalPodAutoscaler',
     apiVersion: 'autoscaling/v1',

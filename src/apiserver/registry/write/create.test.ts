@@ -6,7 +6,7 @@ import { typeTable } from '../../../machinery/types/index.ts'
 import { RevisionMismatchError } from '../../../store/contract.ts'
 import { objectOf } from '../../contract.ts'
 
-test('a new object gets what only the server sets', async () => {
+test('a new object gets its server-owned fields', async () => {
   const cluster = await testCluster()
   const created = await cluster.create('v1/configmaps', {
     metadata: {
@@ -143,7 +143,7 @@ test('nothing is created in a terminating namespace', async () => {
   )
 })
 
-test('a name never leaves its resource', async () => {
+test("a name cannot escape its resource's key prefix", async () => {
   const cluster = await testCluster()
   const role = { metadata: { name: '../../core/secrets/default/x' }, rules: [] }
   assert.match(await captureStatusError(cluster.create('rbac.authorization.k8s.io/v1/clusterroles', role)), /^4(00|22)/)
@@ -157,7 +157,7 @@ test('a name never leaves its resource', async () => {
   )
 })
 
-test('a store that is overtaken is a 409', async () => {
+test('a concurrent write in the store yields 409', async () => {
   const cluster = await testCluster()
   const { range } = cluster.api
   const late = await testCluster({

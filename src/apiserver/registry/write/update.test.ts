@@ -138,7 +138,7 @@ test('a dry run changes nothing', async () => {
   assert.equal(cluster.api.range.revision, before)
 })
 
-test('what a client sent as an empty list has a manager; null has none', async () => {
+test('a list that a client sent as empty has a manager, and null has none', async () => {
   const { cluster } = await withMap()
   const fields = async (name: string, overrides: Partial<Call>) => {
     const object = { metadata: { name }, spec: { drivers: null } }

@@ -58,7 +58,7 @@ test('operations are those of sets of paths', () => {
   )
 })
 
-test('a recursive difference takes what lies below', () => {
+test('a recursive difference removes descendants', () => {
   fc.assert(
     fc.property(set, set, (a, b) => {
       const got = a.recursiveDifference(b)
@@ -95,7 +95,7 @@ test('leaves have nothing below them', () => {
   )
 })
 
-test('FieldsV1 there and back', () => {
+test('field sets round-trip through FieldsV1', () => {
   fc.assert(
     fc.property(set, (a) => {
       const fields = encodeFields(a)
@@ -132,7 +132,7 @@ test('paths print as upstream prints them', () => {
   assert.equal(pathText([valueElement('a"b'), indexElement(3)]), '[="a\\"b"][3]')
 })
 
-test('FieldsV1 that cannot be read', () => {
+test('invalid FieldsV1 is rejected', () => {
   for (const fields of [
     1,
     [],

@@ -42,7 +42,7 @@ map:
   assert.equal(writeYaml({ a: undefined }), '{}\n')
 })
 
-test('whatever JSON holds is read back', () => {
+test('any JSON value round-trips through YAML', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
       const text = writeYaml(value)

@@ -79,7 +79,7 @@ test('the leaf is for the key of the request', () => {
   )
 })
 
-test('names in the leaf are names', () => {
+test("the leaf's alternative names must be valid", () => {
   const odd = requestOf({ commonName: 'p', dns: ['.a..b'] })
   const found = mistakes({ certificateChain: leaf(odd.request) })
   assert.deepEqual(found.slice(0, 2), [

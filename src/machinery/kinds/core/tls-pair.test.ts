@@ -9,7 +9,7 @@ const { certificate, key } = createCa({ commonName: 'a', now: Date.now() })
 const other = createCa({ commonName: 'b', now: Date.now() })
 const ed25519 = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 
-test('pairs and what is wrong with them, in the words of crypto/tls', () => {
+test('invalid pairs are reported with the messages of crypto/tls', () => {
   const of = (crt: string, own: string) => pairProblem(base64(crt), base64(own))
   assert.equal(of(certificate, key), undefined)
   assert.equal(of(`${certificate}${other.certificate}`, `\n${key}`), undefined)

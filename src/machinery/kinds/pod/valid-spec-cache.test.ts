@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { markValid, isKnownValid, sharedSpec } from './valid-spec-cache.ts'
 import { takeText } from '../../json-text-cache.ts'
 
-test('what was right is right with another hostname, if that is one', () => {
+test('a cached valid spec stays valid with another valid hostname', () => {
   const spec = { containers: [{ name: 'a' }], nodeSelector: { hostname: 'b' }, hostname: 'a', subdomain: 's' }
   markValid(spec, 'pod')
   for (const hostname of ['a', 'web-0', 'x'.repeat(63)]) assert.ok(isKnownValid({ ...spec, hostname }, 'pod'), hostname)
@@ -15,7 +15,7 @@ test('what was right is right with another hostname, if that is one', () => {
   assert.ok(!isKnownValid(spec, 'mirror'))
 })
 
-test('a label that is the hostname, too, is part of what was right', () => {
+test('a label with the same value as the hostname stays part of the cache key', () => {
   const spec = { nodeSelector: { hostname: 'a' }, hostname: 'a' }
   markValid(spec, 'pod')
   assert.ok(isKnownValid(spec, 'pod'))
@@ -25,7 +25,7 @@ test('a label that is the hostname, too, is part of what was right', () => {
   }
 })
 
-test('equal specs that were found to be right are one, with one text', () => {
+test('equal valid specs share one instance and its JSON', () => {
   const build = () => ({ containers: [{ name: 'shared' }] })
   const [one, other, unseen] = [build(), build(), build()]
   markValid(one, 'pod')

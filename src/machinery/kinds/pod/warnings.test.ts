@@ -7,7 +7,7 @@ const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/c'
 const container = { name: 'c', image: 'i' }
 const DEPRECATED = `metadata.annotations[${APPARMOR}]: deprecated since v1.30; use the "appArmorProfile" field instead`
 
-test('names that are no hostnames', () => {
+test('names that are not valid hostnames get a warning', () => {
   const pod = { metadata: { name: 'a.b' }, spec: { containers: [container] } }
   // The warnings of a real kube-apiserver 1.37.
   assert.deepEqual(podRules.warnings!(pod, undefined), [

@@ -12,7 +12,7 @@ function wrong(expression: string, stored = false): string[] {
 
 const AT = 'spec.selectors[0].cel.expression'
 
-test('what selectors cost at most is what upstream estimates', () => {
+test("the worst-case cost of selectors matches upstream's estimate", () => {
   const costs: readonly (readonly [string, number])[] = [
     ['true', 0],
     ['device.attributes["no-such-domain"].noSuchAttr.isGreaterThan(quantity("0"))', 6],

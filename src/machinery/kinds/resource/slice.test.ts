@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { Json } from '../json.ts'
 import { resourceSliceRules } from './slice.ts'
 
-test('a field that is off counts as a change, and goes', () => {
+test('a disabled field counts as a change and is dropped', () => {
   const old: Json = { metadata: { name: 's', generation: 1 }, spec: { driver: 'd', devices: [{ name: 'a' }] } }
   const written = (spec: object): Json => {
     const object: Json = { metadata: { ...old.metadata }, spec: { ...old.spec, ...spec } }

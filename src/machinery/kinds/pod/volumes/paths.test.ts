@@ -8,7 +8,7 @@ function warnings(volume: object): string[] {
   return out
 }
 
-test('files in one place, and places in each other', () => {
+test('duplicate and nested file paths get warnings', () => {
   // A real kube-apiserver 1.37 returned the first four warnings.
   const items = [{ path: 'p/q' }, { path: 'p/q' }]
   assert.deepEqual(warnings({ name: 'config', configMap: { name: 'c', items } }), [
