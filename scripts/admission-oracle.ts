@@ -21,7 +21,7 @@ await using plane = await startControlPlane({
 using send = createRawSender(plane.kubeconfig)
 const all = scenarios()
 const results = await runScenarios(send, all)
-const file = join(import.meta.dirname, '../test/server/admission/answers.json')
+const file = join(import.meta.dirname, '../test/server/admission/results.json')
 writeFileSync(file, JSON.stringify(results))
 execFileSync(join(import.meta.dirname, '../node_modules/.bin/oxfmt'), [file])
 console.log(`${all.length} scenarios, ${Object.values(results).flat().length} answers`)

@@ -32,7 +32,7 @@ try {
   if (run.status !== 0) throw new Error(run.stderr)
   const results = JSON.parse(run.stdout) as object[]
   const lines = cases.map((one, i) => JSON.stringify({ ...one, ...results[i] }))
-  writeFileSync(join(data, 'answers.jsonl'), `${lines.join('\n')}\n`)
+  writeFileSync(join(data, 'results.jsonl'), `${lines.join('\n')}\n`)
   console.log(`${lines.length} expressions`)
 } finally {
   rmSync(directory, { recursive: true })

@@ -5,14 +5,14 @@
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { writeGolden } from '../test/server/metrics/golden.ts'
-import { runStory, type MetricsResult } from '../test/server/metrics/story.ts'
+import { runScenario, type MetricsResult } from '../test/server/metrics/scenario.ts'
 import { startWebhooks } from '../test/server/webhooks/server.ts'
 
 const runs: MetricsResult[] = []
 for (let i = 0; i < 2; i++) {
   await using plane = await startControlPlane({ programs: kubernetesDir(), controllers: false })
   await using hooks = await startWebhooks()
-  runs.push(await runStory({ kubeconfig: plane.kubeconfig, hooks, settle: 3000 }))
+  runs.push(await runScenario({ kubeconfig: plane.kubeconfig, hooks, settle: 3000 }))
 }
 writeGolden(runs)
 console.log(`${runs[0]!.families.size} families, ${runs[0]!.counted.length} requests`)

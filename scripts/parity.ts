@@ -28,7 +28,7 @@
  * names or is a dry run.
  */
 import { parseArgs } from 'node:util'
-import { ResponseCache } from '../test/parity/answers.ts'
+import { ResponseCache } from '../test/parity/response-cache.ts'
 import { hash, type CaseResponse, type Case, type Fixture } from '../test/parity/case.ts'
 import { compare } from '../test/parity/compare.ts'
 import { plan } from '../test/parity/generate/cases.ts'

@@ -13,7 +13,7 @@ import { runScenarios } from './admission/run.ts'
 import { scenarios } from './admission/scenario.ts'
 import { createRawSender } from '../support/raw-request.ts'
 
-const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'admission/answers.json'), 'utf8')) as Record<
+const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'admission/results.json'), 'utf8')) as Record<
   string,
   readonly StepResult[]
 >

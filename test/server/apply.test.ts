@@ -4,7 +4,7 @@ import { suite, test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
-import { readResults, runStory } from './apply/story.ts'
+import { readResults, runScenario } from './apply/scenario.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { findKubectl, skipWithout } from '../support/kubernetes.ts'
 
@@ -18,7 +18,7 @@ suite('kubectl apply --server-side', { skip: skipWithout(program, 'kubectl') }, 
     await using cluster = await startCluster({ runtime, id: 'apply', name: 'apply', controllers: () => [], logs })
     using kubectl = new Kubectl(program!, cluster.kubeconfig)
     const wanted = readResults()
-    const results = await runStory(kubectl)
+    const results = await runScenario(kubectl)
     for (const [i, response] of results.entries())
       assert.deepEqual(response, wanted[i], `step ${i + 1}: ${response.run}`)
     assert.equal(results.length, wanted.length)

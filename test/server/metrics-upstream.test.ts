@@ -11,7 +11,7 @@ import { memoryStore } from '../../src/store/memory.ts'
 import { explainAbsence, mayDiffer, unseen } from './metrics/absent.ts'
 import { shape } from './metrics/exposition.ts'
 import { readGolden } from './metrics/golden.ts'
-import { runStory, type MetricsResult } from './metrics/story.ts'
+import { runScenario, type MetricsResult } from './metrics/scenario.ts'
 import { startWebhooks } from './webhooks/server.ts'
 
 const golden = readGolden()
@@ -31,7 +31,7 @@ describe('metrics as upstream’s', () => {
       processMetrics: true,
       logs: () => '',
     })
-    result = await runStory({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
+    result = await runScenario({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
     await cluster.stop()
     await runtime.close()
   })

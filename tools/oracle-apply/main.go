@@ -1,6 +1,6 @@
 // Answers the cases of apply from the published libraries.
 //
-//	go run . cases.yaml > answers.jsonl     one line per step
+//	go run . cases.yaml > results.jsonl     one line per step
 //	go run . schema TYPE...                 the schema of types, a line each
 //
 // A case is a kind and steps; each step writes the object that the step before left. Nothing is defaulted and

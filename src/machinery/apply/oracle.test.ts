@@ -53,7 +53,7 @@ interface OracleResult {
 const read = (name: string): string => readFileSync(new URL(`testdata/${name}`, import.meta.url), 'utf8')
 const cases = decodeYaml(read('cases.yaml')).value as Case[]
 const recordedResults = new Map<string, OracleResult[]>()
-for (const line of read('answers.jsonl').trim().split('\n')) {
+for (const line of read('results.jsonl').trim().split('\n')) {
   const recorded = JSON.parse(line) as OracleResult
   const list = recordedResults.get(recorded.case)
   if (list === undefined) recordedResults.set(recorded.case, [recorded])

@@ -15,7 +15,7 @@
  * strings costs a tenth of their length), so actual work is counted as well, and exhausting either limit ends the
  * evaluation. `re2js` parses regular expressions, which run on a built-in automaton that counts its steps.
  *
- * `testdata/answers.jsonl` holds the results of Kubernetes' own CEL for 1,600 expressions: value or error, type,
+ * `testdata/results.jsonl` holds the results of Kubernetes' own CEL for 1,600 expressions: value or error, type,
  * issues, runtime cost and estimated cost. `scripts/cel-oracle.ts` records them again. Known differences: only the
  * first syntax error is reported, and maps iterate in the order of the data.
  */

@@ -36,7 +36,7 @@ interface OracleResult {
 
 const data = join(import.meta.dirname, 'testdata')
 const fixtures = decodeJson(readFileSync(join(data, 'fixtures.json'), 'utf8')).value as Record<string, Fixture>
-const cases = readFileSync(join(data, 'answers.jsonl'), 'utf8')
+const cases = readFileSync(join(data, 'results.jsonl'), 'utf8')
   .trimEnd()
   .split('\n')
   .map((line) => JSON.parse(line) as OracleResult & { readonly on: string; readonly text: string })

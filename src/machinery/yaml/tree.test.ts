@@ -10,7 +10,7 @@ import { readDocument, type Node } from './tree.ts'
 const MAX_DEPTH = 500
 
 /** Documents with the errors of a real kube-apiserver 1.37; null where it accepted them. */
-const recorded = JSON.parse(readFileSync(`${import.meta.dirname}/testdata/answers.json`, 'utf8')) as [
+const recorded = JSON.parse(readFileSync(`${import.meta.dirname}/testdata/results.json`, 'utf8')) as [
   string,
   string | null,
 ][]

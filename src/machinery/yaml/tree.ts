@@ -1,7 +1,7 @@
 /**
  * Parses a YAML document into a tree like libyaml and go-yaml do, with the same errors.
  *
- * libyaml accepts different documents than the specification does, and clients see its errors. `testdata/answers.json`
+ * libyaml accepts different documents than the specification does, and clients see its errors. `testdata/results.json`
  * holds a real kube-apiserver's responses to 124 documents.
  */
 import { YamlError } from './error.ts'

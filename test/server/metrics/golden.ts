@@ -1,6 +1,6 @@
 /** Reads and writes the kube-apiserver metrics that scripts/metrics-oracle.ts records. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { MetricsResult } from './story.ts'
+import type { MetricsResult } from './scenario.ts'
 import { findMinimumGrowth, shapes } from './exposition.ts'
 
 export const shapesFile = new URL('shapes.txt', import.meta.url)

@@ -312,7 +312,7 @@ export interface MetricsResult {
 }
 
 /** Sends the requests one after the other and reads `/metrics` between them. */
-export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Promise<MetricsResult> {
+export async function runScenario({ kubeconfig, hooks, settle }: StoryOptions): Promise<MetricsResult> {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
   const admin = new Pool(server, { connections: 1, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
   const anonymous = new Pool(server, { connections: 1, connect: { ca: ca! } })

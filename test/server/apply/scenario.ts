@@ -1,4 +1,4 @@
-/** Server-side apply with kubectl, step by step. answers.json holds kube-apiserver's responses. */
+/** Server-side apply with kubectl, step by step. results.json holds kube-apiserver's responses. */
 import { readFileSync } from 'node:fs'
 import type { Kubectl } from '../../support/kubectl.ts'
 
@@ -15,14 +15,14 @@ export interface StepResult {
   readonly stderr: string
 }
 
-export const resultsFile = new URL('answers.json', import.meta.url)
+export const resultsFile = new URL('results.json', import.meta.url)
 
 export function readResults(): readonly StepResult[] {
   return JSON.parse(readFileSync(resultsFile, 'utf8')) as StepResult[]
 }
 
 /** Runs the steps in order against an API server without controllers. */
-export async function runStory(kubectl: Kubectl): Promise<readonly StepResult[]> {
+export async function runScenario(kubectl: Kubectl): Promise<readonly StepResult[]> {
   const steps = JSON.parse(readFileSync(new URL('steps.json', import.meta.url), 'utf8')) as Step[]
   await kubectl.run('create serviceaccount default')
   const results: StepResult[] = []
