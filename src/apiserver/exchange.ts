@@ -21,6 +21,8 @@ export interface Exchange {
   readonly certificateError?: string
   /** `127.0.0.1` */
   readonly remoteAddress: string
+  /** Whether the transport may buffer a body before it is read. Only HTTP/2 does. @default false */
+  readonly hasBody?: boolean
   /** Fires when the client disconnects or the server closes. */
   readonly signal: AbortSignal
   /** The whole body. @throws StatusError 413 above `limit` bytes */

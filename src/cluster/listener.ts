@@ -23,11 +23,12 @@ export function getTlsCredentials(identity: ClusterIdentity, { frontProxy }: Clu
 export async function openListener(
   callbacks: Pick<ListenOptions, 'credentials' | 'handler'>,
   previousPort: number,
-  { runtime, port = 0 }: ClusterOptions,
+  { runtime, id, port = 0 }: ClusterOptions,
   host: string,
 ): Promise<Listener> {
   const onError = (error: unknown) => runtime.log.error('a connection failed', { error: String(error) })
-  const at = (one: number): Promise<Listener> => listen({ ...callbacks, host, port: one, onError })
+  const admit = () => runtime.fairShare.admitConnection(id)
+  const at = (one: number): Promise<Listener> => listen({ ...callbacks, host, port: one, admit, onError })
   if (port !== 0) return at(port)
   for (const one of candidatePorts(previousPort, runtime.random)) {
     try {

@@ -14,6 +14,7 @@
 import { availableParallelism } from 'node:os'
 import { errors, type StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
+import { ClientMemory, CONNECTION_BYTES, LONG_RUNNING_BYTES } from './client-memory.ts'
 import { SeatScheduler } from './seat-scheduler.ts'
 import { TimeSlicer } from './time-slicer.ts'
 
@@ -34,10 +35,12 @@ export interface FairShareOptions {
   readonly maxWait?: number
   /** Watches and other long-running requests that one cluster may have open. @default 4096 */
   readonly longRunning?: number
+  /** Returns the size of the pool for connections and long-running requests: see {@link ClientMemory}. @default no limit */
+  readonly clientPoolBytes?: () => number
   /** Called with the seconds that an admitted request waited. Not called if it did not wait. @default none */
   readonly onWait?: (cluster: string, seconds: number) => void
   /** Called for each rejected request. @default none */
-  readonly onRefuse?: (cluster: string, why: 'queue-full' | 'time-out' | 'long-running') => void
+  readonly onRefuse?: (cluster: string, why: 'queue-full' | 'time-out' | 'long-running' | 'client-memory') => void
   /** Monotonic milliseconds. @default performance.now */
   readonly clock?: () => number
 }
@@ -79,6 +82,8 @@ export const FAIR_SHARE_DEFAULTS = {
 } as const satisfies FairShareOptions
 
 const RETRY_AFTER = 1
+const CLIENT_MEMORY_EXCEEDED =
+  "the open connections and watches of this cluster use all of its share of the server's memory; close some, or ask the host administrator to raise the manager's memory limit"
 const ADMITTED = 'no longer waiting'
 /** Every waiter has already been admitted, so the wait has no limit. */
 const HELPERS = { seats: Math.max(1, availableParallelism() - 1), reserve: 0, quantum: 1, queue: 1e6, maxWait: 300_000 }
@@ -92,6 +97,7 @@ export class FairShare {
   readonly seats: number
   /** Only clusters that have some. */
   readonly #long = new Map<string, number>()
+  readonly #clientMemory: ClientMemory
   #helpers: FairShare | undefined
   #armed = false
 
@@ -100,6 +106,7 @@ export class FairShare {
     this.#clock = options.clock ?? (() => performance.now())
     const { seats, queue, total, quantum, reserve } = { ...FAIR_SHARE_DEFAULTS, ...options }
     this.seats = seats
+    this.#clientMemory = new ClientMemory(options.clientPoolBytes ?? (() => Infinity))
     this.#rounds = new SeatScheduler({ seats, queue, total, quantum, reserve })
     this.#turns = new TimeSlicer(options.slice === undefined ? {} : { slice: options.slice })
   }
@@ -192,18 +199,37 @@ export class FairShare {
     this.#advance()
   }
 
-  /** Counts a watch or another request without an end. @throws StatusError 429 */
-  admitLongRunning(cluster: string): Release {
+  /** Counts a client connection. The caller releases it exactly once. @throws StatusError 429 */
+  admitConnection(cluster: string): () => void {
+    this.#takeClientMemory(cluster, CONNECTION_BYTES)
+    return () => this.#clientMemory.release(cluster, CONNECTION_BYTES)
+  }
+
+  #takeClientMemory(cluster: string, bytes: number): void {
+    if (this.#clientMemory.take(cluster, bytes)) return
+    this.#options.onRefuse?.(cluster, 'client-memory')
+    throw errors.tooManyRequests(CLIENT_MEMORY_EXCEEDED, RETRY_AFTER)
+  }
+
+  /**
+   * Counts a watch or another request without an end.
+   * @param requestBytes the memory that the request's headers and body may hold
+   * @throws StatusError 429
+   */
+  admitLongRunning(cluster: string, requestBytes = 0): Release {
     const open = this.#long.get(cluster) ?? 0
     if (open >= (this.#options.longRunning ?? FAIR_SHARE_DEFAULTS.longRunning)) {
       this.#options.onRefuse?.(cluster, 'long-running')
       throw tooMany()
     }
+    const bytes = LONG_RUNNING_BYTES + requestBytes
+    this.#takeClientMemory(cluster, bytes)
     this.#long.set(cluster, open + 1)
     let over = false
     return () => {
       if (over) return
       over = true
+      this.#clientMemory.release(cluster, bytes)
       const left = this.#long.get(cluster)! - 1
       if (left === 0) this.#long.delete(cluster)
       else this.#long.set(cluster, left)

@@ -151,7 +151,7 @@ async function answer(
   const long = deadline === undefined
   const { exchange } = reply
   const user = await authenticateRequest(options, info, reply, long)
-  const open = long ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster) : undefined
+  const open = long ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster, estimateRequestBytes(exchange)) : undefined
   const counted = count(options, info, long)
   try {
     const flow = options.flows?.classify(attributesOf(info, user))
@@ -199,6 +199,17 @@ async function answer(
     counted?.()
     open?.()
   }
+}
+
+/** The most that the transport buffers of a body that is not read: the flow-control window of an HTTP/2 stream. */
+const UNREAD_BODY_BYTES = 256 << 10
+
+/** Returns the memory that a request holds while it is open. The query is kept as text and in parsed form. */
+function estimateRequestBytes(exchange: Exchange): number {
+  const { path, query, headers } = exchange
+  let bytes = path.length + 4 * query.length + (exchange.hasBody === true ? UNREAD_BODY_BYTES : 0)
+  for (const name in headers) bytes += name.length + headers[name]!.length
+  return bytes
 }
 
 const READS: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head', 'options'])

@@ -10,7 +10,7 @@ export interface Limits {
   readonly resetBurst: number
   /** How many of these it gets back each second. @default 50 */
   readonly resetRate: number
-  /** Connections at a time to one cluster. @default 1000 */
+  /** Connections at a time to one cluster. Further ones get 429. @default 4096 */
   readonly connections: number
   /** Milliseconds for the TLS handshake. @default 10 000 */
   readonly handshake: number
@@ -34,7 +34,7 @@ export const defaultLimits: Limits = {
   streams: 250,
   resetBurst: 1000,
   resetRate: 50,
-  connections: 1000,
+  connections: 4096,
   handshake: 10_000,
   head: 20_000,
   body: 60_000,

@@ -472,8 +472,13 @@ function testListener(implementation: Http2Implementation): void {
           return socket
         }),
       )
-      await assert.rejects(over1(listener, {}))
+      for (const { status, headers, body } of [await over1(listener, {}), await over2(session(listener), {})]) {
+        assert.deepEqual([status, headers['retry-after']], [429, '1'])
+        assert.match(body, /limit of 2 open connections/)
+      }
+      await eventually('the rejected connections are closed', () => listener.connections === 2)
       for (const socket of sockets) socket.destroy()
+      await eventually('a new connection is served', async () => (await over1(listener, {})).status === 200)
     })
 
     test('idle connections and heads that never end', async () => {

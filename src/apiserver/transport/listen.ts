@@ -11,6 +11,7 @@ import { constants, randomBytes } from 'node:crypto'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls'
 import { KEY_GROUPS } from '../../machinery/pki/key-exchange-groups.ts'
+import { errors, StatusError } from '../../machinery/status.ts'
 import type { Handler } from '../exchange.ts'
 import { certificatesOf, type ClientCas } from './client-cas.ts'
 import type { Connection, ConnectionContext } from './connection.ts'
@@ -19,6 +20,7 @@ import { getHttp2Implementation, type Http2Implementation } from './http2-implem
 import { Http2Connection } from './http2.ts'
 import { defaultLimits, type Limits } from './limits.ts'
 import { NodeHttp2Connection } from './node-http2.ts'
+import { MAX_REJECTED_CONNECTIONS, openRejectedConnection, REJECTED_LIFETIME_MS } from './rejected-connections.ts'
 import type { OpenExchange } from './request.ts'
 
 /** Idle listeners that still have their TLS context, longest idle first. */
@@ -46,6 +48,12 @@ export interface ListenOptions {
   readonly port?: number
   /** @default defaultLimits; pass the same object to all listeners, so that they share the state derived from it */
   readonly limits?: Limits
+  /**
+   * Counts a new connection against a limit that listeners share, and returns the function to call when it has closed.
+   * @throws StatusError with which the connection's requests are answered
+   * @default only `limits.connections` applies
+   */
+  readonly admit?: () => () => void
   /** @default the process's choice */
   readonly http2?: Http2Implementation
   /** Called with any error that a handler throws in violation of its contract. @default none */
@@ -78,9 +86,12 @@ class ClusterListener implements Listener, ConnectionContext {
   readonly #handler: Handler
   readonly #onError: ((error: unknown) => void) | undefined
   readonly #http2: Http2Implementation
+  readonly #admit: ListenOptions['admit']
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
   readonly #connections = new Set<Connection>()
+  /** The errors for the sockets that exceed a limit, by `formatEnds`. Absent without such sockets. */
+  #rejected: Map<string, StatusError> | undefined
   #given: Credentials | (() => Credentials)
   #authorities: ClientCas | undefined
   #tls: TlsServer | undefined
@@ -93,9 +104,9 @@ class ClusterListener implements Listener, ConnectionContext {
     this.#onError = options.onError
     this.#http2 = options.http2 ?? getHttp2Implementation()
     this.#given = options.credentials
+    this.#admit = options.admit
     const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 }
     this.#server = createServer(tcp, (socket) => this.#accept(socket))
-    this.#server.maxConnections = this.limits.connections
   }
 
   async open(host: string, port: number): Promise<void> {
@@ -183,10 +194,13 @@ class ClusterListener implements Listener, ConnectionContext {
   }
 
   #accept(socket: Socket): void {
+    socket.on('error', () => undefined)
+    const release = this.#count(socket)
+    if (release === undefined) return void socket.destroy()
     this.#sockets.add(socket)
     left.delete(this)
-    socket.on('error', () => undefined)
     socket.on('close', () => {
+      release()
       this.#sockets.delete(socket)
       if (this.#sockets.size === 0 && this.#closing === undefined) this.#leave()
     })
@@ -198,6 +212,34 @@ class ClusterListener implements Listener, ConnectionContext {
       return
     }
     this.#tls.emit('connection', socket)
+  }
+
+  /** Returns the function to call when the socket has closed, or undefined if the socket must be closed at once. */
+  #count(socket: Socket): (() => void) | undefined {
+    const { connections } = this.limits
+    if (this.#sockets.size - (this.#rejected?.size ?? 0) >= connections) {
+      const message = `the cluster has reached its limit of ${connections} open connections; close some, or use HTTP/2 to share one`
+      return this.#reject(socket, errors.tooManyRequests(message, 1))
+    }
+    try {
+      return this.#admit?.() ?? (() => undefined)
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error
+      return this.#reject(socket, error)
+    }
+  }
+
+  #reject(socket: Socket, error: StatusError): (() => void) | undefined {
+    const rejected = (this.#rejected ??= new Map())
+    if (rejected.size >= MAX_REJECTED_CONNECTIONS || socket.remotePort === undefined) return undefined
+    const key = formatEnds(socket)
+    rejected.set(key, error)
+    const timer = setTimeout(() => socket.destroy(), REJECTED_LIFETIME_MS)
+    return () => {
+      clearTimeout(timer)
+      rejected.delete(key)
+      if (rejected.size === 0 && this.#rejected === rejected) this.#rejected = undefined
+    }
   }
 
   #secure(): TlsServer {
@@ -225,7 +267,11 @@ class ClusterListener implements Listener, ConnectionContext {
     socket.on('error', () => undefined)
     if (socket.destroyed) return
     const Http2 = this.#http2 === 'node' ? NodeHttp2Connection : Http2Connection
-    const connection = socket.alpnProtocol === 'h2' ? new Http2(socket, this) : new Http1Connection(socket, this)
+    const isHttp2 = socket.alpnProtocol === 'h2'
+    const open = (context: ConnectionContext): Connection => new (isHttp2 ? Http2 : Http1Connection)(socket, context)
+    const error = this.#rejected?.get(formatEnds(socket))
+    if (error !== undefined) return openRejectedConnection(open, { limits: this.limits, error, isHttp2 })
+    const connection = open(this)
     this.#connections.add(connection)
     if (this.#closing !== undefined) connection.close()
   }
@@ -245,3 +291,6 @@ class ClusterListener implements Listener, ConnectionContext {
     this.#forget()
   }
 }
+
+/** Identifies a connection of one listener. A TLS socket has the same addresses as its TCP socket. */
+const formatEnds = (socket: Socket): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`

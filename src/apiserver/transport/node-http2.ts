@@ -133,6 +133,10 @@ class NodeHttp2Exchange extends OpenExchange {
     this.#empty = (flags & END_STREAM_FLAG) !== 0
   }
 
+  get hasBody(): boolean {
+    return !this.#empty
+  }
+
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void {
     if (!this.#begin(false)) return
     const size = sizeOf(body)

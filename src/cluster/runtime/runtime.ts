@@ -33,11 +33,15 @@ const MAINTENANCE_INTERVAL_MS = 60_000
 const SHORT_HISTORY_BYTES = 256 << 10
 /** Memory is short for every process of a cgroup that has used this share of its limit. */
 const CGROUP_SHARE = 0.85
+/** The pool for connections and watches, as a share of the monitored threshold, and its minimum size. */
+const CLIENT_POOL_SHARE = 1 / 6
+const MIN_CLIENT_POOL_BYTES = 32 << 20
 
 export class Runtime {
   /** Stops the one maintenance timer of the process. */
   readonly #stopMaintenance: () => void
   #stopMonitor: (() => void) | undefined
+  #readThresholdBytes: () => number = () => Infinity
   readonly log: Log
   readonly store: Store
   readonly clock: Clock
@@ -80,6 +84,7 @@ export class Runtime {
     registerProcessMetrics(this.registry)
     this.dials = new DialPools({ clock: this.clock })
     this.fairShare = new FairShare({
+      clientPoolBytes: () => Math.max(MIN_CLIENT_POOL_BYTES, this.#readThresholdBytes() * CLIENT_POOL_SHARE),
       onWait: (cluster, seconds) => this.metrics.waited(cluster, seconds),
       onRefuse: (cluster, why) => this.metrics.refused(cluster, why),
     })
@@ -88,6 +93,7 @@ export class Runtime {
   /** Keeps the heap and buffers of this process under a threshold, and its cgroup under its limit: see store/pressure.ts. */
   monitorMemory(thresholdBytes: () => number): void {
     this.#stopMonitor?.()
+    this.#readThresholdBytes = thresholdBytes
     const readCgroupShare = findCgroupGauge()
     const measure = (): number => Math.max(measureProcess(thresholdBytes()), (readCgroupShare?.() ?? 0) / CGROUP_SHARE)
     const stops = [

@@ -88,6 +88,10 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
     this.window = window
   }
 
+  get hasBody(): boolean {
+    return !this.#empty
+  }
+
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void {
     if (!this.#begin(false)) return
     const bytes = typeof body === 'string' ? Buffer.from(body) : body
