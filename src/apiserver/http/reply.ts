@@ -404,12 +404,8 @@ function plainSink(stream: ResponseStream, seat: Seat | undefined): Sink {
 
 function gzipSink(stream: ResponseStream, seat: Seat | undefined): Sink {
   const packer = createGzip({ level: 1 })
-  packer.on('data', (piece: Buffer) => {
-    stream.write(piece)
-    if (stream.buffered <= AHEAD) return
-    packer.pause()
-    void stream.drained().then(() => packer.resume())
-  })
+  // The packer is never paused: its write would keep a helper thread from all tenants until this client reads.
+  packer.on('data', (piece: Buffer) => stream.write(piece))
   const pack = (piece: Buffer): Promise<void> =>
     new Promise((resolve, reject) => {
       packer.write(piece, (error) => (error === null || error === undefined ? resolve() : reject(error)))
@@ -420,7 +416,7 @@ function gzipSink(stream: ResponseStream, seat: Seat | undefined): Sink {
       else await seat.pack(() => pack(piece))
       done?.()
       // A slow client costs memory only.
-      if (seat !== undefined && stream.buffered > AHEAD) await seat.without(() => stream.drained())
+      if (stream.buffered > AHEAD) await (seat?.without(() => stream.drained()) ?? stream.drained())
     },
     end() {
       return new Promise((resolve, reject) => {
