@@ -119,7 +119,7 @@ const behind = (prefix: string, entry: Entry): string => `${entry.key.slice(pref
 async function whole(page: Page): Promise<Listed> {
   const { call, resource, prefix } = page
   const result = read(page)
-  const wait = waitForConversion(result.entries, resource)
+  const wait = waitForConversion(result.entries, resource, result)
   if (wait !== undefined) await waitWithoutSeat(call, wait)
   const entries: Entry[] = []
   for (const entry of result.entries) {
@@ -143,7 +143,7 @@ async function selected(page: Page): Promise<Listed> {
   for (;;) {
     const result = read({ ...page, limit: limit === undefined ? undefined : CHUNK, revision: at, start: from })
     at = result.revision
-    const wait = waitForConversion(result.entries, resource)
+    const wait = waitForConversion(result.entries, resource, result)
     if (wait !== undefined) await waitWithoutSeat(call, wait)
     for (const [i, entry] of result.entries.entries()) {
       const pause = i % BETWEEN === BETWEEN - 1 ? call.seat?.turn() : undefined

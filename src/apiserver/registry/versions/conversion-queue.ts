@@ -21,6 +21,8 @@ export class ConversionQueue {
   readonly #failed: (error: unknown) => void
   #waiting: Waiting[] = []
   #bytes = 0
+  /** Keeps the views of the events that are being converted or delivered. */
+  #holder: object = {}
   #state: 'idle' | 'busy' | 'broken' = 'idle'
 
   /** `failed` is called once; nothing is delivered afterwards. */
@@ -33,9 +35,10 @@ export class ConversionQueue {
   add(entries: readonly (Entry | undefined)[], deliver: () => void): void {
     if (this.#state === 'broken') return
     if (this.#state === 'idle') {
-      const wait = waitForConversion(entries, this.#resource)
+      const wait = waitForConversion(entries, this.#resource, (this.#holder = {}))
       if (wait === undefined) {
         deliver()
+        this.#holder = {}
         return
       }
       this.#state = 'busy'
@@ -61,6 +64,7 @@ export class ConversionQueue {
         const more = waitForConversion(
           batch.flatMap(({ entries }) => entries),
           this.#resource,
+          (this.#holder = {}),
         )
         if (more !== undefined) await more
         for (const one of batch) this.#deliver(one.deliver)
@@ -68,6 +72,8 @@ export class ConversionQueue {
       if (this.#state === 'busy') this.#state = 'idle'
     } catch (error) {
       this.#break(error)
+    } finally {
+      this.#holder = {}
     }
   }
 

@@ -77,8 +77,9 @@ export function getCachedView(entry: Entry, served: ServedResource): Entry {
 
 /** As {@link viewEntry}, waiting for a webhook where one converts. @throws StatusError 500 (rejects) */
 export function inServedVersion(entry: Entry, served: ServedResource): Entry | Promise<Entry> {
-  const wait = waitForConversion([entry], served)
-  return wait === undefined ? viewEntry(entry, served) : wait.then(() => viewEntry(entry, served))
+  const entries = [entry] as const
+  const wait = waitForConversion(entries, served, entries)
+  return wait === undefined ? viewEntry(entry, served) : wait.then(() => viewEntry(entries[0], served))
 }
 
 /** As {@link inServedVersion}, for a call that holds a seat. */

@@ -2,8 +2,8 @@
  * Serves custom resources in each version of their CRD. As upstream, a read applies the current schema: defaulting in
  * the stored version, then conversion, then pruning in the requested version.
  *
- * A view is cached as long as its entry and the CRD live, so all watchers share it. With a conversion webhook, the
- * caller must await {@link waitForConversion} first. Without one, reads stay synchronous.
+ * All watchers share one view of an entry. With a conversion webhook, the caller must await {@link waitForConversion} first
+ * (`webhook-views.ts` bounds the results). Without one, reads stay synchronous.
  *
  * Webhooks convert batches of 500 objects or 1 MiB. A watch preserves event order with its own queue
  * (`conversion-queue.ts`) and ends with an ERROR event if the webhook fails. CRD deletion and the garbage collector use
@@ -14,19 +14,21 @@ import { objectOf } from '../../contract.ts'
 import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { apiVersionOf } from '../../../machinery/object.ts'
-import { errors } from '../../../machinery/status.ts'
+import { errors, StatusError } from '../../../machinery/status.ts'
 import type { Entry } from '../../../store/contract.ts'
 import { keepDecoded } from '../../../store/decoded.ts'
 import { memoryPressure } from '../../../store/pressure.ts'
 import { copyJson } from '../json.ts'
 import { orderFields } from '../stored.ts'
 import { deriveEntry, encodeContent } from './derived-entry.ts'
+import { addWebhookView, findWebhookView, holdWebhookView } from './webhook-views.ts'
 
-const views = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
+/** Views that need no webhook, and entries with the defaults of their own version. Both can be computed again. */
+let views = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
+let shapes = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
+memoryPressure.onShortage(() => ([views, shapes] = [new WeakMap(), new WeakMap()]))
 
-/** Bytes that a webhook has converted to a version. These views cannot be computed again, so no cache bounds them. */
-const convertedBytes = new WeakMap<CustomResource, number>()
-/** While memory is short, a version that has converted more than this converts no further lists. */
+/** While memory is short, a request that has converted more than this gets 429. */
 const MAX_CONVERTED_BYTES = 4 << 20
 
 function viewsOf(custom: CustomResource): WeakMap<Entry, Entry> {
@@ -57,13 +59,16 @@ function storedVersion(entry: Entry): string {
 export function customView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
   const version = storedVersion(entry)
   if (version === served.info.version && !custom.mayDiffer(entry.revision)) return entry
+  if (version !== served.info.version && custom.conversion !== undefined) {
+    const result = findWebhookView(custom, entry)
+    if (result === undefined) throw new NotConverted(entry)
+    return result
+  }
   const known = viewsOf(custom)
   let view = known.get(entry)
   if (view === undefined) {
     const source = shaped(entry, custom.family.get(version))
-    if (version === served.info.version) view = source
-    else if (custom.conversion !== undefined) throw new NotConverted(entry)
-    else view = renamed(source, served, custom, custom.family.get(version))
+    view = version === served.info.version ? source : renamed(source, served, custom, custom.family.get(version))
     known.set(entry, view)
   }
   return view
@@ -71,10 +76,8 @@ export function customView(entry: Entry, served: ServedResource, custom: CustomR
 
 /** Like {@link customView}, but returns the stored form if a webhook conversion is missing. For metadata readers. */
 export function getCachedCustomView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
-  return needsWebhook(entry, served, custom) ? entry : customView(entry, served, custom)
+  return needsWebhook(entry, served, custom) ? (findWebhookView(custom, entry) ?? entry) : customView(entry, served, custom)
 }
-
-const shapes = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
 
 /** Prunes and defaults an entry with the current schema of its stored version. */
 function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
@@ -83,12 +86,23 @@ function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
   if (known === undefined) shapes.set(custom, (known = new WeakMap<Entry, Entry>()))
   let out = known.get(entry)
   if (out === undefined) {
-    const compute = (): KubeObject => finished(decodeJsonBytes(entry.bytes).value as KubeObject, custom)
+    const compute = (): KubeObject => decodeWithDefaults(entry, custom)
     const content = encodeContent(compute())
     out = content.bytes.equals(entry.bytes) ? entry : deriveEntry(entry, compute, content)
     known.set(entry, out)
   }
   return out
+}
+
+/** An object to which a newer schema adds too many defaults is read as it is stored, so that it can be listed and deleted. */
+function decodeWithDefaults(entry: Entry, custom: CustomResource): KubeObject {
+  const decode = (): KubeObject => decodeJsonBytes(entry.bytes).value as KubeObject
+  try {
+    return finished(decode(), custom)
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error
+    return decode()
+  }
 }
 
 /** Changes the apiVersion and prunes the fields that the target version's schema does not define. */
@@ -108,16 +122,17 @@ function renamed(
   })
 }
 
-function needsWebhook(entry: Entry, served: ServedResource, custom: CustomResource): boolean {
-  return (
-    custom.conversion !== undefined &&
-    storedVersion(entry) !== served.info.version &&
-    views.get(custom)?.has(entry) !== true
-  )
+const needsWebhook = (entry: Entry, served: ServedResource, custom: CustomResource): boolean =>
+  custom.conversion !== undefined && storedVersion(entry) !== served.info.version
+
+/** A call to a webhook, and the holders of the requests that wait for it. */
+interface Batch {
+  readonly done: Promise<number>
+  readonly holders: Set<object>
 }
 
-/** Conversions in flight. Concurrent requests for the same entry share one promise. */
-const inFlight = new WeakMap<CustomResource, WeakMap<Entry, Promise<void>>>()
+/** Conversions in flight. Concurrent requests for the same entry share one call. */
+const inFlight = new WeakMap<CustomResource, WeakMap<Entry, Batch>>()
 
 /** Maximum objects and bytes per webhook call, which bounds the parsing work in one tick. */
 const PIECE = 500
@@ -126,43 +141,64 @@ const PIECE_BYTES = 1024 * 1024
 /**
  * Resolves when all entries have a view in this version. Returns undefined if they already do, which is always the case
  * without a webhook.
- * @throws StatusError 500 (rejects) when the webhook fails
+ * @param holder the views stay available for as long as the caller refers to this object
+ * @throws StatusError 429, or 500 when the webhook fails (rejects)
  */
 export function waitForConversion(
   entries: readonly (Entry | undefined)[],
   served: ServedResource,
+  holder: object,
 ): Promise<void> | undefined {
   const { custom } = served
   if (custom?.conversion === undefined) return undefined
   const missing: Entry[] = []
-  for (const entry of entries) if (entry !== undefined && needsWebhook(entry, served, custom)) missing.push(entry)
-  return missing.length === 0 ? undefined : convertAll(missing, served, custom)
+  for (const entry of entries)
+    if (entry !== undefined && needsWebhook(entry, served, custom) && !holdIfKnown(entry, custom, holder))
+      missing.push(entry)
+  return missing.length === 0 ? undefined : convertAll(missing, served, custom, holder)
 }
 
-async function convertAll(missing: readonly Entry[], served: ServedResource, custom: CustomResource): Promise<void> {
+function holdIfKnown(entry: Entry, custom: CustomResource, holder: object): boolean {
+  const view = findWebhookView(custom, entry)
+  if (view !== undefined) holdWebhookView(holder, view)
+  return view !== undefined
+}
+
+async function convertAll(
+  missing: readonly Entry[],
+  served: ServedResource,
+  custom: CustomResource,
+  holder: object,
+): Promise<void> {
   let going = inFlight.get(custom)
-  if (going === undefined) inFlight.set(custom, (going = new WeakMap<Entry, Promise<void>>()))
-  const waits = new Set<Promise<void>>()
+  if (going === undefined) inFlight.set(custom, (going = new WeakMap<Entry, Batch>()))
+  const waits = new Set<Promise<unknown>>()
   let piece: Entry[] = []
   let bytes = 0
+  let convertedBytes = 0
   const send = async (): Promise<void> => {
     if (piece.length === 0) return
+    if (convertedBytes > MAX_CONVERTED_BYTES && memoryPressure.isHigh)
+      throw errors.tooManyRequests(`the server is short of memory for converting ${served.info.resource} to ${served.info.version}; list them in pages or request the storage version ${custom.storageVersion}`, 5) // prettier-ignore
     const own = piece
     piece = []
     bytes = 0
-    const done = convertPiece(own, served, custom).finally(() => {
+    const holders = new Set([holder])
+    const done = convertPiece(own, served, custom, holders).finally(() => {
       for (const entry of own) going.delete(entry)
     })
-    for (const entry of own) going.set(entry, done)
-    await done
+    const batch = { done, holders }
+    for (const entry of own) going.set(entry, batch)
+    convertedBytes += await done
   }
   for (const entry of missing) {
+    if (holdIfKnown(entry, custom, holder)) continue
     const other = going.get(entry)
     if (other !== undefined) {
-      waits.add(other)
+      other.holders.add(holder)
+      waits.add(other.done)
       continue
     }
-    if (views.get(custom)?.has(entry) === true) continue
     piece.push(entry)
     bytes += entry.bytes.length
     if (piece.length >= PIECE || bytes >= PIECE_BYTES) await send()
@@ -171,22 +207,32 @@ async function convertAll(missing: readonly Entry[], served: ServedResource, cus
   await Promise.all(waits)
 }
 
-async function convertPiece(entries: readonly Entry[], served: ServedResource, custom: CustomResource): Promise<void> {
-  if (entries.length > 1 && (convertedBytes.get(custom) ?? 0) > MAX_CONVERTED_BYTES && memoryPressure.isHigh)
-    throw errors.tooManyRequests(`the server is short of memory for converting ${served.info.resource} to ${served.info.version}; request the storage version ${custom.storageVersion}`, 5) // prettier-ignore
+/** Returns the size of the results in bytes. */
+async function convertPiece(
+  entries: readonly Entry[],
+  served: ServedResource,
+  custom: CustomResource,
+  holders: ReadonlySet<object>,
+): Promise<number> {
   const sources = entries.map((entry) => shaped(entry, custom.family.get(storedVersion(entry))))
   const inputs = sources.map((source): ConversionInput => ({ bytes: source.bytes, object: objectOf(source) }))
   const { info } = served
   const objects = await custom.conversion!.convert(inputs, apiVersionOf(info))
-  const known = viewsOf(custom)
+  let bytes = 0
   for (const [i, entry] of entries.entries()) {
-    const object = orderFields(objects[i]!, info.kind, apiVersionOf(info))
-    custom.prune(object)
-    const view: Entry = { ...entry, ...encodeContent(object) }
-    keepDecoded(view)
-    known.set(entry, view)
-    convertedBytes.set(custom, (convertedBytes.get(custom) ?? 0) + view.bytes.length)
+    // Two requests may have converted the same entry. The first result stays, because holders refer to it.
+    let view = findWebhookView(custom, entry)
+    if (view === undefined) {
+      const object = orderFields(objects[i]!, info.kind, apiVersionOf(info))
+      custom.prune(object)
+      view = { ...entry, ...encodeContent(object) }
+      keepDecoded(view)
+      addWebhookView(custom, entry, view)
+    }
+    for (const holder of holders) holdWebhookView(holder, view)
+    bytes += view.bytes.length
   }
+  return bytes
 }
 
 /**

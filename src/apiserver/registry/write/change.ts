@@ -142,7 +142,7 @@ class Changing extends ObjectWrite {
     const { resource } = this.target
     const entry = this.#stored
     if (entryHasManyMembers(entry)) return this.#readMany()
-    const wait = waitForConversion([entry], resource)
+    const wait = waitForConversion([entry], resource, this)
     if (wait !== undefined) return waitWithoutSeat(this.call, wait).then(() => this.#built(this.#build()))
     const built = this.#build()
     if (built instanceof Promise || this.#change.many?.() === true) return this.#built(built)
@@ -157,7 +157,7 @@ class Changing extends ObjectWrite {
 
   async #readMany(): Promise<void> {
     await loadLarge(this.#stored, this.call.seat)
-    const wait = waitForConversion([this.#stored], this.target.resource)
+    const wait = waitForConversion([this.#stored], this.target.resource, this)
     if (wait !== undefined) await waitWithoutSeat(this.call, wait)
     await this.#built(this.#build())
   }
