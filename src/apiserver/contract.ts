@@ -182,7 +182,10 @@ export interface CustomResource {
   mayDiffer(revision: number): boolean
   /** Removes unknown fields in place. */
   prune(object: KubeObject): void
-  /** @param keepNulls keeps a null in a field that is not nullable and has no default, so that validation reports it */
+  /**
+   * @param keepNulls keeps a null in a field that is not nullable and has no default, so that validation reports it
+   * @throws StatusError 413 if the defaults add too much
+   */
   defaults(object: KubeObject, keepNulls?: boolean): void
   /** Returns all errors outside metadata. Returns a promise when the rules take so long that it must yield. */
   validate(object: KubeObject, options: CustomValidationOptions): FieldError[] | Promise<FieldError[]>

@@ -106,3 +106,12 @@ export function index(parent: string, i: number): string {
 export function key(parent: string, name: string): string {
   return `${parent}[${name}]`
 }
+
+/** The text of the errors that one response reports. Many errors may share one long path or quote one long value. */
+const MAX_ERROR_CHARACTERS = 4 << 20
+
+/** Returns the first errors of a list: at least one, and more while their text is not too long. */
+export function limitErrorText(list: readonly FieldError[]): FieldError[] {
+  let characters = 0
+  return list.filter(({ field, message }, i) => (characters += field.length + message.length) <= MAX_ERROR_CHARACTERS || i === 0)
+}

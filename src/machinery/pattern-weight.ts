@@ -4,7 +4,7 @@
  */
 
 /** Heavier patterns are not compiled, which bounds how long the event loop is blocked. */
-const MAX_WEIGHT = 25_000
+export const MAX_WEIGHT = 25_000
 /** Go's error message. */
 export const TOO_LARGE = 'error parsing regexp: expression too large'
 

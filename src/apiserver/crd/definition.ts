@@ -3,6 +3,8 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
 import { compareVersions, compileSchema } from '../../machinery/schema/index.ts'
 import type { CompiledSchema } from '../../machinery/schema/index.ts'
+import { MAX_DEFAULTED_CHARACTERS } from '../../machinery/schema/defaults.ts'
+import { errors } from '../../machinery/status.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { ResourceInfo, SubresourceInfo } from '../../machinery/types/table.ts'
 import { memoryPressure } from '../../store/pressure.ts'
@@ -175,6 +177,9 @@ memoryPressure.onShortage(() => (compiled = new WeakMap()))
 /** Estimated size of a compiled schema. It only determines when memory is measured next. */
 const COMPILED_BYTES = 2 << 20
 
+/** The text of a whole CRD, which all its versions share. */
+const editions = new WeakMap<Definition, string>()
+
 /** One version. Its schema is compiled when the first object needs it. */
 class CustomVersion implements CustomResource {
   readonly storageVersion: string
@@ -191,7 +196,6 @@ class CustomVersion implements CustomResource {
   readonly #props: SchemaProps
   readonly #since: number
   readonly #definition: Definition
-  #edition: string | undefined
   #text: string | undefined
 
   /** @param since objects stored after this revision already conform to the schema */
@@ -239,7 +243,10 @@ class CustomVersion implements CustomResource {
 
   get edition(): string {
     const { metadata, spec, status } = this.#definition
-    return (this.#edition ??= JSON.stringify([metadata.uid, spec, status?.acceptedNames]))
+    let edition = editions.get(this.#definition)
+    if (edition === undefined)
+      editions.set(this.#definition, (edition = JSON.stringify([metadata.uid, spec, status?.acceptedNames])))
+    return edition
   }
 
   /** The serialized schema, computed lazily for comparing versions. */
@@ -260,7 +267,9 @@ class CustomVersion implements CustomResource {
   }
 
   defaults(object: KubeObject, keepNulls = false): void {
-    this.#schema.defaults(object, keepNulls)
+    if (this.#schema.defaults(object, keepNulls)) return
+    const limit = `${MAX_DEFAULTED_CHARACTERS >> 20} MiB`
+    throw errors.requestEntityTooLarge(`the defaults of the CustomResourceDefinition add more than ${limit} to this object; use fewer items or smaller defaults`)
   }
 
   validate(object: KubeObject, options: CustomValidationOptions): FieldError[] | Promise<FieldError[]> {

@@ -18,12 +18,14 @@ import { patchedObject } from '../registry/patch/patch.ts'
 import { validateObject } from '../registry/write/validate-large.ts'
 import type { JobName, Jobs, JobTarget } from './contract.ts'
 import { isNormalized } from './offload.ts'
+import { BoundedCache } from '../../machinery/bounded-cache.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const builtins = createCatalog(typeTable.resources)
-/** Keyed by CRD edition. The oldest entry is evicted first. */
-const customs = new Map<string, LiveCatalog>()
-const MAX_CUSTOMS = 16
+/** The total characters of the CRDs that stay compiled. A compiled CEL rule takes about 70 bytes for each. */
+const MAX_CUSTOM_CHARACTERS = 1 << 20
+/** Keyed by CRD edition. */
+const customs = new BoundedCache<string, LiveCatalog>(MAX_CUSTOM_CHARACTERS)
 
 function catalogOf(edition: string | undefined): LiveCatalog {
   if (edition === undefined) return builtins
@@ -41,8 +43,7 @@ function catalogOf(edition: string | undefined): LiveCatalog {
     }
     catalog = createCatalog([])
     catalog.replace(prefixOf(definition), servedResources(definition, 0, () => undefined).resources)
-    if (customs.size >= MAX_CUSTOMS) customs.delete(customs.keys().next().value!)
-    customs.set(edition, catalog)
+    customs.set(edition, catalog, edition.length)
   }
   return catalog
 }

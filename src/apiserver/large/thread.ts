@@ -1,30 +1,46 @@
 /** The main thread's handle on the worker thread for large objects. The process has one, started by the first job. */
 import { Worker } from 'node:worker_threads'
 import { ownFile } from '../../machinery/own-file.ts'
-import { StatusError } from '../../machinery/status.ts'
+import { errors, StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
 import type { JobName, Jobs, Reply, Request } from './contract.ts'
 
-/** The thread's heap limit in MiB, enough for a few dozen of the largest objects. */
-const MAX_HEAP = 1024
+export interface ThreadLimits {
+  /** MiB of objects that the thread may hold. */
+  readonly heapMiB: number
+  /** The CPU time after which a job is stopped. The jobs of all other tenants wait for it. */
+  readonly cpuMs: number
+}
 
-class LargeThread {
+/** The largest bodies that the API server accepts take a fraction of each. */
+export const THREAD_LIMITS: ThreadLimits = { heapMiB: 320, cpuMs: 20_000 }
+/** The CPU time is read this many times within its limit. */
+const CPU_CHECKS = 20
+
+export class LargeThread {
+  readonly #limits: ThreadLimits
   readonly #worker: Worker
   readonly #owed = new Map<number, PromiseWithResolvers<never>>()
   readonly #onEnd: () => void
   #last = 0
+  /** Runs only while a job does. */
+  #cpuTimer: NodeJS.Timeout | undefined
+  /** The oldest job, and the thread's CPU time when that job was first seen as the oldest. */
+  #oldest: { readonly id: number; readonly cpuMs: number } | undefined
 
   /** @param onEnd called when the thread accepts no more jobs */
-  constructor(onEnd: () => void) {
+  constructor(limits: ThreadLimits, onEnd: () => void) {
+    this.#limits = limits
     this.#onEnd = onEnd
     this.#worker = new Worker(ownFile(import.meta.url, 'apiserver/large/worker'), {
       name: 'large objects',
       execArgv: [],
-      resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP },
+      resourceLimits: { maxOldGenerationSizeMb: limits.heapMiB },
     })
     this.#worker.unref()
     this.#worker.on('message', (reply: Reply) => this.#receive(reply))
-    this.#worker.on('error', (error) => this.#end(error))
+    this.#worker.on('error', (error: NodeJS.ErrnoException) =>
+ error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.#stop(`${limits.heapMiB} MiB of memory`) : this.#end(error))
     this.#worker.on('exit', () => this.#end(new Error('the worker thread for large objects exited')))
   }
 
@@ -33,6 +49,7 @@ class LargeThread {
     const id = ++this.#last
     this.#owed.set(id, owed)
     this.#worker.ref()
+    this.#cpuTimer ??= setInterval(() => void this.#checkCpu(), this.#limits.cpuMs / CPU_CHECKS)
     this.#worker.postMessage({ id, job, input } satisfies Request)
     return owed.promise
   }
@@ -40,12 +57,37 @@ class LargeThread {
   #receive(reply: Reply): void {
     const owed = this.#owed.get(reply.id)
     this.#owed.delete(reply.id)
-    if (this.#owed.size === 0) this.#worker.unref()
+    if (this.#owed.size === 0) this.#idle()
     if ('output' in reply) owed?.resolve(reply.output as never)
     else owed?.reject('status' in reply ? new StatusError(reply.status) : new Error(reply.failure))
   }
 
+  #idle(): void {
+    this.#worker.unref()
+    clearInterval(this.#cpuTimer)
+    this.#cpuTimer = undefined
+  }
+
+  async #checkCpu(): Promise<void> {
+    // The thread may still be starting, or have exited.
+    const usage = await this.#worker.cpuUsage().catch(() => undefined)
+    const [id] = this.#owed.keys()
+    if (usage === undefined || id === undefined) return
+    const cpuMs = (usage.user + usage.system) / 1000
+    if (this.#oldest?.id !== id) this.#oldest = { id, cpuMs }
+    else if (cpuMs - this.#oldest.cpuMs > this.#limits.cpuMs) this.#stop(`${this.#limits.cpuMs / 1000} s of CPU time`)
+  }
+
+  /** Ends the thread because it has exceeded a limit. The oldest job is taken as the cause, and the others may be retried. */
+  #stop(limit: string): void {
+    const [oldest] = this.#owed.values()
+    oldest?.reject(errors.requestEntityTooLarge(`processing the object takes more than ${limit}; make it smaller or simpler`))
+    this.#end(errors.tooManyRequests('the worker thread for large objects is restarting; try again', 1))
+    void this.#worker.terminate()
+  }
+
   #end(error: unknown): void {
+    this.#idle()
     for (const owed of this.#owed.values()) owed.reject(error)
     this.#owed.clear()
     this.#onEnd()
@@ -65,7 +107,7 @@ export function runOnWorker<N extends JobName>(
 ): Promise<Jobs[N]['output']> {
   const work = (): Promise<Jobs[N]['output']> => {
     if (thread === undefined) {
-      const created = new LargeThread(() => {
+      const created = new LargeThread(THREAD_LIMITS, () => {
         if (thread === created) thread = undefined
       })
       thread = created

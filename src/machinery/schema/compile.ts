@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { FieldError, FieldErrorType } from '../field.ts'
 import { child, invalid } from '../field.ts'
 import { compileCheck } from './check.ts'
-import { compileDefaults } from './defaults.ts'
+import { compileDefaults, MAX_DEFAULTED_CHARACTERS } from './defaults.ts'
 import { compileEmbedded } from './embedded.ts'
 import { own } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
@@ -17,8 +17,11 @@ import { compileUnique, uniqueErrors } from './uniqueness.ts'
 export interface CompiledSchema {
   /** Prunes unknown fields in place. */
   prune(object: Data): void
-  /** Fills in defaults, in place; nulls that the schema does not allow go, unless they are kept for validation. */
-  defaults(object: Data, keepNulls?: boolean): void
+  /**
+   * Fills in defaults, in place; nulls that the schema does not allow go, unless they are kept for validation. Returns false
+   * if only some were added, because all would exceed MAX_DEFAULTED_CHARACTERS.
+   */
+  defaults(object: Data, keepNulls?: boolean): boolean
   /**
    * Returns all errors in upstream's order. On update, errors in unchanged values are ignored (ratcheting). CEL rules
    * can be slow, so they run in steps; a schema without rules takes one step.
@@ -107,7 +110,9 @@ function compile(schema: SchemaProps): CompiledSchema {
       pruneMetadata(object, '', undefined)
     },
     defaults(object, keepNulls = false) {
-      defaults()?.(object, keepNulls)
+      const run = { keepNulls, charactersLeft: MAX_DEFAULTED_CHARACTERS }
+      defaults()?.(object, run)
+      return run.charactersLeft >= 0
     },
     *validate(object, options = {}) {
       const { old, part, more, metadata = [], ratcheted } = options

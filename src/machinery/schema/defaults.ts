@@ -2,13 +2,25 @@
 import { copyJson, isObject, own, setOwn } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
 
+/** The characters of JSON that defaults may add to one object. Nested defaults multiply, so a small schema can add gigabytes. */
+export const MAX_DEFAULTED_CHARACTERS = 4 << 20
+
+/** The state of defaulting one object. */
+export interface Defaulting {
+  readonly keepNulls: boolean
+  /** Negative once a default did not fit. No further defaults are added then. */
+  charactersLeft: number
+}
+
 /** Fills in defaults in place. */
-export type Default = (value: unknown, keepNulls: boolean) => void
+export type Default = (value: unknown, run: Defaulting) => void
 
 interface Property {
   readonly name: string
   /** Absent: no default of its own. */
   readonly value?: unknown
+  /** The length of the default as a JSON member. */
+  readonly characters: number
   readonly nullable: boolean
   readonly inner: Default | undefined
 }
@@ -18,8 +30,13 @@ const META = new Set(['apiVersion', 'kind', 'metadata'])
 function property(name: string, schema: SchemaProps): Property {
   const inner = compileDefaults(schema, false)
   const nullable = schema.nullable === true
-  return schema.default === undefined ? { name, nullable, inner } : { name, nullable, inner, value: schema.default }
+  if (schema.default === undefined) return { name, nullable, inner, characters: 0 }
+  const characters = name.length + JSON.stringify(schema.default).length + '"":,'.length
+  return { name, nullable, inner, characters, value: schema.default }
 }
+
+/** Charges for a default and returns whether it fits. */
+const fits = (p: Property, run: Defaulting): boolean => (run.charactersLeft -= p.characters) >= 0
 
 /**
  * The defaulter of a schema, undefined when it never has anything to do. A null that is not nullable is replaced by the
@@ -34,45 +51,46 @@ export function compileDefaults(schema: SchemaProps, root: boolean): Default | u
     typeof schema.additionalProperties === 'object' ? property('', schema.additionalProperties) : undefined
   const items = schema.items === undefined ? undefined : property('', schema.items)
   if (properties.length === 0 && additional === undefined && items === undefined) return undefined
-  return (value, keepNulls) => {
+  return (value, run) => {
     if (Array.isArray(value)) {
-      if (items !== undefined) defaultItems(items, value, keepNulls)
+      if (items !== undefined) defaultItems(items, value, run)
     } else if (isObject(value)) {
-      for (const p of properties) defaultProperty(p, value, keepNulls)
+      for (const p of properties) defaultProperty(p, value, run)
       if (additional === undefined) return
       for (const name of Object.keys(value)) {
-        if (!known.has(name)) defaultMember(additional, value, name, keepNulls)
+        if (!known.has(name)) defaultMember(additional, value, name, run)
       }
     }
   }
 }
 
-function defaultItems(items: Property, list: unknown[], keepNulls: boolean): void {
+function defaultItems(items: Property, list: unknown[], run: Defaulting): void {
   for (let i = 0; i < list.length; i++) {
-    if (list[i] === null && !items.nullable && items.value !== undefined) list[i] = copyJson(items.value)
-    items.inner?.(list[i], keepNulls)
+    if (list[i] === null && !items.nullable && items.value !== undefined && fits(items, run)) list[i] = copyJson(items.value)
+    items.inner?.(list[i], run)
   }
 }
 
-function defaultProperty(p: Property, value: Data, keepNulls: boolean): void {
+function defaultProperty(p: Property, value: Data, run: Defaulting): void {
   const now = own(value, p.name)
   if (now === undefined) {
-    if (p.value === undefined) return
+    if (p.value === undefined || !fits(p, run)) return
     setOwn(value, p.name, copyJson(p.value))
   } else if (now === null && !p.nullable) {
     if (p.value === undefined) {
-      if (!keepNulls) delete value[p.name]
+      if (!run.keepNulls) delete value[p.name]
       return
     }
+    if (!fits(p, run)) return
     setOwn(value, p.name, copyJson(p.value))
   }
-  p.inner?.(own(value, p.name), keepNulls)
+  p.inner?.(own(value, p.name), run)
 }
 
-function defaultMember(p: Property, value: Data, name: string, keepNulls: boolean): void {
+function defaultMember(p: Property, value: Data, name: string, run: Defaulting): void {
   if (value[name] === null && !p.nullable) {
-    if (p.value !== undefined) setOwn(value, name, copyJson(p.value))
-    else if (!keepNulls) delete value[name]
+    if (p.value !== undefined && fits(p, run)) setOwn(value, name, copyJson(p.value))
+    else if (!run.keepNulls) delete value[name]
   }
-  p.inner?.(own(value, name), keepNulls)
+  p.inner?.(own(value, name), run)
 }

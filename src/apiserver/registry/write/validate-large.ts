@@ -1,5 +1,5 @@
 /** Validates objects with very many members on the worker thread, with the same checks as other objects. */
-import type { FieldError } from '../../../machinery/field.ts'
+import { limitErrorText, type FieldError } from '../../../machinery/field.ts'
 import { validateMetadata, validateMetadataUpdate } from '../../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Call, Target } from '../../contract.ts'
@@ -47,7 +47,7 @@ export async function validateObject(
     if (old !== undefined) all = all.concat(rules.validateUpdate?.(object, old) ?? [])
   }
   if (warns && all.length === 0) addWarnings(call, resource, object, old)
-  return all.slice(0, MAX_ERRORS)
+  return limitErrorText(all.slice(0, MAX_ERRORS))
 }
 
 /** Runs {@link validateObject} on the helper thread. Only the metadata may be changed afterwards. */

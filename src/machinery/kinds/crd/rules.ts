@@ -11,6 +11,7 @@ import type { KindRules } from '../contract.ts'
 import { entry, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { conversion } from './conversion.ts'
+import { findExceededLimits } from './limits.ts'
 import { printerColumn, scale, selectableFields } from './paths.ts'
 import { findSchemaExemptions, findUnsupportedField, validateSchema } from './schema.ts'
 import type { SchemaExemptions } from './schema.ts'
@@ -52,7 +53,8 @@ function isTrue(crd: Json, type: string): boolean {
 }
 
 function* validate(crd: Json, old?: Json): Steps<FieldError[]> {
-  const out: Errors = []
+  const out: Errors = findExceededLimits(crd, old)
+  if (out.length > 0) return out
   const spec: Json = crd.spec ?? {}
   const names: Json = spec.names ?? {}
   const wanted = `${String(names.plural ?? '')}.${String(spec.group ?? '')}`

@@ -1,0 +1,80 @@
+/**
+ * Limits on the size of a CRD, which kube-apiserver does not have. They bound the time and memory of validating and serving
+ * one CRD in a shared process, and they are checked before anything is compiled.
+ */
+import { forbidden, type FieldError } from '../../field.ts'
+import { MAX_WEIGHT, patternWeight } from '../../pattern-weight.ts'
+import { MAX_LENGTH } from '../../schema/pattern.ts'
+import { entriesOf, isSet, listOf, type Json } from '../json.ts'
+
+export const CRD_LIMITS = {
+  /** Several checks and each served version take time or memory in proportion to the number of versions. */
+  versions: 128,
+  /** A compiled expression takes about 70 bytes for each character. */
+  ruleCharacters: 524_288,
+  rules: 10_000,
+  /** The estimated microseconds for compiling all distinct patterns. */
+  patternWeight: 2_000_000,
+  /** Each error about a key quotes all keys of its list. */
+  listMapKeys: 64,
+} as const
+
+type Measures = Record<keyof typeof CRD_LIMITS, number>
+
+const MESSAGES: Readonly<Record<keyof Measures, (found: number, limit: number) => string>> = {
+  versions: (found, limit) => `${found} served or stored versions exceed the limit of ${limit}; remove old versions`,
+  ruleCharacters: (found, limit) =>
+    `the rules and message expressions of x-kubernetes-validations have ${found} characters in all versions, and the limit is ${limit}; shorten them or remove old versions`,
+  rules: (found, limit) =>
+    `x-kubernetes-validations has ${found} rules in all versions, and the limit is ${limit}; remove rules or old versions`,
+  patternWeight: (found, limit) =>
+    `the patterns of all schemas exceed the limit on their compilation cost by a factor of ${(found / limit).toFixed(1)}; use fewer or simpler patterns`,
+  listMapKeys: (found, limit) => `x-kubernetes-list-map-keys has ${found} keys, and the limit is ${limit}; remove keys`,
+}
+
+/** Returns an error for each limit that a CRD exceeds. A stored CRD that exceeds a limit may be updated, but not grow. */
+export function findExceededLimits(crd: Json, old: Json): FieldError[] {
+  const found = measure(crd)
+  const exceeded = (Object.keys(CRD_LIMITS) as (keyof Measures)[]).filter((name) => found[name] > CRD_LIMITS[name])
+  const before = exceeded.length === 0 || old === undefined ? undefined : measure(old)
+  return exceeded
+    .filter((name) => found[name] > (before?.[name] ?? 0))
+    .map((name) => forbidden('spec.versions', MESSAGES[name](found[name], CRD_LIMITS[name])))
+}
+
+function measure(crd: Json): Measures {
+  const versions = listOf(crd.spec?.versions)
+  const found: Measures = {
+    versions: Math.max(versions.length, listOf(crd.status?.storedVersions).length),
+    ruleCharacters: 0,
+    rules: 0,
+    patternWeight: 0,
+    listMapKeys: 0,
+  }
+  const patterns = new Set<string>()
+  const pending: Json[] = versions.map((version) => version.schema?.openAPIV3Schema)
+  while (pending.length > 0) {
+    const schema: Json = pending.pop()
+    if (!isSet(schema) || typeof schema !== 'object') continue
+    for (const { rule, messageExpression } of listOf(schema['x-kubernetes-validations'])) {
+      found.rules++
+      found.ruleCharacters += String(rule ?? '').length + String(messageExpression ?? '').length
+    }
+    if (typeof schema.pattern === 'string') patterns.add(schema.pattern)
+    found.listMapKeys = Math.max(found.listMapKeys, listOf(schema['x-kubernetes-list-map-keys']).length)
+    for (const inner of listSubschemas(schema)) pending.push(inner)
+  }
+  for (const pattern of patterns) found.patternWeight += weighPattern(pattern)
+  return found
+}
+
+/** A pattern that is too long or too heavy by itself is rejected without being compiled. */
+function weighPattern(pattern: string): number {
+  return pattern.length > MAX_LENGTH ? 0 : Math.min(patternWeight(pattern), MAX_WEIGHT)
+}
+
+function listSubschemas(schema: Json): Json[] {
+  const named = ['properties', 'definitions', 'dependencies'].flatMap((field) => entriesOf(schema[field]))
+  const { not, additionalProperties, items, allOf, oneOf, anyOf } = schema
+  return [not, additionalProperties, items, allOf, oneOf, anyOf, named.map(([, inner]) => inner as Json)].flat()
+}
