@@ -108,7 +108,7 @@ export function key(parent: string, name: string): string {
 }
 
 /** The text of the errors that one response reports. Many errors may share one long path or quote one long value. */
-const MAX_ERROR_CHARACTERS = 4 << 20
+export const MAX_ERROR_CHARACTERS = 4 << 20
 
 /** Returns the first errors of a list: at least one, and more while their text is not too long. */
 export function limitErrorText(list: readonly FieldError[]): FieldError[] {

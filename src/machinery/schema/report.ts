@@ -1,6 +1,6 @@
 /** Collects the results of a validation. */
 import type { RE2JS } from 're2js'
-import type { FieldError } from '../field.ts'
+import { MAX_ERROR_CHARACTERS, type FieldError } from '../field.ts'
 import { exceedsWorkLimit, workOf } from './pattern.ts'
 import type { Steps } from './steps.ts'
 
@@ -22,6 +22,8 @@ export class Report {
   readonly #work: { done: number }
   /** Whether this is the report of an alternative, whose result is needed immediately. */
   readonly #inner: boolean
+  /** The length of the errors' text up to each index. Ratcheting shortens `list`, so one total would not do. */
+  #totals: number[] | undefined
   #late: Match[] | undefined
 
   /** @param of the report of the whole, for alternatives below it */
@@ -32,7 +34,9 @@ export class Report {
 
   push(...errors: FieldError[]): void {
     for (const error of errors) {
-      if (this.list.length >= MAX_ERRORS) return
+      if (this.full) return
+      const characters = this.#characters + error.field.length + error.message.length
+      ;(this.#totals ??= [])[this.list.length] = characters
       this.list.push(error)
     }
   }
@@ -51,8 +55,12 @@ export class Report {
     list.length = end
   }
 
+  get #characters(): number {
+    return this.list.length === 0 ? 0 : (this.#totals?.[this.list.length - 1] ?? 0)
+  }
+
   get full(): boolean {
-    return this.list.length >= MAX_ERRORS
+    return this.list.length >= MAX_ERRORS || this.#characters > MAX_ERROR_CHARACTERS
   }
 
   /**

@@ -15,6 +15,8 @@ export const CRD_LIMITS = {
   rules: 10_000,
   /** The estimated microseconds for compiling all distinct patterns. */
   patternWeight: 2_000_000,
+  /** Each field may have an error with its path, so long names above many fields multiply. */
+  pathCharacters: 16_777_216,
   /** Each error about a key quotes all keys of its list. */
   listMapKeys: 64,
 } as const
@@ -29,6 +31,8 @@ const MESSAGES: Readonly<Record<keyof Measures, (found: number, limit: number) =
     `x-kubernetes-validations has ${found} rules in all versions, and the limit is ${limit}; remove rules or old versions`,
   patternWeight: (found, limit) =>
     `the patterns of all schemas exceed the limit on their compilation cost by a factor of ${(found / limit).toFixed(1)}; use fewer or simpler patterns`,
+  pathCharacters: (found, limit) =>
+    `the paths of all fields in all versions have ${found} characters, and the limit is ${limit}; use shorter names or less nesting`,
   listMapKeys: (found, limit) => `x-kubernetes-list-map-keys has ${found} keys, and the limit is ${limit}; remove keys`,
 }
 
@@ -42,6 +46,9 @@ export function findExceededLimits(crd: Json, old: Json): FieldError[] {
     .map((name) => forbidden('spec.versions', MESSAGES[name](found[name], CRD_LIMITS[name])))
 }
 
+const NAMED_SUBSCHEMAS = ['properties', 'definitions', 'dependencies']
+const UNNAMED_SUBSCHEMAS = ['not', 'additionalProperties', 'items', 'allOf', 'oneOf', 'anyOf']
+
 function measure(crd: Json): Measures {
   const versions = listOf(crd.spec?.versions)
   const found: Measures = {
@@ -49,20 +56,25 @@ function measure(crd: Json): Measures {
     ruleCharacters: 0,
     rules: 0,
     patternWeight: 0,
+    pathCharacters: 0,
     listMapKeys: 0,
   }
   const patterns = new Set<string>()
-  const pending: Json[] = versions.map((version) => version.schema?.openAPIV3Schema)
-  while (pending.length > 0) {
-    const schema: Json = pending.pop()
+  const pending = versions.map((version): [schema: Json, pathLength: number] => [version.schema?.openAPIV3Schema, 0])
+  for (let next; (next = pending.pop()) !== undefined; ) {
+    const [schema, pathLength] = next
     if (!isSet(schema) || typeof schema !== 'object') continue
+    found.pathCharacters += pathLength
     for (const { rule, messageExpression } of listOf(schema['x-kubernetes-validations'])) {
       found.rules++
       found.ruleCharacters += String(rule ?? '').length + String(messageExpression ?? '').length
     }
     if (typeof schema.pattern === 'string') patterns.add(schema.pattern)
     found.listMapKeys = Math.max(found.listMapKeys, listOf(schema['x-kubernetes-list-map-keys']).length)
-    for (const inner of listSubschemas(schema)) pending.push(inner)
+    for (const field of NAMED_SUBSCHEMAS)
+      for (const [name, inner] of entriesOf(schema[field])) pending.push([inner, pathLength + name.length + 1])
+    for (const field of UNNAMED_SUBSCHEMAS)
+      if (isSet(schema[field])) for (const inner of [schema[field]].flat()) pending.push([inner, pathLength + 1])
   }
   for (const pattern of patterns) found.patternWeight += weighPattern(pattern)
   return found
@@ -71,10 +83,4 @@ function measure(crd: Json): Measures {
 /** A pattern that is too long or too heavy by itself is rejected without being compiled. */
 function weighPattern(pattern: string): number {
   return pattern.length > MAX_LENGTH ? 0 : Math.min(patternWeight(pattern), MAX_WEIGHT)
-}
-
-function listSubschemas(schema: Json): Json[] {
-  const named = ['properties', 'definitions', 'dependencies'].flatMap((field) => entriesOf(schema[field]))
-  const { not, additionalProperties, items, allOf, oneOf, anyOf } = schema
-  return [not, additionalProperties, items, allOf, oneOf, anyOf, named.map(([, inner]) => inner as Json)].flat()
 }
