@@ -126,6 +126,12 @@ export interface InformerOptions {
    */
   readonly unmanaged?: boolean
   /**
+   * Returns a smaller object to be cached in place of a received one. A client that keeps no copies of its own ignores it.
+   * Callers share an informer only if their functions have the same name.
+   * @default objects are cached as they are
+   */
+  readonly transform?: (object: KubeObject) => KubeObject
+  /**
    * Creates an unshared informer that stops when the signal is aborted. @default a shared informer that stops with the
    * client
    */

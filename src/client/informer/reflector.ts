@@ -30,7 +30,7 @@ export interface ReflectorOptions {
   readonly watchSeconds?: number
   /** After this many milliseconds without an event, WatchList is abandoned for a list. @default 15000 */
   readonly initialIdle?: number
-  /** Objects per page of a list. @default 500 */
+  /** Objects per page of a list. @default 500, or 50 with a transform */
   readonly pageSize?: number
   /** Receives failures, which are retried, and, without a resource, exceptions of handlers. @default emits a process warning */
   readonly onError?: (error: unknown, resource?: Resource) => void
@@ -44,6 +44,8 @@ const MIN_WATCH_SECONDS = 4
 const WATCH_GRACE_MS = 30_000
 /** The number of consecutive watches of under a second after which the reflector backs off. */
 const MAX_QUICK_ROUNDS = 10
+/** Objects that need a transform may be large, and a page is held as it arrives. */
+const LARGE_OBJECTS_PER_PAGE = 50
 const INITIAL_EVENTS_END_ANNOTATION = 'k8s.io/initial-events-end'
 
 /** The default `onError`. It ignores an unavailable server, because other requests report that too. */
@@ -69,8 +71,9 @@ class NoInitialStateError extends Error {}
 export class Reflector<T extends KubeObject> {
   readonly #client: Pick<Client, 'list' | 'watch'>
   readonly #resource: Resource
-  readonly #selection: Omit<InformerOptions, 'unmanaged'>
+  readonly #selection: Omit<InformerOptions, 'unmanaged' | 'transform'>
   readonly #unmanaged: boolean
+  readonly #transform: ((object: T) => T) | undefined
   readonly #sink: Sink<T>
   readonly #options: Required<ReflectorOptions>
   /** The resourceVersion of the next watch, or '' if there is no state yet or it has expired. */
@@ -87,7 +90,7 @@ export class Reflector<T extends KubeObject> {
   constructor(
     client: Pick<Client, 'list' | 'watch'>,
     resource: Resource,
-    { unmanaged = false, ...selection }: InformerOptions,
+    { unmanaged = false, transform, ...selection }: InformerOptions,
     sink: Sink<T>,
     options: ReflectorOptions = {},
   ) {
@@ -95,6 +98,7 @@ export class Reflector<T extends KubeObject> {
     this.#resource = resource
     this.#selection = selection
     this.#unmanaged = unmanaged
+    this.#transform = transform as ((object: T) => T) | undefined
     this.#sink = sink
     this.#options = {
       backoff: [200, 30_000],
@@ -103,7 +107,7 @@ export class Reflector<T extends KubeObject> {
       sleep: async (milliseconds, signal) => delay(milliseconds, undefined, { signal }),
       watchSeconds: 300,
       initialIdle: 15_000,
-      pageSize: 500,
+      pageSize: transform === undefined ? 500 : LARGE_OBJECTS_PER_PAGE,
       onError: warn,
       ...options,
     }
@@ -205,7 +209,8 @@ export class Reflector<T extends KubeObject> {
         limit = 0
         continue
       }
-      objects = objects.length === 0 ? page.items : objects.concat(page.items)
+      const items = this.#transform === undefined ? page.items : page.items.map(this.#transform)
+      objects = objects.length === 0 ? items : objects.concat(items)
     } while (page === undefined || (page.metadata.continue ?? '') !== '')
     this.#sink.replace?.(objects)
     this.#version = page.metadata.resourceVersion
@@ -231,7 +236,7 @@ export class Reflector<T extends KubeObject> {
     let timer = initial ? setTimeout(() => idle.abort(), initialIdle) : undefined
     let progress = false
     try {
-      for await (const event of stream) {
+      for await (let event of stream) {
         if (signal.aborted) break
         timer?.refresh()
         if (event.type === 'ERROR') {
@@ -241,6 +246,8 @@ export class Reflector<T extends KubeObject> {
           throw new StatusError(event.object)
         }
         progress = true
+        if (this.#transform !== undefined && event.type !== 'BOOKMARK')
+          event = { type: event.type, object: this.#transform(event.object) }
         if (waiting === undefined) {
           this.#apply(event)
         } else if (collect(waiting, event)) {

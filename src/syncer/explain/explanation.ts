@@ -9,6 +9,8 @@ import { toTenantEvent } from '../translate/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { translateLabelKey } from '../translate/metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
+import { resolveDigests } from '../resources/data-digest.ts'
+import { traitsOf } from '../resources/traits.ts'
 import { matches } from '../policy/host-rules.ts'
 import { diffObjects, joinFieldPath, type Difference } from './differences.ts'
 import { findBlockers, type InspectedObject } from './blockers.ts'
@@ -61,8 +63,9 @@ export function addAliases(
 }
 
 export function buildExplanation(known: InspectedObject): Explanation {
-  const { kind, view, object, wanted, translated, place, host } = known
+  const { kind, view, object, wanted, translated, place } = known
   const desired = wanted ? translated.object : undefined
+  const host = known.host && traitsOf(kind).cachesDigests === true ? resolveDigests(known.host, desired) : known.host
   const given = getHostAssignedFields(kind)
   const isGiven = ({ path }: Difference): boolean => given.includes(path.replace(/^spec\./, ''))
   const changed = desired === undefined ? [] : diffObjects(getBody(object), getBody(desired), '')

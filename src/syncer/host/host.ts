@@ -1,12 +1,13 @@
 /** The syncer's access to the host: caches of the managed objects, and rate-limited writes with preconditions. */
 import type { Clock } from '../../client/clock.ts'
-import type { CachedState, Client, DeleteQuery, Informer, Resource } from '../../client/contract.ts'
+import type { CachedState, Client, DeleteQuery, Informer, InformerOptions, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import type { Descriptor, Tenant } from '../types.ts'
 import { identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
+import { digestLongValues } from '../resources/data-digest.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import {
@@ -72,14 +73,14 @@ export class Host {
     this.kinds = kinds
     this.#limiter = limiter
     const scope = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
-    const watchRequired = (resource: Resource, unmanaged = false): Informer =>
-      client.informer(resource, { labelSelector: scope(MANAGED_SELECTOR), unmanaged })
+    const watchRequired = (resource: Resource, options: InformerOptions = {}): Informer =>
+      client.informer(resource, { labelSelector: scope(MANAGED_SELECTOR), ...options })
     const watch = (kind: SyncedKind): Informer => {
       if (!isKindEnabled(kind, rules)) return EMPTY_INFORMER
       const { resource, versions } = kinds.of(kind)
-      const { isRequiredOnHost, omitsManagedFields } = traitsOf(kind)
+      const { isRequiredOnHost, omitsManagedFields, cachesDigests } = traitsOf(kind)
       if (omitsManagedFields === true) this.#unmanaged.add(resource)
-      if (isRequiredOnHost === true) return watchRequired(resource, omitsManagedFields)
+      if (isRequiredOnHost === true) return watchRequired(resource, { unmanaged: omitsManagedFields === true, ...(cachesDigests && { transform: digestLongValues }) })
       const informer = new OptionalInformer(client, resource, scope(selectorOf(resource)), versions)
       this.#optional.set(kind, informer)
       return informer

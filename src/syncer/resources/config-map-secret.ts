@@ -4,6 +4,7 @@ import type { Resource } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { ConfigMap, Secret } from '../../machinery/types/kinds.ts'
 import type { Descriptor } from '../types.ts'
+import { matchesValue } from './data-digest.ts'
 
 /** The fields of both kinds, so that one translation serves either. */
 type DataObject = ConfigMap & Secret
@@ -53,7 +54,7 @@ function diffKeys(desired: unknown, actual: unknown): unknown {
   const out: Record<string, unknown> = Object.create(null) as Record<string, unknown>
   const want = desired as Record<string, unknown>
   const have = actual as Record<string, unknown>
-  for (const key of Object.keys(want)) if (!Object.hasOwn(have, key) || want[key] !== have[key]) out[key] = want[key]
+  for (const key of Object.keys(want)) if (!Object.hasOwn(have, key) || !matchesValue(have[key], want[key])) out[key] = want[key]
   for (const key of Object.keys(have)) if (!Object.hasOwn(want, key)) out[key] = null
   return out
 }

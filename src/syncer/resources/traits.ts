@@ -38,6 +38,8 @@ export interface KindTraits<T extends KubeObject = KubeObject> {
   readonly contentResource?: Resource
   /** Whether host objects are read without managed fields, which saves CPU. */
   readonly omitsManagedFields?: true
+  /** Whether the cache of the host holds digests in place of long values: see data-digest.ts. */
+  readonly cachesDigests?: true
   readonly hostIndexes?: Indexes<T>
   /** Hides objects that are not the syncer's concern from a tenant's informer. */
   filterTenantInformer?(informer: Informer<T>, tenant: Tenant): Informer<T>
@@ -91,6 +93,7 @@ export interface AllocatedFields<T extends KubeObject = KubeObject> {
 }
 
 const MOUNTED_DATA: KindTraits = {
+  cachesDigests: true,
   isRequiredOnHost: true,
   isSyncedOnReference: true,
   hasSealedName: true,

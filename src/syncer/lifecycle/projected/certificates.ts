@@ -11,6 +11,7 @@ import { isReason } from '../../../machinery/status.ts'
 import { newKey, stubRequest } from '../../../machinery/pki/new-request.ts'
 import type { RecordWarning } from '../../work/warning-events.ts'
 import type { Host } from '../../host/host.ts'
+import { matchesValue } from '../../resources/data-digest.ts'
 import { annotations, DOMAIN, buildIdentityMetadata } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
 import {
@@ -151,7 +152,7 @@ export class Certificates {
     const use = this.useOf(secret)
     const pending = use && certificates.pending(use)
     if (pending === undefined) return
-    if (secret.data?.['key'] === Buffer.from(pending.key).toString('base64')) certificates.setPending(use!, undefined)
+    if (matchesValue(secret.data?.['key'], Buffer.from(pending.key).toString('base64'))) certificates.setPending(use!, undefined)
   }
 
   /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */

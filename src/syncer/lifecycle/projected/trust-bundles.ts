@@ -6,6 +6,7 @@ import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
+import { matchesValue } from '../../resources/data-digest.ts'
 import { annotations, DOMAIN, buildIdentityMetadata } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
 import { parseTrustKey, TRUST_KEY, trustKey, trustMapName, type TrustUse } from '../../resources/projected/trust-use.ts'
@@ -44,7 +45,7 @@ export class TrustBundles {
     }
     const data = { [TRUST_KEY]: text }
     if (there !== undefined) {
-      if (there.data?.[TRUST_KEY] === text) return
+      if (matchesValue(there.data?.[TRUST_KEY], text)) return
       await this.#host.patch(resources.configmaps, there, 'merge', { metadata: { uid: there.metadata.uid }, data })
       return
     }
