@@ -2,6 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { shrinkDecoded } from '../../store/decoded.ts'
+import { MAX_CACHED_BYTES } from '../registry/versions/webhook-views.ts'
 import { DialPools } from '../dial/dialer.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { httpsServer } from '../dial/fixture.ts'
@@ -496,4 +500,31 @@ test('after a change of the storage version, old objects are still read and are 
   hook.calls.length = 0
   assert.deepEqual((await server.ask('GET', path('v2', 'a'))).json.spec, { amount: 1 })
   assert.equal(hook.calls.length, 0)
+})
+
+test('the cache of webhook results is bounded, and a list that is larger than the cache is complete', async (t) => {
+  setFlagsFromString('--expose-gc')
+  const collectGarbage = (): void => {
+    shrinkDecoded(0)
+    ;(runInNewContext('gc') as () => void)()
+  }
+  const { server, hook } = await setup(t)
+  const annotations = { padding: 'x'.repeat(250_000) }
+  const count = Math.ceil((1.25 * MAX_CACHED_BYTES) / annotations.padding.length)
+  for (let i = 0; i < count; i++)
+    assert.equal((await server.ask('POST', path('v1'), gauge('v1', `g${i}`, { size: 1 }, { annotations }))).status, 201)
+  // The first results have left the cache before the list has all of them.
+  hook.spoil = () => void (hook.calls.length > count / 6 && collectGarbage())
+  const { json } = await server.ask('GET', path('v2'))
+  assert.deepEqual(json.items.map((item: Any) => item.spec.amount), Array.from({ length: count }, () => 1))
+
+  hook.spoil = undefined
+  const calls = hook.calls.length
+  await eventually('the first object is converted again', async () => {
+    collectGarbage()
+    assert.equal((await server.ask('GET', path('v2', json.items.at(-1).metadata.name))).status, 200)
+    assert.equal(hook.calls.length, calls, 'the last result is still cached')
+    assert.equal((await server.ask('GET', path('v2', 'g0'))).json.spec.amount, 1)
+    return hook.calls.length > calls
+  })
 })
