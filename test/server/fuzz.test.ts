@@ -9,7 +9,7 @@ import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { after, before, describe, it } from 'node:test'
+import { after, afterEach, before, describe, it } from 'node:test'
 import { connect } from 'node:tls'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { costly, type Costly } from './fuzz/costly.ts'
@@ -25,6 +25,9 @@ const STALL = 50
 const WARM = 5
 /** MiB by which a family may grow the process. Caches are bounded, but stored data grows with the rounds. */
 const GROWTH = 48 * Math.max(1, ROUNDS / 24)
+
+/** The server answers 504 after 60 s, so a request or a message that takes this long is stuck. */
+const DEADLINE_MS = 150_000
 
 interface Stats {
   readonly longest: number
@@ -43,27 +46,27 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
       execArgv: ['--expose-gc'],
     })
-    const [line] = (await once(createInterface(child.stdout!), 'line')) as [string]
+    const [line] = (await withDeadline('the start of the server', once(createInterface(child.stdout!), 'line'))) as [string]
     const both = JSON.parse(line) as { hostile: string; other: string }
     kubeconfig = both.hostile
     hostile = new Session(both.hostile)
     other = new Session(both.other)
-    await setUp(hostile)
-    await setUp(other)
+    await withDeadline('the setup', Promise.all([setUp(hostile), setUp(other)]))
     await stats()
   })
   after(() => {
+    child.kill('SIGKILL')
     hostile.close()
     other.close()
-    child.kill('SIGKILL')
   })
+  // On a busy machine this file takes longer than test/run/limit.js allows without a sign of progress.
+  afterEach(() => void process.emit('test:progress' as never))
 
-  function stats(): Promise<Stats> {
-    return new Promise((resolve, reject) => {
-      if (child.exitCode !== null) return reject(new Error(`the server ended with ${child.exitCode}`))
-      child.once('message', (message) => resolve(message as Stats))
-      child.send('stats')
-    })
+  async function stats(): Promise<Stats> {
+    assert.ok(child.connected, `the server ended with ${child.signalCode ?? child.exitCode}`)
+    child.send('stats')
+    const [message] = await withDeadline("the server's statistics", once(child, 'message'))
+    return message as Stats
   }
 
   /**
@@ -87,7 +90,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
   for (const [name, { before = [], request: family }] of all) {
     it(name, { timeout: (huge.has(name) ? 600_000 : 300_000) * Math.max(1, ROUNDS / 24) }, async () => {
       const random = new Random(SEED * 7919 + name.length)
-      const one = async (request: Hostile): Promise<void> => judge(request, await send(hostile, request))
+      const one = async (request: Hostile): Promise<void> => judge(request, await withDeadline(textOf(request), send(hostile, request)))
       /** Returns the longest event-loop stall while these requests are served. */
       const ask = async (requests: readonly Hostile[]): Promise<number> => {
         await Promise.all([...requests.map(one), probe(other)])
@@ -113,7 +116,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     })
   }
 
-  it('slow bodies, torn connections and streams without end', async () => {
+  it('slow bodies, torn connections and streams without end', { timeout: 300_000 }, async () => {
     const start = await stats()
     const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
     const { hostname, port } = new URL(server)
@@ -153,12 +156,18 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     await hostile.must('/api/v1/namespaces/default')
   })
 
-  it('left the prototypes of JavaScript alone', async () => {
+  it('left the prototypes of JavaScript alone', { timeout: DEADLINE_MS }, async () => {
     const { text } = await other.must('/api/v1/namespaces/default', { keep: true })
     assert.ok(!text.includes('polluted'))
     assert.ok((await stats()).longest >= 0)
   })
 })
+
+function withDeadline<T>(what: string, work: Promise<T>): Promise<T> {
+  const { promise: late, reject } = Promise.withResolvers<never>()
+  const timer = setTimeout(() => reject(new Error(`${what}: no response after ${DEADLINE_MS} ms`)), DEADLINE_MS)
+  return Promise.race([work, late]).finally(() => clearTimeout(timer))
+}
 
 async function setUp(session: Session): Promise<void> {
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } }
@@ -204,7 +213,7 @@ function send(session: Session, { method, path, headers, body }: Hostile): Promi
 }
 
 async function probe(session: Session): Promise<void> {
-  const { status } = await session.send('/api/v1/namespaces/default/configmaps/target')
+  const { status } = await withDeadline('the other cluster', session.send('/api/v1/namespaces/default/configmaps/target'))
   assert.equal(status, 200)
 }
 
