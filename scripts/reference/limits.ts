@@ -1,8 +1,13 @@
 /** The rows of the limits reference page. The numbers come from the code that enforces them. */
 import { DEFAULT_CALL_LIMITS } from '../../src/apiserver/dial/call-limiter.ts'
 import { DEFAULT_MEMORY_LIMITS } from '../../src/apiserver/dial/memory-limiter.ts'
+import { GUARANTEED_BYTES, MIN_GUARANTEED_BYTES } from '../../src/apiserver/fairshare/client-memory.ts'
 import { FAIR_SHARE_DEFAULTS } from '../../src/apiserver/fairshare/fairshare.ts'
 import { MAX_BODY_BYTES } from '../../src/apiserver/http/verbs.ts'
+import { THREAD_LIMITS } from '../../src/apiserver/large/thread.ts'
+import { defaultLimits as transportLimits } from '../../src/apiserver/transport/limits.ts'
+import { CRD_LIMITS } from '../../src/machinery/kinds/crd/limits.ts'
+import { MAX_DEFAULTED_CHARACTERS } from '../../src/machinery/schema/defaults.ts'
 import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
 import { MAX_CONNECTIONS } from '../../src/client/port-forward/listen.ts'
 import { HISTORY_RETENTION_MS } from '../../src/cluster/runtime/runtime.ts'
@@ -42,6 +47,17 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   ['Queued requests', number(FAIR_SHARE_DEFAULTS.queue), '429 with `Retry-After`'],
   ['Time that a request is queued', `${number(FAIR_SHARE_DEFAULTS.maxWait / 1000)} s`, '429 with `Retry-After`'],
   ['Open watches and other long-running requests', number(FAIR_SHARE_DEFAULTS.longRunning), '429 with `Retry-After`'],
+  ['Open connections', number(transportLimits.connections), '429 with `Retry-After`, and the connection is closed'],
+  [
+    'Memory of open connections and watches',
+    `${mebibytes(MIN_GUARANTEED_BYTES)} guaranteed, ${mebibytes(GUARANTEED_BYTES)} unless the manager has very many, and more from a shared pool`,
+    '429 with `Retry-After`',
+  ],
+  [
+    'Work on one object with thousands of fields',
+    `${number(THREAD_LIMITS.heapMiB)} MiB, ${number(THREAD_LIMITS.cpuMs / 1000)} s of CPU time per step`,
+    '413 Request Entity Too Large',
+  ],
   [
     'Watch history',
     `${number(defaultLimits.events)}, ${mebibytes(defaultLimits.bytes)}, ${number(HISTORY_RETENTION_MS / 60_000)} minutes`,
@@ -57,6 +73,12 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     `${mebibytes(DEFAULT_MEMORY_LIMITS.own)} guaranteed, up to ${mebibytes(DEFAULT_MEMORY_LIMITS.each)} if shared capacity is free`,
     'The call fails',
   ],
+  [
+    'Size of a CustomResourceDefinition, over all versions',
+    `${number(CRD_LIMITS.versions)} versions, ${number(CRD_LIMITS.rules)} CEL rules with ${number(CRD_LIMITS.ruleCharacters)} characters, ${number(CRD_LIMITS.pathCharacters)} characters in the paths of all fields, ${number(CRD_LIMITS.listMapKeys)} keys per list, patterns that compile in an estimated ${number(CRD_LIMITS.patternWeight / 1e6)} s`,
+    'Rejected as invalid; a stored one can be updated but not grow',
+  ],
+  ['Defaults added to one custom resource', mebibytes(MAX_DEFAULTED_CHARACTERS), '413 Request Entity Too Large'],
   ['Length of a `pattern` in a CustomResourceDefinition', `${number(MAX_LENGTH)} characters`, 'Rejected as invalid'],
   [
     'New pods waiting for the host scheduler',
