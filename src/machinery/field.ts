@@ -113,5 +113,7 @@ export const MAX_ERROR_CHARACTERS = 4 << 20
 /** Returns the first errors of a list: at least one, and more while their text is not too long. */
 export function limitErrorText(list: readonly FieldError[]): FieldError[] {
   let characters = 0
-  return list.filter(({ field, message }, i) => (characters += field.length + message.length) <= MAX_ERROR_CHARACTERS || i === 0)
+  return list.filter(
+    ({ field, message }, i) => (characters += field.length + message.length) <= MAX_ERROR_CHARACTERS || i === 0,
+  )
 }

@@ -46,7 +46,8 @@ async function get(session: ClientHttp2Session, path: string, headers: object = 
   return { stream, status: response[':status'] as number }
 }
 
-const readText = async (stream: ClientHttp2Stream): Promise<string> => (await stream.setEncoding('utf8').toArray()).join('')
+const readText = async (stream: ClientHttp2Stream): Promise<string> =>
+  (await stream.setEncoding('utf8').toArray()).join('')
 
 /** Makes the process exceed the threshold of a manager with a small limit, until the result is disposed of. */
 function fillMemory(): Disposable {
@@ -102,7 +103,11 @@ test('when memory is short, a watch whose client does not read is aborted, and a
     using _ballast = fillMemory()
     await eventually('stalled watches are aborted', () => allocate().then(() => countAborted() >= 20))
   }
-  await tenant!.admin.create(resources.configmaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'later' } }, inDefault)
+  await tenant!.admin.create(
+    resources.configmaps,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'later' } },
+    inDefault,
+  )
   await eventually('the watch that is read gets the next event', () => received.includes('"name":"later"'))
 })
 
@@ -124,7 +129,12 @@ test('when memory is short, a compiled CRD schema is dropped, and it validates a
   })
   const widgets = { group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: false }
   const create = (value: number) =>
-    admin.create(widgets, { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { generateName: 'w' }, spec: value as never })
+    admin.create(widgets, {
+      apiVersion: 'example.com/v1',
+      kind: 'Widget',
+      metadata: { generateName: 'w' },
+      spec: value as never,
+    })
   await eventually('the CRD is served', () => create(1))
   // A process shares one compiled schema among all users of the same text.
   const compiled = new WeakRef(compileSchema(crd['spec']!.versions[0].schema.openAPIV3Schema as SchemaProps))

@@ -17,4 +17,8 @@ function report() {
 }
 
 // The runner also loads this module, and has no time limit.
-if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) setTimeout(report, MINUTES * 60_000).unref()
+if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) {
+  const timer = setTimeout(report, MINUTES * 60_000).unref()
+  // A long file emits this event after each of its tests, so that only a lack of progress stops it.
+  process.on('test:progress', () => timer.refresh())
+}

@@ -46,7 +46,9 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
       execArgv: ['--expose-gc'],
     })
-    const [line] = (await withDeadline('the start of the server', once(createInterface(child.stdout!), 'line'))) as [string]
+    const [line] = (await withDeadline('the start of the server', once(createInterface(child.stdout!), 'line'))) as [
+      string,
+    ]
     const both = JSON.parse(line) as { hostile: string; other: string }
     kubeconfig = both.hostile
     hostile = new Session(both.hostile)
@@ -90,7 +92,8 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
   for (const [name, { before = [], request: family }] of all) {
     it(name, { timeout: (huge.has(name) ? 600_000 : 300_000) * Math.max(1, ROUNDS / 24) }, async () => {
       const random = new Random(SEED * 7919 + name.length)
-      const one = async (request: Hostile): Promise<void> => judge(request, await withDeadline(textOf(request), send(hostile, request)))
+      const one = async (request: Hostile): Promise<void> =>
+        judge(request, await withDeadline(textOf(request), send(hostile, request)))
       /** Returns the longest event-loop stall while these requests are served. */
       const ask = async (requests: readonly Hostile[]): Promise<number> => {
         await Promise.all([...requests.map(one), probe(other)])
@@ -213,7 +216,10 @@ function send(session: Session, { method, path, headers, body }: Hostile): Promi
 }
 
 async function probe(session: Session): Promise<void> {
-  const { status } = await withDeadline('the other cluster', session.send('/api/v1/namespaces/default/configmaps/target'))
+  const { status } = await withDeadline(
+    'the other cluster',
+    session.send('/api/v1/namespaces/default/configmaps/target'),
+  )
   assert.equal(status, 200)
 }
 

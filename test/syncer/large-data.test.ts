@@ -36,7 +36,11 @@ for (const [kind, resource, reference] of [
     const data = { large, small: 'AAAA' }
     await admin.create(resource, { apiVersion: 'v1', kind, metadata: { name: 'settings' }, data }, inDefault)
     const containers = [{ name: 'main', image: 'nginx:1.27', envFrom: [{ [reference]: { name: 'settings' } }] }]
-    await admin.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers } }, inDefault)
+    await admin.create(
+      resources.pods,
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers } },
+      inDefault,
+    )
     await running(admin, 1)
     const isCopy = (object: KubeObject) => object.metadata.name!.includes('settings')
     const waitForCopy = (expected: object) =>
@@ -57,6 +61,9 @@ for (const [kind, resource, reference] of [
     await admin.patch(resource, 'settings', merge({ data: { large: `${large}CCCC` } }), inDefault)
     await waitForCopy({ large: `${large}CCCC`, added: 'BBBB', foreign })
     const { items: warnings } = await admin.list(resources.events, { fieldSelector: 'type=Warning' })
-    assert.deepEqual(warnings.filter((event) => event['involvedObject'].kind === kind), [])
+    assert.deepEqual(
+      warnings.filter((event) => event['involvedObject'].kind === kind),
+      [],
+    )
   })
 }

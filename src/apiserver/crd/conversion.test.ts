@@ -516,7 +516,10 @@ test('the cache of webhook results is bounded, and a list that is larger than th
   // The first results have left the cache before the list has all of them.
   hook.spoil = () => void (hook.calls.length > count / 6 && collectGarbage())
   const { json } = await server.ask('GET', path('v2'))
-  assert.deepEqual(json.items.map((item: Any) => item.spec.amount), Array.from({ length: count }, () => 1))
+  assert.deepEqual(
+    json.items.map((item: Any) => item.spec.amount),
+    Array.from({ length: count }, () => 1),
+  )
 
   hook.spoil = undefined
   const calls = hook.calls.length

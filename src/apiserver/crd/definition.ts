@@ -269,7 +269,9 @@ class CustomVersion implements CustomResource {
   defaults(object: KubeObject, keepNulls = false): void {
     if (this.#schema.defaults(object, keepNulls)) return
     const limit = `${MAX_DEFAULTED_CHARACTERS >> 20} MiB`
-    throw errors.requestEntityTooLarge(`the defaults of the CustomResourceDefinition add more than ${limit} to this object; use fewer items or smaller defaults`)
+    throw errors.requestEntityTooLarge(
+      `the defaults of the CustomResourceDefinition add more than ${limit} to this object; use fewer items or smaller defaults`,
+    )
   }
 
   validate(object: KubeObject, options: CustomValidationOptions): FieldError[] | Promise<FieldError[]> {

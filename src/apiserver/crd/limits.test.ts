@@ -24,8 +24,16 @@ function buildCrd(spec: object, versions = 1): Any {
   }
 }
 
-const buildWidget = (spec: unknown, name = 'a') => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name }, spec })
-const withRules = (count: number, rule: string) => ({ type: 'object', 'x-kubernetes-validations': times(count, () => ({ rule })) })
+const buildWidget = (spec: unknown, name = 'a') => ({
+  apiVersion: 'example.com/v1',
+  kind: 'Widget',
+  metadata: { name },
+  spec,
+})
+const withRules = (count: number, rule: string) => ({
+  type: 'object',
+  'x-kubernetes-validations': times(count, () => ({ rule })),
+})
 const withProperties = (count: number, build: (n: number) => object) => ({
   type: 'object',
   properties: Object.fromEntries(times(count, (n) => [`p${n}`, build(n)])),
@@ -41,11 +49,20 @@ test('a CRD past a limit is rejected with the limit and the remedy', async () =>
   const server = await testServer()
   const keys = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': times(1000, String) }
   for (const [crd, message] of [
-    [buildCrd({ type: 'string' }, 10_000), /10000 served or stored versions exceed the limit of 128; remove old versions/],
+    [
+      buildCrd({ type: 'string' }, 10_000),
+      /10000 served or stored versions exceed the limit of 128; remove old versions/,
+    ],
     [buildCrd(withRules(10, `${'true && '.repeat(4000)}true`), 2), /have 640080 characters in all versions/],
     [buildCrd(withRules(10_001, 'true')), /10001 rules in all versions, and the limit is 10000/],
-    [buildCrd(withProperties(500, (n) => ({ type: 'string', pattern: `${'a{1000}'.repeat(20)}${n}` }))), /simpler patterns/],
-    [buildCrd({ type: 'object', properties: { ['x'.repeat(500_000)]: withProperties(900, () => ({})) } }), /use shorter names/],
+    [
+      buildCrd(withProperties(500, (n) => ({ type: 'string', pattern: `${'a{1000}'.repeat(20)}${n}` }))),
+      /simpler patterns/,
+    ],
+    [
+      buildCrd({ type: 'object', properties: { ['x'.repeat(500_000)]: withProperties(900, () => ({})) } }),
+      /use shorter names/,
+    ],
     [buildCrd(keys), /1000 keys, and the limit is 64/],
   ] as const) {
     const { status, json } = await server.ask('POST', DEFINITIONS, crd)
@@ -93,7 +110,11 @@ test('a stored object to which a newer schema adds too much can be listed and de
 test('errors that share one long path do not multiply it', async () => {
   const server = await testServer()
   await define(server, buildCrd({ type: 'object', additionalProperties: { type: 'array', items: { type: 'string' } } }))
-  const { status, body } = await server.ask('POST', OBJECTS, buildWidget({ ['x'.repeat(100_000)]: times(900, () => 1) }))
+  const { status, body } = await server.ask(
+    'POST',
+    OBJECTS,
+    buildWidget({ ['x'.repeat(100_000)]: times(900, () => 1) }),
+  )
   assert.equal(status, 422)
   assert.ok(body.length < 10 << 20, `${body.length} bytes`)
 })

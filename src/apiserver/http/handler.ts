@@ -151,7 +151,9 @@ async function answer(
   const long = deadline === undefined
   const { exchange } = reply
   const user = await authenticateRequest(options, info, reply, long)
-  const open = long ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster, estimateRequestBytes(exchange)) : undefined
+  const open = long
+    ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster, estimateRequestBytes(exchange))
+    : undefined
   const counted = count(options, info, long)
   try {
     const flow = options.flows?.classify(attributesOf(info, user))

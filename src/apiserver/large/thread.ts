@@ -40,7 +40,8 @@ export class LargeThread {
     this.#worker.unref()
     this.#worker.on('message', (reply: Reply) => this.#receive(reply))
     this.#worker.on('error', (error: NodeJS.ErrnoException) =>
- error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.#stop(`${limits.heapMiB} MiB of memory`) : this.#end(error))
+      error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.#stop(`${limits.heapMiB} MiB of memory`) : this.#end(error),
+    )
     this.#worker.on('exit', () => this.#end(new Error('the worker thread for large objects exited')))
   }
 
@@ -81,7 +82,9 @@ export class LargeThread {
   /** Ends the thread because it has exceeded a limit. The oldest job is taken as the cause, and the others may be retried. */
   #stop(limit: string): void {
     const [oldest] = this.#owed.values()
-    oldest?.reject(errors.requestEntityTooLarge(`processing the object takes more than ${limit}; make it smaller or simpler`))
+    oldest?.reject(
+      errors.requestEntityTooLarge(`processing the object takes more than ${limit}; make it smaller or simpler`),
+    )
     this.#end(errors.tooManyRequests('the worker thread for large objects is restarting; try again', 1))
     void this.#worker.terminate()
   }

@@ -85,7 +85,16 @@ export class SharedInformers {
     const open = (until: AbortSignal) => new SharedInformer<T>(this.#client, resource, selection, this.#options, until)
     if (signal !== undefined) return open(AbortSignal.any([closed, signal]))
     const { namespace = '', labelSelector = '', fieldSelector = '', unmanaged = false, transform } = selection
-    const key = JSON.stringify([group, version, plural, namespace, labelSelector, fieldSelector, unmanaged, transform?.name])
+    const key = JSON.stringify([
+      group,
+      version,
+      plural,
+      namespace,
+      labelSelector,
+      fieldSelector,
+      unmanaged,
+      transform?.name,
+    ])
     let informer = this.#informers.get(key) as Informer<T> | undefined
     if (informer === undefined) {
       informer = open(closed)

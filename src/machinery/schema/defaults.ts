@@ -66,7 +66,8 @@ export function compileDefaults(schema: SchemaProps, root: boolean): Default | u
 
 function defaultItems(items: Property, list: unknown[], run: Defaulting): void {
   for (let i = 0; i < list.length; i++) {
-    if (list[i] === null && !items.nullable && items.value !== undefined && fits(items, run)) list[i] = copyJson(items.value)
+    if (list[i] === null && !items.nullable && items.value !== undefined && fits(items, run))
+      list[i] = copyJson(items.value)
     items.inner?.(list[i], run)
   }
 }

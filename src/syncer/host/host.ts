@@ -80,7 +80,11 @@ export class Host {
       const { resource, versions } = kinds.of(kind)
       const { isRequiredOnHost, omitsManagedFields, cachesDigests } = traitsOf(kind)
       if (omitsManagedFields === true) this.#unmanaged.add(resource)
-      if (isRequiredOnHost === true) return watchRequired(resource, { unmanaged: omitsManagedFields === true, ...(cachesDigests && { transform: digestLongValues }) })
+      if (isRequiredOnHost === true)
+        return watchRequired(resource, {
+          unmanaged: omitsManagedFields === true,
+          ...(cachesDigests && { transform: digestLongValues }),
+        })
       const informer = new OptionalInformer(client, resource, scope(selectorOf(resource)), versions)
       this.#optional.set(kind, informer)
       return informer

@@ -76,7 +76,9 @@ export function customView(entry: Entry, served: ServedResource, custom: CustomR
 
 /** Like {@link customView}, but returns the stored form if a webhook conversion is missing. For metadata readers. */
 export function getCachedCustomView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
-  return needsWebhook(entry, served, custom) ? (findWebhookView(custom, entry) ?? entry) : customView(entry, served, custom)
+  return needsWebhook(entry, served, custom)
+    ? (findWebhookView(custom, entry) ?? entry)
+    : customView(entry, served, custom)
 }
 
 /** Prunes and defaults an entry with the current schema of its stored version. */

@@ -61,7 +61,7 @@ function measure(crd: Json): Measures {
   }
   const patterns = new Set<string>()
   const pending = versions.map((version): [schema: Json, pathLength: number] => [version.schema?.openAPIV3Schema, 0])
-  for (let next; (next = pending.pop()) !== undefined; ) {
+  for (let next; (next = pending.pop()) !== undefined;) {
     const [schema, pathLength] = next
     if (!isSet(schema) || typeof schema !== 'object') continue
     found.pathCharacters += pathLength

@@ -152,7 +152,8 @@ export class Certificates {
     const use = this.useOf(secret)
     const pending = use && certificates.pending(use)
     if (pending === undefined) return
-    if (matchesValue(secret.data?.['key'], Buffer.from(pending.key).toString('base64'))) certificates.setPending(use!, undefined)
+    if (matchesValue(secret.data?.['key'], Buffer.from(pending.key).toString('base64')))
+      certificates.setPending(use!, undefined)
   }
 
   /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */
