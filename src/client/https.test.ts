@@ -50,7 +50,7 @@ async function serve(t: TestContext, handler: Handler, options: HttpsClientOptio
     server.closeAllConnections()
     server.close()
   })
-  return { client, asked: requests, server, port }
+  return { client, requests, server, port }
 }
 
 const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'ns' } }
@@ -72,7 +72,7 @@ test('HttpsClient sends impersonation headers', async (t) => {
 })
 
 test('HttpsClient maps each method to its API request', async (t) => {
-  const { client, asked: requests } = await serve(t, (request, response) => {
+  const { client, requests } = await serve(t, (request, response) => {
     assert.equal(request.headers.authorization, 'Bearer secret')
     if (request.method === 'DELETE') json(response, { kind: 'Status', apiVersion: 'v1', status: 'Success' })
     else
@@ -118,14 +118,14 @@ test('HttpsClient maps each method to its API request', async (t) => {
 })
 
 test('HttpsClient escapes names in the path', async (t) => {
-  const { client, asked: requests } = await serve(t, (_, response) => json(response, object))
+  const { client, requests } = await serve(t, (_, response) => json(response, object))
   await client.get(resources.configmaps, 'a/../b?c', { namespace: 'x%2f' })
   assert.equal(requests[0]!.url, '/base/api/v1/namespaces/x%252f/configmaps/a%2F..%2Fb%3Fc')
   for (const name of ['', '.', '..']) await assert.rejects(async () => client.get(resources.nodes, name), TypeError)
 })
 
 test('HttpsClient preserves integers beyond 2^53', async (t) => {
-  const { client, asked: requests } = await serve(t, (_, response) => {
+  const { client, requests } = await serve(t, (_, response) => {
     response.writeHead(200).end('{"metadata":{"name":"a"},"spec":{"n":9007199254740993}}')
   })
   const read = await client.get(resources.nodes, 'a')
@@ -164,7 +164,7 @@ test('HttpsClient detects a server that is not a Kubernetes API', async (t) => {
 
 test('HttpsClient retries after Retry-After, up to a limit', async (t) => {
   const left = new Map<string, number>()
-  const { client, asked: requests } = await serve(t, (request, response) => {
+  const { client, requests } = await serve(t, (request, response) => {
     const key = request.method!
     const n = left.get(key) ?? 0
     left.set(key, n - 1)
@@ -212,7 +212,7 @@ const event = (type: string, name: string, resourceVersion: string, annotations?
   `${JSON.stringify({ type, object: { ...object, metadata: { name, namespace: 'ns', uid: name, resourceVersion, annotations } } })}\n`
 
 test('a watch streams events, ends with its signal, and reports a broken connection', async (t) => {
-  const { client, asked: requests } = await serve(t, (request, response) => {
+  const { client, requests } = await serve(t, (request, response) => {
     response.writeHead(200)
     response.write(event('ADDED', 'a', '1'))
     response.write(event('MODIFIED', 'a', '2').slice(0, 20))
@@ -349,7 +349,7 @@ test('a closed HttpsClient rejects requests', async (t) => {
 })
 
 test('HttpsClient neither waits for a long Retry-After nor retries early', async (t) => {
-  const { client, asked: requests } = await serve(t, (_, response) => json(response, {}, 429, { 'retry-after': '11' }))
+  const { client, requests } = await serve(t, (_, response) => json(response, {}, 429, { 'retry-after': '11' }))
   await assert.rejects(client.get(resources.nodes, 'a'), (error) => {
     assert.ok(error instanceof StatusError)
     assert.equal(error.status.details?.retryAfterSeconds, 11)
@@ -364,7 +364,7 @@ test('HttpsClient retries idempotent requests after a broken connection', async 
   const done = new Set<string>()
   const paused: number[] = []
   const sleep = async (milliseconds: number) => void paused.push(milliseconds)
-  const { client, asked: requests } = await serve(
+  const { client, requests } = await serve(
     t,
     (request, response) => {
       const lost = left-- > 0
@@ -455,7 +455,7 @@ test('HttpsClient retries any request that a load balancer closed before it was 
 test('HttpsClient accepts a date in Retry-After', async (t) => {
   const now = Date.parse('Tue, 01 Dec 2026 10:00:00 GMT')
   const paused: number[] = []
-  const { client, asked: requests } = await serve(
+  const { client, requests } = await serve(
     t,
     (_, response) => {
       if (requests.length > 1) json(response, object)
@@ -485,7 +485,7 @@ test('an unshared informer and its watch stop with their signal', async (t) => {
 
 test('a request can be aborted while it waits for a connection or a retry', async (t) => {
   const enough = new AbortController()
-  const { client, asked: requests } = await serve(
+  const { client, requests } = await serve(
     t,
     (request, response) => {
       if (!request.url!.endsWith('busy')) return

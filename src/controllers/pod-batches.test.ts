@@ -14,7 +14,7 @@ const owner: KubeObject = {
 }
 
 /** Runs creates of which some fail, and returns the requests and the owner's events. */
-function creation(failure: (nth: number) => unknown): PodOwner & { asked: string[]; said: string[] } {
+function creation(failure: (nth: number) => unknown): PodOwner & { requests: string[]; events: string[] } {
   const requests: string[] = []
   const events: string[] = []
   const client = {
@@ -29,7 +29,7 @@ function creation(failure: (nth: number) => unknown): PodOwner & { asked: string
     event: (_: KubeObject, type: string, reason: string, message: string) =>
       void events.push(`${type} ${reason} ${message}`),
   }
-  return { client, recorder, expectations: new Expectations(() => 0), owner, key: 'n/o', asked: requests, said: events }
+  return { client, recorder, expectations: new Expectations(() => 0), owner, key: 'n/o', requests, events }
 }
 
 const numbered = (): (() => Pod) => {
@@ -40,8 +40,8 @@ const numbered = (): (() => Pod) => {
 test('pods are created in the namespace of their owner, with events and expectations', async () => {
   const by = creation(() => undefined)
   assert.deepEqual(await createPods(by, 3, numbered()), { done: 3, failed: 0 })
-  assert.deepEqual(by.asked, ['n/p0', 'n/p1', 'n/p2'])
-  assert.equal(by.said[0], 'Normal SuccessfulCreate Created pod: p0')
+  assert.deepEqual(by.requests, ['n/p0', 'n/p1', 'n/p2'])
+  assert.equal(by.events[0], 'Normal SuccessfulCreate Created pod: p0')
   for (let seen = 0; seen < 3; seen++) {
     assert.equal(by.expectations.satisfied('n/o'), false)
     by.expectations.creationObserved('n/o')
@@ -52,8 +52,8 @@ test('pods are created in the namespace of their owner, with events and expectat
 test('after a failure no more pods are tried, and only created pods are expected', async () => {
   const by = creation((nth) => (nth === 2 ? new Error('quota') : undefined))
   const { done, failed, error } = await createPods(by, 10, numbered())
-  assert.deepEqual([done, failed, String(error), by.asked.length], [2, 1, 'Error: quota', 3])
-  assert.ok(by.said.includes('Warning FailedCreate Error creating: quota'))
+  assert.deepEqual([done, failed, String(error), by.requests.length], [2, 1, 'Error: quota', 3])
+  assert.ok(by.events.includes('Warning FailedCreate Error creating: quota'))
   by.expectations.creationObserved('n/o')
   assert.equal(by.expectations.satisfied('n/o'), false)
   by.expectations.creationObserved('n/o')
@@ -73,7 +73,7 @@ test("a terminating namespace is not the owner's failure, and no pod is expected
   })
   const by = creation(() => going)
   assert.deepEqual(await createPods(by, 3, numbered()), { done: 3, failed: 0 })
-  assert.deepEqual(by.said, [])
+  assert.deepEqual(by.events, [])
   assert.equal(by.expectations.satisfied('n/o'), true)
 })
 
@@ -95,7 +95,7 @@ test('deletions record events, failed ones are not expected, and missing pods ar
   ])
   const client = {
     delete: async (_: unknown, name: string, query: { namespace: string; preconditions: { uid: string } }) => {
-      by.asked.push(`${query.namespace}/${name} ${query.preconditions.uid}`)
+      by.requests.push(`${query.namespace}/${name} ${query.preconditions.uid}`)
       const problem = failures.get(name)
       if (problem !== undefined) throw problem
     },
@@ -103,8 +103,8 @@ test('deletions record events, failed ones are not expected, and missing pods ar
   const pods = ['p0', 'p1', 'p2'].map((name) => ({ metadata: { name, uid: `u-${name}` } }) as unknown as Pod)
   by.expectations.expectDeletions('n/o', ['u-p0', 'u-p1', 'u-p2'])
   await assert.rejects(deletePods({ ...by, client }, pods), /^Error: no$/)
-  assert.deepEqual(by.asked, ['n/p0 u-p0', 'n/p1 u-p1', 'n/p2 u-p2'])
-  assert.deepEqual(by.said.toSorted(), [
+  assert.deepEqual(by.requests, ['n/p0 u-p0', 'n/p1 u-p1', 'n/p2 u-p2'])
+  assert.deepEqual(by.events.toSorted(), [
     'Normal SuccessfulDelete Deleted pod: p0',
     'Warning FailedDelete Error deleting: no',
   ])

@@ -50,24 +50,24 @@ suite('a tenant’s pod is not taken for another’s by', () => {
   const created = async (metadata: object) => {
     const name = `marked-${++count}`
     await world.tenant.client.create(resources.pods, pod(name, {}, metadata), at)
-    return { name, twin: await world.getHostObject(resources.pods, name) }
+    return { name, hostObject: await world.getHostObject(resources.pods, name) }
   }
 
   for (const [key, value] of Object.entries(LABELS))
     test(`the label ${key}`, async () => {
-      const { twin: hostObject } = await created({ labels: { [key]: value } })
+      const { hostObject } = await created({ labels: { [key]: value } })
       assert.notEqual(hostObject.metadata.labels![key], value)
       assert.equal(hostObject.metadata.labels!['tenantry.dev/cluster-uid'], world.tenant.object.metadata.uid)
     })
   for (const [key, value] of Object.entries(ANNOTATIONS))
     test(`the annotation ${key}`, async () => {
-      const { name, twin: hostObject } = await created({ annotations: { [key]: value } })
+      const { name, hostObject } = await created({ annotations: { [key]: value } })
       assert.notEqual(hostObject.metadata.annotations![key], value)
       assert.equal(hostObject.metadata.annotations!['tenantry.dev/name'], name)
     })
   for (const [key, value] of Object.entries(HEARD))
     test(`the annotation ${key}, with a warning`, async () => {
-      const { name, twin: hostObject } = await created({ annotations: { [key]: value } })
+      const { name, hostObject } = await created({ annotations: { [key]: value } })
       assert.equal(hostObject.metadata.annotations![key], undefined)
       await world.waitForEvent(name, new RegExp(`hidden from host controllers.*${key.replaceAll('.', '\\.')}`))
     })

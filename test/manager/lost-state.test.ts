@@ -26,13 +26,13 @@ for (const placement of ['namespaces', 'single'] as const) {
       name: string,
       directory: string,
       engine = 'packed',
-    ): Promise<{ carried: string[]; kubeconfig: string }> {
+    ): Promise<{ synced: string[]; kubeconfig: string }> {
       await host.create(name, { spec: { placement, engine } })
       await using manager = await host.manager(directory)
       await deploy(await served(manager, name))
       const secret = await host.client.get(resources.secrets, `${name}-kubeconfig`, at)
       return {
-        carried: await host.listSyncedObjects(),
+        synced: await host.listSyncedObjects(),
         kubeconfig: Buffer.from(secret['data'].kubeconfig as string, 'base64').toString(),
       }
     }
@@ -67,7 +67,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     }
 
     test('an empty data directory deletes nothing from the host without confirmation', async () => {
-      const { carried: synced } = await left('red', 'a')
+      const { synced } = await left('red', 'a')
       {
         await using manager = await host.manager('empty')
         const waiting = await host.phase('red', 'Waiting')
@@ -99,7 +99,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     test('a recreated virtual cluster keeps its state and its pods', async () => {
-      const { carried: synced, kubeconfig } = await left('blue', 'b')
+      const { synced, kubeconfig } = await left('blue', 'b')
       const { annotations, uid } = (await host.get('blue')).metadata
       for (const metadata of [{ annotations }, {}]) {
         await host.client.patch(
@@ -127,7 +127,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     test('the same while the manager runs', async () => {
-      const { carried: synced } = await left('cyan', 'b')
+      const { synced } = await left('cyan', 'b')
       await using manager = await host.manager('b')
       await served(manager, 'cyan')
       const { uid } = (await host.get('cyan')).metadata

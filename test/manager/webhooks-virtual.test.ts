@@ -43,7 +43,7 @@ async function webhook(t: TestContext, host = '127.0.0.1') {
     },
     { host, dns: ['hook.system.svc'], ips: ['127.0.0.1'] },
   )
-  return { ...server, asked: reviews }
+  return { ...server, reviews }
 }
 
 const configuration = (clientConfig: object) => ({
@@ -139,7 +139,7 @@ suite('webhooks of a virtual cluster', () => {
         })
         const message = 'admission webhook "hook.example.com" denied the request: as the Service says'
         assert.equal(await rejectionOf(tenant.client), message)
-        assert.equal(hook.asked.length, 1)
+        assert.equal(hook.reviews.length, 1)
 
         // Another tenant names a Service of its own.
         await other.client.create(configurations, configuration(clientConfig))
@@ -163,7 +163,7 @@ suite('webhooks of a virtual cluster', () => {
       assert.match(await rejectionOf(tenant.client), /this cluster may not connect to this address/, url)
       await tenant.client.delete(configurations, 'hook')
     }
-    assert.equal(hook.asked.length, 0)
+    assert.equal(hook.reviews.length, 0)
     await host.client.create(configurations, configuration({ url: hook.url, caBundle }))
     assert.match(await rejectionOf(host.client), /denied the request/)
   })

@@ -83,7 +83,7 @@ function offer(
   signal: AbortSignal,
   token?: string,
   port?: number,
-): { readonly told: string[]; readonly kept: Promise<void> } {
+): { readonly messages: string[]; readonly kept: Promise<void> } {
   const admin = parseKubeconfig(cluster.kubeconfig)
   const { clientCertificate: _, clientKey: _key, ...bare } = admin
   const server = port === undefined ? admin.server : `https://127.0.0.1:${port}`
@@ -106,7 +106,7 @@ function offer(
     },
     signal,
   )
-  return { told: messages, kept }
+  return { messages, kept }
 }
 
 test("a kubelet is reached only through its node's tunnel, also after the tunnel broke", async () => {
@@ -142,7 +142,7 @@ test('a node replaces the connection to an unresponsive server', async () => {
   }).listen(0, '127.0.0.1')
   await once(relay, 'listening')
   const attempt = new AbortController()
-  const { told: messages, kept } = offer('far', attempt.signal, undefined, (relay.address() as AddressInfo).port)
+  const { messages, kept } = offer('far', attempt.signal, undefined, (relay.address() as AddressInfo).port)
   await eventually('there is a second tunnel', () => sockets.length > before)
   assert.equal(await getThroughTunnel('/x'), 'GET /x kube-apiserver-kubelet-client')
   for (const socket of forwarded) socket.unpipe().pause()
@@ -187,7 +187,7 @@ test("only a node's own pod or a cluster administrator may open its tunnel", asy
   ]
   for (const [token, node, why] of rejected) {
     const attempt = new AbortController()
-    const { told: messages, kept } = offer(node, attempt.signal, token)
+    const { messages, kept } = offer(node, attempt.signal, token)
     await eventually(`the tunnel is rejected: ${why}`, () => messages.some((text) => why.test(text)))
     attempt.abort()
     await kept

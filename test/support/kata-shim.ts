@@ -12,22 +12,22 @@ import { text } from 'node:stream/consumers'
 
 const [socket, guest] = process.argv.slice(2) as [string, string]
 
-function agent(program: string, input?: string): { readonly ok: boolean; readonly said: string } {
+function agent(program: string, input?: string): { readonly ok: boolean; readonly output: string } {
   const words = ['--net', `--target=${guest}`, program, ...(input === undefined ? [] : ['--wait', '5'])]
   const { status, stdout, stderr } = spawnSync('nsenter', words, { input: input ?? '', encoding: 'utf8' })
-  return { ok: status === 0, said: status === 0 ? stdout : `rpc error: code = Internal desc = ${stderr}` }
+  return { ok: status === 0, output: status === 0 ? stdout : `rpc error: code = Internal desc = ${stderr}` }
 }
 
 createServer((request, response) => {
   const program = { '/iptables': 'iptables', '/ip6tables': 'ip6tables' }[request.url!]
   if (program === undefined) return void response.writeHead(404).end('404 page not found\n')
   if (request.method === 'GET') {
-    const { ok, said: output } = agent(`${program}-save`)
+    const { ok, output } = agent(`${program}-save`)
     return void response.writeHead(ok ? 200 : 500).end(output)
   }
   if (request.method !== 'PUT') return void response.writeHead(501).end()
   void text(request).then((body) => {
-    const { ok, said: output } = agent(`${program}-restore`, body)
+    const { ok, output } = agent(`${program}-restore`, body)
     response.writeHead(ok ? 200 : 500).end(ok ? '' : output)
   })
 }).listen(socket, () => process.stdout.write('listening\n'))

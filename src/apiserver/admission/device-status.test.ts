@@ -34,18 +34,18 @@ function write(old: object, now: object, may: readonly string[], user: object = 
   } as unknown as AdmissionRequest
   try {
     void deviceStatus.validate!(request)
-    return { asked: checked, causes: [] }
+    return { checked, causes: [] }
   } catch (error) {
     assert.ok(error instanceof StatusError)
     const causes = error.status.details?.causes ?? []
-    return { asked: checked, causes: causes.map(({ field, message }) => `${field}: ${message}`) }
+    return { checked, causes: causes.map(({ field, message }) => `${field}: ${message}`) }
   }
 }
 
 test('allocating, releasing or reserving requires permission to bind claims in all namespaces', () => {
   const binding = 'update binding /'
-  assert.deepEqual(write({}, { allocation: {} }, [binding]), { asked: [binding], causes: [] })
-  assert.deepEqual(write({ allocation: {} }, {}, []).asked, [binding])
+  assert.deepEqual(write({}, { allocation: {} }, [binding]), { checked: [binding], causes: [] })
+  assert.deepEqual(write({ allocation: {} }, {}, []).checked, [binding])
   const { causes } = write({}, { reservedFor: [{ uid: 'u' }] }, [], { name: 'u' }, 'patch')
   assert.deepEqual(causes, [
     'status.allocation: Forbidden: changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="patch" permission: resourceclaims.resource.k8s.io is forbidden: User "u" cannot patch resource "resourceclaims/binding" in API group "resource.k8s.io" at the cluster scope',
@@ -57,7 +57,7 @@ test('device status writes are authorized for each driver', () => {
   const old = { allocation, devices: [device('a'), device('b'), device('c')] }
   const now = { allocation, devices: [device('a'), device('b', { data: { x: 1 } }), device('d')] }
   const may = ['arbitrary-node:update driver n/b', 'arbitrary-node:update driver n/c']
-  const { asked: checked, causes } = write(old, now, may)
+  const { checked, causes } = write(old, now, may)
   assert.deepEqual(checked, [...may, 'arbitrary-node:update driver n/d'])
   assert.deepEqual(causes, [
     'status.devices: Forbidden: changing status.devices requires resource="resourceclaims/driver", verb="[arbitrary-node:update]" permission: resourceclaims.resource.k8s.io "d" is forbidden: User "u" cannot arbitrary-node:update resource "resourceclaims/driver" in API group "resource.k8s.io" in the namespace "n"',
@@ -66,7 +66,7 @@ test('device status writes are authorized for each driver', () => {
 
 test('a driver on the node of a claim may report the status of its devices', () => {
   const statusFor = (at: string, user: object) =>
-    write({ allocation: node(at) }, { allocation: node(at), devices: [device('a')] }, [], user).asked
+    write({ allocation: node(at) }, { allocation: node(at), devices: [device('a')] }, [], user).checked
   const everywhere = 'arbitrary-node:update driver n/a'
   assert.deepEqual(statusFor('here', account), ['associated-node:update driver n/a', everywhere])
   assert.deepEqual(statusFor('there', account), [everywhere])
@@ -75,6 +75,6 @@ test('a driver on the node of a claim may report the status of its devices', () 
 
 test('unchanged device status and deallocated claims need no authorization', () => {
   const status = { allocation: node('here'), devices: [device('a')] }
-  assert.deepEqual(write(status, status, []).asked, [])
-  assert.deepEqual(write(status, {}, ['update binding /']).asked, ['update binding /'])
+  assert.deepEqual(write(status, status, []).checked, [])
+  assert.deepEqual(write(status, {}, ['update binding /']).checked, ['update binding /'])
 })

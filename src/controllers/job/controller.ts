@@ -305,7 +305,7 @@ class JobController implements Controller {
       case 'delete':
         return this.#deletePods(key, view, plan.pods, true)
       case 'create': {
-        const { made: created, error } = await this.#create(key, view, plan.count, plan.indexes)
+        const { created, error } = await this.#create(key, view, plan.count, plan.indexes)
         return { ...still, active: still.active + created, ...(error === undefined ? {} : { error }) }
       }
     }
@@ -316,7 +316,7 @@ class JobController implements Controller {
     { job, delayed }: JobSummary,
     count: number,
     indexes: readonly number[] | undefined,
-  ): Promise<{ made: number; error?: unknown }> {
+  ): Promise<{ created: number; error?: unknown }> {
     const plain = indexes === undefined ? jobPod(job, undefined, undefined) : undefined
     let next = 0
     const by = {
@@ -330,7 +330,7 @@ class JobController implements Controller {
       const index = indexes?.[next++]
       return plain ?? jobPod(job, index, delayed.get(index!))
     })
-    return { made: done, ...(error === undefined ? {} : { error }) }
+    return { created: done, ...(error === undefined ? {} : { error }) }
   }
 
   /** Pods of a finishing Job keep their finalizer until they are counted. */

@@ -253,7 +253,7 @@ class Scheduler implements Controller {
     const needsHostVolumes = this.#runsOnOwnNodes(pod) && claimsOf(pod).length > 0
     const problem = needsHostVolumes
       ? "the pod uses PersistentVolumeClaims, whose volumes are only available on the host's nodes"
-      : volumes?.refusal
+      : volumes?.rejection
     const choice: Choice =
       problem === undefined
         ? chooseNode(facts, { ...around, nominated: nomination?.node, volumes: volumes && reachable })

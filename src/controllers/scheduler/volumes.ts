@@ -21,7 +21,7 @@ const quoted = (text: string | undefined): string => JSON.stringify(text ?? '')
 /** The claims of one pod at one moment. Reasons use upstream's messages. */
 export interface PodVolumes {
   /** Why the pod currently fits no node. */
-  readonly refusal: string | undefined
+  readonly rejection: string | undefined
   /** Why the pod does not fit a given node. */
   problem(node: Node): string | undefined
 }
@@ -60,7 +60,7 @@ export class Volumes {
     for (const name of names) {
       const claim = this.#claims.get(pod.metadata.namespace!, name)
       const why = this.#claimProblem(pod, name, claim)
-      if (why !== undefined) return { refusal: why, problem: () => why }
+      if (why !== undefined) return { rejection: why, problem: () => why }
       if (annotation(claim!, VOLUME_ANNOTATIONS.bound) !== undefined)
         bound.push(this.#volumes.get('', claim!.spec.volumeName!)!)
       else if (claim!.spec.volumeName === undefined && waitsForPod(this.#classes.get('', classNameOf(claim!))))
@@ -69,15 +69,15 @@ export class Volumes {
       if (claim!.spec.accessModes?.includes('ReadWriteOncePod') === true && this.#isUsed(pod, name, isPlaced)) {
         const taken =
           'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod'
-        return { refusal: undefined, problem: () => taken }
+        return { rejection: undefined, problem: () => taken }
       }
     }
     if (isLeft) {
       const why = 'pod has unbound immediate PersistentVolumeClaims'
-      return { refusal: why, problem: () => why }
+      return { rejection: why, problem: () => why }
     }
     return {
-      refusal: undefined,
+      rejection: undefined,
       problem: (node) => {
         if (!bound.every((volume) => isAccessibleFrom(volume, node)))
           return "node(s) didn't match PersistentVolume's node affinity"

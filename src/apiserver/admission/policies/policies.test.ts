@@ -28,10 +28,10 @@ async function policy(cluster: TestCluster, name: string, spec: object, binding:
 const map = (name: string): KubeObject => ({ metadata: { name, namespace: 'default' } })
 
 /** Records the audit annotations that admission adds. */
-function sink(): AuditSink & { readonly notes: Record<string, string> } {
+function sink(): AuditSink & { readonly auditAnnotations: Record<string, string> } {
   const auditAnnotations: Record<string, string> = {}
   return {
-    notes: auditAnnotations,
+    auditAnnotations,
     annotate: (key, value) => void (key.startsWith('authorization') || (auditAnnotations[key] ??= value)),
     annotateBody: () => {},
     requestObject: () => {},
@@ -84,7 +84,7 @@ test('policies add the same audit annotations as kube-apiserver', async () => {
   const audit = sink()
   await cluster.create('v1/configmaps', map('x'), { ...call, audit })
   const failure = { message: 'no', policy: 'p', binding: 'p', expressionIndex: 1, validationActions }
-  assert.deepEqual(audit.notes, {
+  assert.deepEqual(audit.auditAnnotations, {
     'p/k': 'v a, v b',
     'p/l': 'same',
     'validation.policy.admission.k8s.io/validation_failure': JSON.stringify([failure, failure]),
@@ -99,7 +99,7 @@ test('Pod Security annotates the audit event with the enforced policy and audit 
   const auditAnnotations = async (namespace: string, extra: object): Promise<Record<string, string>> => {
     const audit = sink()
     await captureStatusError(cluster.create('v1/pods', pod('p', namespace, extra), { ...call, audit }))
-    return audit.notes
+    return audit.auditAnnotations
   }
   assert.deepEqual(await auditAnnotations('default', { hostNetwork: true }), {
     'pod-security.kubernetes.io/enforce-policy': 'privileged:latest',

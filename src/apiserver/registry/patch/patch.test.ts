@@ -11,11 +11,11 @@ async function withPod() {
   const target = cluster.target('v1/pods', 'default', 'a')
   const patch = async (type: PatchType, body: unknown, callOptions = call) =>
     (await cluster.api.patch(callOptions, target, type, body)).object
-  return { cluster, made: created, target, patch }
+  return { cluster, created, target, patch }
 }
 
 test('the three patch types', async () => {
-  const { made: created, patch } = await withPod()
+  const { created, patch } = await withPod()
   assert.deepEqual((await patch('merge', { metadata: { labels: { a: '1' } } })).metadata.labels, { a: '1' })
   const test = [
     { op: 'test', path: '/metadata/labels/a', value: '1' },
@@ -68,7 +68,7 @@ test('an error shows an empty list only if the patch sent it', async () => {
 })
 
 test('patches in the same tick all apply, and one with a stale resourceVersion fails', async () => {
-  const { made: created, patch } = await withPod()
+  const { created, patch } = await withPod()
   await Promise.all(['a', 'b', 'c'].map((key) => patch('merge', { metadata: { annotations: { [key]: 'x' } } })))
   const all = await patch('merge', { metadata: { annotations: { d: 'x' } } })
   assert.deepEqual(Object.keys(all.metadata.annotations!).toSorted(), ['a', 'b', 'c', 'd'])

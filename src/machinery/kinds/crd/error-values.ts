@@ -4,7 +4,7 @@ import type { Json } from '../json.ts'
 
 const TEXT = ''
 /** Upstream's fields in order; with the value of an absent one. */
-const FIELDS: readonly (readonly [shown: string, name: string, absent: Json])[] = [
+const FIELDS: readonly (readonly [label: string, name: string, absent: Json])[] = [
   ['ID', 'id', TEXT],
   ['Schema', '$schema', TEXT],
   ['Ref', '$ref', null],

@@ -12,7 +12,7 @@ import { eachContainer } from './security.ts'
 import { volumePathWarnings } from './volumes/paths.ts'
 
 /** Removed and deprecated volume plugins, in upstream's order. */
-const OLD_VOLUMES: readonly (readonly [field: string, shown: string, text: string])[] = [
+const OLD_VOLUMES: readonly (readonly [field: string, label: string, text: string])[] = [
   ['photonPersistentDisk', 'photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
   ['gitRepo', 'gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
   ['scaleIO', 'scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],

@@ -80,7 +80,7 @@ function sourceOf(spec: Json, before?: Json): Json {
   return out
 }
 
-const OLD_SOURCES: readonly (readonly [field: string, shown: string, text: string])[] = [
+const OLD_SOURCES: readonly (readonly [field: string, label: string, text: string])[] = [
   ['cephfs', 'cephfs', 'deprecated in v1.28, non-functional in v1.31+'],
   ['photonPersistentDisk', 'photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
   ['scaleIO', 'scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],
