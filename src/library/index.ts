@@ -64,7 +64,8 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
       ...createHandle(running, started, () => running.stop()),
       manager: () =>
         (manager ??= connectManager(running, { kubeconfig: started.kubeconfig, rules: options.rules, log })),
-      [virtual]: async ({ host: _, ...wanted }) => {
+      [virtual]: async (given) => {
+        const { host: _, ...wanted } = given
         const created = await running.request<Started>({ do: 'virtual', options: resolveCrdPaths(wanted) })
         // Closing the host closes its virtual clusters, so there is nothing left to fail.
         const close = () =>

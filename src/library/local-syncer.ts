@@ -53,7 +53,10 @@ export async function startLocalSyncer({ kubeconfig, rules = {}, log }: LocalSyn
     hostPod: syncer.hostPod.bind(syncer),
     hostService: syncer.hostService.bind(syncer),
     waiting: syncer.waiting.bind(syncer),
-    stop: () => syncer.stop().finally(() => host.close()),
+    async stop() {
+      await syncer.stop()
+      await host.close()
+    },
   }
 }
 

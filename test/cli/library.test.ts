@@ -250,7 +250,11 @@ suite('the library', () => {
       labels: () => ({}),
     } as const
     const added = syncer.add({
-      ...{ uid: 'own', namespace: 'default', name: 'own', nodeView: 'needed', weight: 1 },
+      uid: 'own',
+      namespace: 'default',
+      name: 'own',
+      nodeView: 'needed',
+      weight: 1,
       client: other.client,
       placement,
       api: { host: '127.0.0.1', port: Number(new URL(other.url).port) },
