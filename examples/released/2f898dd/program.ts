@@ -95,3 +95,23 @@ const pod = await tenant.client.create(
   at,
 )
 assert.deepEqual([pod['status'].phase, pod.spec.containers[0].imagePullPolicy], ['Pending', 'Always'])
+
+// The syncer also accepts a tenant that the manager does not know.
+await using other = await createCluster({ nodes: 0, controllers: 'none' })
+await manager.syncer.add({
+  uid: 'other',
+  namespace: 'default',
+  name: 'other',
+  client: other.client,
+  placement: { mode: 'single', namespace: () => 'default', name: (_, name) => `other-${name}`, labels: () => ({}) },
+  nodeView: 'needed',
+  weight: 1,
+  api: { host: '127.0.0.1', port: Number(new URL(other.url).port) },
+})
+await other.client.create(resources.serviceaccounts, { metadata: { name: 'default' } }, at)
+const podSpec = { containers: [{ name: 'c', image: 'i' }], automountServiceAccountToken: false }
+await other.client.create(resources.pods, { metadata: { name: 'p' }, spec: podSpec }, at)
+for await (const { object } of other.client.watch(resources.pods, at))
+  if ((object as KubeObject)['status'].phase === 'Running') break
+assert.equal(manager.syncer.hostPod('other', 'default', 'p')?.pod.metadata.name, 'other-p')
+manager.syncer.remove('other')
