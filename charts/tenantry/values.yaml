@@ -32,9 +32,9 @@ resources:
     memory: 512Mi
   limits:
     memory: 2Gi
-# How much data a virtual cluster without spec.storeLimit may store.
+# How much data a virtual cluster without spec.storeLimit may store, at least 1Mi.
 storeLimit: 256Mi
-# UDP and TCP ports for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.
+# UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.
 dnsPortRange: ''
 # fsGroup of the manager's pod, which makes the volume writable for any user ID. 0: none. Ignored on OpenShift, which assigns its own.
 fsGroup: 65532

@@ -122,7 +122,7 @@ export const OPTIONS = {
   storeLimit: {
     type: 'text',
     default: DEFAULT_STORE_LIMIT,
-    about: 'How much data a virtual cluster without spec.storeLimit may store.',
+    about: 'How much data a virtual cluster without spec.storeLimit may store, at least 1Mi.',
     pattern: BYTES_PATTERN,
     like: 'an amount such as 256Mi',
   },
@@ -130,7 +130,7 @@ export const OPTIONS = {
     type: 'text',
     default: '',
     about:
-      'UDP and TCP ports for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.',
+      'UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.',
     pattern: '^([0-9]{4,5}-[0-9]{4,5})?$',
     like: 'a range of ports, such as 11000-19999',
   },

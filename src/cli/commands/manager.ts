@@ -31,7 +31,7 @@ export const command: Command = {
       type: 'string',
       value: 'FILE',
       description: 'kubeconfig of the host cluster',
-      default: 'the current kubeconfig, or the service account in a pod',
+      default: 'a running "tenantry up", else the current kubeconfig, else the service account of the pod',
     },
     'data-dir': {
       ...runOptions['data-dir']!,
