@@ -246,7 +246,7 @@ const KINDS: Readonly<Record<string, Fields>> = {
 function rejectedRows(): string[][] {
   return Object.entries(KINDS).flatMap(([kind, types]) =>
     Object.entries(types).flatMap(([type, columns]) =>
-      Object.entries(columns.refused ?? {}).map(([field, why]) => [kind, code(`${type}.${field}`), why]),
+      Object.entries(columns.rejected ?? {}).map(([field, why]) => [kind, code(`${type}.${field}`), why]),
     ),
   )
 }

@@ -54,7 +54,7 @@ export interface ViewOptions {
   /** ConfigMaps and Secrets with their keys. */
   readonly keys?: Readonly<Record<string, readonly string[]>>
   /** Addresses that endpoints may not have. */
-  readonly refused?: readonly string[]
+  readonly rejected?: readonly string[]
 }
 
 /** The tenant `acme` in the host namespace `team`. */
@@ -79,7 +79,7 @@ export function tenantView({
   handlers = {},
   taken = [],
   missing = [],
-  refused = [],
+  rejected = [],
   linked = [],
   labelled = {},
   ownResources = [],
@@ -154,7 +154,7 @@ export function tenantView({
     linkedServices: () => linked,
     keysOf: (kind, _, name) => keys[`${kind}/${name}`] ?? [],
     hasCopy: () => false,
-    checkAddress: (address) => (refused.includes(address) ? 'it is refused' : undefined),
+    checkAddress: (address) => (rejected.includes(address) ? 'it is rejected' : undefined),
   }
 }
 

@@ -46,7 +46,7 @@ export class Syncer {
   }
 
   /** Resolves when the objects that are mirrored from the host have been written to a virtual cluster, or tried once. */
-  shown(uid: string): Promise<void> {
+  waitForMirroredObjects(uid: string): Promise<void> {
     return this.#engine.queues.of('up').settled(uid)
   }
 

@@ -43,12 +43,12 @@ export interface Tenant {
   /** Where pods reach the tenant's API server. */
   readonly api: { readonly host: string; readonly port: number }
   /** The isolation settings. @default the baseline Pod Security level, without network isolation */
-  readonly walls?: IsolationPolicy
+  readonly isolation?: IsolationPolicy
   /**
    * Starts the cluster's DNS server and returns its addresses. Called before a pod is created on the host.
    * @default pods use the host's DNS
    */
-  names?(): Promise<readonly string[]>
+  startDns?(): Promise<readonly string[]>
   /** The node's search domains, which pods get after those of the cluster. @default none */
   readonly searchDomains?: readonly string[]
 }
@@ -128,7 +128,7 @@ export type Translation =
       readonly warnings?: readonly string[]
     }
   /** The object is rejected. An existing host object stays unchanged. */
-  | { readonly refused: string }
+  | { readonly rejected: string }
   /** An existing host object is deleted. The reason is undefined if the object only waits for a dependency. */
   | { readonly absent: string | undefined }
 
@@ -265,7 +265,7 @@ export interface ReferenceTarget {
 
 /** One port of an API server or DNS server. */
 export interface ControlPlaneEndpoint {
-  readonly answers: 'api' | 'dns'
+  readonly role: 'api' | 'dns'
   readonly protocol: 'TCP' | 'UDP'
   readonly portName: string
   /** The addresses that tenant pods connect to. */

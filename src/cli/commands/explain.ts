@@ -161,7 +161,7 @@ async function buildExplainOptions(
     mixed: spec.nodes === 'mixed',
     weight: spec.weight,
     api: { host: api['spec'].clusterIP as string, port: 443 },
-    ...(status?.isolation !== undefined && { walls: status.isolation }),
+    ...(status?.isolation !== undefined && { isolation: status.isolation }),
   }
   return { host, tenant, rules: status?.rules ?? {} }
 }

@@ -35,7 +35,7 @@ function said({ kind, object, host, known = {}, ...options }: Case): string {
     place: { namespace: view.tenant.placement.namespace('shop'), name },
     host: made,
     missing: undefined,
-    there: () => 'host',
+    locate: () => 'host',
     events: { tenant: [], host: [] },
     ...known,
   }
@@ -124,7 +124,7 @@ test('formatExplanation describes an unschedulable pod with a missing Secret', (
       },
     }),
     known: {
-      there: () => 'nowhere',
+      locate: () => 'nowhere',
       events: { tenant: [event('FailedScheduling', message)], host: [event('FailedScheduling', message)] },
     },
   })

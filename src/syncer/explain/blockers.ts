@@ -34,7 +34,7 @@ export function findBlockers(known: InspectedObject): string[] {
     ...ending,
     ...describePendingWrites(known, host),
     ...(kind === 'Pod' && (host as Pod).status?.phase === 'Pending' ? describeBlockedVolumes(known) : []),
-    ...describeStatus({ ...known, events: known.events.host, who: 'the host' }, host),
+    ...describeStatus({ ...known, events: known.events.host, cluster: 'the host' }, host),
   ]
 }
 
@@ -103,31 +103,34 @@ const formatPatchedFields = (body: Record<string, unknown>): string =>
 const hasTenantUpdate = ({ bind, status, statusPatch, patch }: TenantUpdate): boolean =>
   [bind, status, statusPatch, patch].some((part) => part !== undefined)
 
-interface StatusSource extends Pick<InspectedObject, 'kind' | 'object' | 'there'> {
+interface StatusSource extends Pick<InspectedObject, 'kind' | 'object' | 'locate'> {
   /** Events from the cluster that runs the object, oldest first. */
   readonly events: readonly KubeObject[]
   /** The cluster that runs the object. */
-  readonly who: 'the host' | 'the virtual cluster'
+  readonly cluster: 'the host' | 'the virtual cluster'
 }
 
 /** Returns the blockers that the running cluster reports in the status of its copy of the object. */
 export function describeStatus(source: StatusSource, copy: KubeObject): string[] {
-  const { kind, who, events } = source
+  const { kind, cluster, events } = source
   if (kind === 'Pod') return describePodStatus(source, copy as Pod)
   if (kind === 'PersistentVolumeClaim')
     return (copy as PersistentVolumeClaim).status?.phase === 'Bound'
       ? []
-      : [`${who} has not bound a volume to the claim yet${formatLatestEvent(events)}`]
+      : [`${cluster} has not bound a volume to the claim yet${formatLatestEvent(events)}`]
   if (kind === 'Service') {
     const { spec, status } = copy as Service
     return spec.type === 'LoadBalancer' && (status?.loadBalancer?.ingress ?? []).length === 0
-      ? [`${who} has not provisioned a load balancer yet${formatLatestEvent(events)}`]
+      ? [`${cluster} has not provisioned a load balancer yet${formatLatestEvent(events)}`]
       : []
   }
   const { conditions } = (copy['status'] ?? {}) as { conditions?: readonly Condition[] }
   return (conditions ?? [])
     .filter((one) => one.status === 'False')
-    .map(({ type, reason, message }) => `${who} reports ${type}=False: ${[reason, message].filter(Boolean).join(': ')}`)
+    .map(
+      ({ type, reason, message }) =>
+        `${cluster} reports ${type}=False: ${[reason, message].filter(Boolean).join(': ')}`,
+    )
 }
 
 function formatLatestEvent(events: readonly KubeObject[]): string {
@@ -135,7 +138,7 @@ function formatLatestEvent(events: readonly KubeObject[]): string {
   return message === undefined ? '' : `: ${message}`
 }
 
-function describePodStatus({ object, there, who }: StatusSource, host: Pod): string[] {
+function describePodStatus({ object, locate, cluster }: StatusSource, host: Pod): string[] {
   const {
     phase,
     message,
@@ -150,9 +153,9 @@ function describePodStatus({ object, there, who }: StatusSource, host: Pod): str
   const out: string[] = []
   const scheduled = conditions.find(({ type }) => type === 'PodScheduled')
   if (scheduled?.status === 'False')
-    out.push(`${who} cannot schedule the pod: ${scheduled.message ?? scheduled.reason}`)
+    out.push(`${cluster} cannot schedule the pod: ${scheduled.message ?? scheduled.reason}`)
   const waits = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.waiting !== undefined)
-  if (phase !== 'Running' || waits) out.push(...describeMissingReferences(object as Pod, there))
+  if (phase !== 'Running' || waits) out.push(...describeMissingReferences(object as Pod, locate))
   for (const { name, state } of [...initContainerStatuses, ...containerStatuses])
     if (state?.waiting !== undefined)
       out.push(
@@ -165,13 +168,13 @@ function describePodStatus({ object, there, who }: StatusSource, host: Pod): str
 }
 
 /** Describes the required references of a pod that are missing on the host. */
-function describeMissingReferences({ metadata, spec }: Pod, there: InspectedObject['there']): string[] {
+function describeMissingReferences({ metadata, spec }: Pod, locate: InspectedObject['locate']): string[] {
   const needed = parseJson(
     JSON.stringify(spec, (_, value: { optional?: boolean } | null) => (value?.optional === true ? undefined : value)),
   ) as unknown as PodSpec
   const found = new Map<string, string>()
   renameReferences(needed, (kind: ReferredKind, name) => {
-    const where = there(kind, name)
+    const where = locate(kind, name)
     const what = `${kind} ${metadata.namespace!}/${name}`
     if (where === 'nowhere') found.set(what, `the pod waits for ${what}, which does not exist`)
     else if (where === 'tenant') found.set(what, `the pod waits for ${what}, which is not on the host yet`)
@@ -199,7 +202,7 @@ export interface InspectedObject {
   /** Why the host does not serve this kind, if it does not. */
   readonly missing: string | undefined
   /** Locates the objects that a pod refers to. */
-  readonly there: LocateReference
+  readonly locate: LocateReference
   /** Whether a Service exists in the virtual cluster. @default always true */
   readonly hasService?: (namespace: string, name: string) => boolean
   /** The object's events in each cluster, oldest first. */

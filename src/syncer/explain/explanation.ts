@@ -55,7 +55,7 @@ export interface Explanation {
   readonly events: readonly ExplainedEvent[]
 }
 
-/** Adds `warnings` and `blockers`, the standard names for `toExplainedEvent` and `holds` in JSON and YAML output. */
+/** Adds `warnings` and `blockers`, the standard names for `told` and `holds` in JSON and YAML output. */
 export function addAliases(
   explanation: Explanation,
 ): Explanation & { readonly warnings: readonly string[]; readonly blockers: readonly string[] } {

@@ -21,7 +21,7 @@ import { buildExplanation, getEventTime, type Explanation } from './explanation.
 
 export interface InspectOptions {
   readonly host: Client
-  readonly tenant: Omit<Tenant, 'names'>
+  readonly tenant: Omit<Tenant, 'startDns'>
   /** The host rules of the manager that serves the virtual cluster. */
   readonly rules: Partial<HostRules>
 }
@@ -57,9 +57,9 @@ export async function explainObject(options: InspectOptions, named: ExplainTarge
     ranges: () => ranges.known.flat(),
     steady,
   })
-  const names = (): Promise<readonly string[]> =>
-    Promise.resolve([...new Set(session.servers.flatMap((one) => (one.answers === 'dns' ? one.clusterIPs : [])))])
-  const session: Session = hostContext.createSession({ ...tenant, names })
+  const startDns = (): Promise<readonly string[]> =>
+    Promise.resolve([...new Set(session.servers.flatMap((one) => (one.role === 'dns' ? one.clusterIPs : [])))])
+  const session: Session = hostContext.createSession({ ...tenant, startDns })
   try {
     const servers = client.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
     await Promise.all([host.ready(), hostContext.ready(), servers.ready(), ranges.start().catch(() => undefined)])
@@ -84,7 +84,7 @@ export async function explainObject(options: InspectOptions, named: ExplainTarge
       },
       host: hostObject,
       missing: host.whyUnavailable(kind),
-      there: (one, of) => {
+      locate: (one, of) => {
         if (host.find(one, tenant, namespace, of) !== undefined) return 'host'
         return session.get(one, namespace, of) === undefined ? 'nowhere' : 'tenant'
       },

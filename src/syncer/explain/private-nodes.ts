@@ -32,8 +32,8 @@ export async function explainOnPrivateNodes(
   const object = await ignoreNotFound(client.get(resource, name, at))
   if (object === undefined) return undefined
   const [events, missing] = await Promise.all([listEvents(client, object), findMissingReferences(client, kind, object)])
-  const there = (of: ReferredKind, called: string) => (missing.has(`${of}/${called}`) ? 'nowhere' : 'host')
-  const said = describeStatus({ kind, object, there, events, who: 'the virtual cluster' }, object)
+  const locate = (of: ReferredKind, called: string) => (missing.has(`${of}/${called}`) ? 'nowhere' : 'host')
+  const said = describeStatus({ kind, object, locate, events, cluster: 'the virtual cluster' }, object)
   return {
     kind: shown,
     namespace: object.metadata.namespace ?? '',

@@ -83,11 +83,11 @@ const REASONS: Partial<Readonly<Record<SyncedKind, readonly Reason[]>>> = {
 } // prettier-ignore
 
 /** Fallback reasons, by the field's column in its table. */
-const COLUMN_REASONS: Readonly<Record<Exclude<keyof Columns, 'refused'>, string>> = {
-  carried: RENAMED_REASON,
-  given: 'the host assigns this field',
+const COLUMN_REASONS: Readonly<Record<Exclude<keyof Columns, 'rejected'>, string>> = {
+  copied: RENAMED_REASON,
+  hostAssigned: 'the host assigns this field',
   served: 'the virtual cluster implements this field itself',
-  offered: 'the host administrator decides which values are allowed (docs/reference/host-rules.md)',
+  allowedByRules: 'the host administrator decides which values are allowed (docs/reference/host-rules.md)',
 }
 
 /** Returns why the syncer changes the field at a path. */
@@ -98,7 +98,7 @@ export function getChangeReason(kind: SyncedKind, path: string): string {
 /** Returns the names of the host-assigned fields of a kind, or of its spec. */
 export function getHostAssignedFields(kind: SyncedKind): readonly string[] {
   const table = TABLES[kind]
-  return table?.fields[shortName(table.type)]?.given?.split(' ') ?? []
+  return table?.fields[shortName(table.type)]?.hostAssigned?.split(' ') ?? []
 }
 
 function findTableReason(kind: SyncedKind, path: string): string | undefined {
@@ -118,8 +118,8 @@ function findTableReason(kind: SyncedKind, path: string): string | undefined {
 }
 
 function getFieldReason(columns: Columns, field: string): string | undefined {
-  const refused = columns.refused?.[field]
-  if (refused !== undefined) return `the field ${refused}`
+  const rejected = columns.rejected?.[field]
+  if (rejected !== undefined) return `the field ${rejected}`
   for (const column of Object.keys(COLUMN_REASONS) as (keyof typeof COLUMN_REASONS)[])
     if (columns[column]?.split(' ').includes(field) === true) return COLUMN_REASONS[column]
   return undefined

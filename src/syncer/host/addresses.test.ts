@@ -77,9 +77,9 @@ test('HostAddressBook warns once, and only on a host with Cilium', () => {
 test('network isolation allows DNS and the API server at their cluster IPs, and nothing else there', () => {
   const behind = { portName: '', addresses: ['10.9.0.2'], port: 40_002 }
   const servers = [
-    { ...behind, answers: 'dns', protocol: 'UDP', clusterIPs: ['10.96.0.21'] },
-    { ...behind, answers: 'api', protocol: 'TCP', clusterIPs: ['10.96.0.22'] },
-    { ...behind, answers: 'dns', protocol: 'TCP', clusterIPs: [] },
+    { ...behind, role: 'dns', protocol: 'UDP', clusterIPs: ['10.96.0.21'] },
+    { ...behind, role: 'api', protocol: 'TCP', clusterIPs: ['10.96.0.22'] },
+    { ...behind, role: 'dns', protocol: 'TCP', clusterIPs: [] },
   ] as const
   const view = tenantView({ isolation: { networkPolicy: {} }, servers })
   const translation = networkPolicies.toHost(createIsolationPolicy('shop', 'isolation:egress', 'u'), view)

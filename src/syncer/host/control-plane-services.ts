@@ -44,7 +44,7 @@ export class ControlPlaneEndpoints {
       const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
       for (const { name: portName, protocol, port } of slice.ports ?? [])
         out.push({
-          answers: labels![CONTROL_PLANE_ROLE_LABEL] as ControlPlaneEndpoint['answers'],
+          role: labels![CONTROL_PLANE_ROLE_LABEL] as ControlPlaneEndpoint['role'],
           protocol,
           portName,
           clusterIPs: notes?.[CLUSTER_IPS_ANNOTATION]?.split(',') ?? [],

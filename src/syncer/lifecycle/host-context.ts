@@ -168,7 +168,7 @@ export class HostContext {
 
   #createLookups(tenant: Tenant): HostSide {
     const { host, rules } = this.#options
-    if (tenant.walls?.networkPolicy !== undefined) this.#addressBook.warnOfPlugin()
+    if (tenant.isolation?.networkPolicy !== undefined) this.#addressBook.warnOfPlugin()
     return {
       rules,
       nodes: host.nodes,
@@ -185,12 +185,12 @@ export class HostContext {
         const identity = pod && identityOf(pod)
         return identity?.tenant === tenant.uid && identity.namespace === namespace ? identity : undefined
       },
-      addressRefusal: (address) => this.#addresses.validate(tenant.uid, address),
+      checkAddress: (address) => this.#addresses.validate(tenant.uid, address),
       isDue: (addresses) => this.#addresses.isDue(tenant.uid, addresses),
       offered: (kind, rules) => this.#classes.offered(kind, rules),
       priorities: (rules) => this.#classes.priorities(rules),
       runtimes: (rules) => this.#classes.runtimes(rules),
-      hostnameRefusal: (ingress, hostObject) => this.#hostnames?.tryReserve(tenant.uid, ingress, hostObject),
+      checkHostnames: (ingress, hostObject) => this.#hostnames?.tryReserve(tenant.uid, ingress, hostObject),
     }
   }
 

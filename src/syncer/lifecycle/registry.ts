@@ -48,7 +48,7 @@ export class Lifecycle {
     const writer = new ServiceWriter(host, legacyPods, namespaces, steady)
     this.#context = context
     this.#nodes = new NodeWriter(host)
-    this.#retention = new Retention({ host, namespaces, queues, sessions, complain: recordWarning })
+    this.#retention = new Retention({ host, namespaces, queues, sessions, recordWarning })
     this.#projected = {
       tokens: new Tokens(host, now),
       trust: new TrustBundles(host),

@@ -72,7 +72,7 @@ suite('EndpointAddressPolicy', () => {
   })
 
   test("rejects the host's nodes and Services, and other tenants' pods", async () => {
-    const refused: Record<string, RegExp> = {
+    const rejected: Record<string, RegExp> = {
       // A multicast address from the documentation range.
       '233.252.0.1': /multicast/,
       '198.51.100.5': /node or API server of the host/,
@@ -90,7 +90,8 @@ suite('EndpointAddressPolicy', () => {
       '203.0.113.1': /administrator allows only your own pods and addresses in 192\.0\.2\.0\/24, /,
       'db.example': /not an IP address/,
     }
-    for (const [address, why] of Object.entries(refused)) assert.match((await refusal(address)) ?? 'none', why, address)
+    for (const [address, why] of Object.entries(rejected))
+      assert.match((await refusal(address)) ?? 'none', why, address)
   })
 
   test('caches the lookup of an address until it expires', async () => {

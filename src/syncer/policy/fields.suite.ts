@@ -1,4 +1,4 @@
-/** Shared tests for a kind's field table: the table is complete, and `carried` fields reach the host. */
+/** Shared tests for a kind's field table: the table is complete, and `copied` fields reach the host. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FieldInfo } from '../../machinery/types/table.ts'
@@ -13,7 +13,7 @@ export interface FieldsSuite {
    * Translates a value of that type that has a single field set, plus whatever that field requires. The result is
    * compared with the translation of the same value without the field.
    */
-  carry?(value: Record<string, unknown>): unknown
+  translate?(value: Record<string, unknown>): unknown
   readonly samples?: Samples
 }
 
@@ -23,28 +23,30 @@ export interface FieldsSuite {
  */
 type Samples = Readonly<Record<string, readonly [unknown, unknown] | Readonly<Record<string, unknown>>>>
 
-/** Tests that every field is in one column and, with `carry`, that every `carried` field changes the host object. */
-export function fieldsSuite({ fields, type, carry, samples = {} }: FieldsSuite): void {
+/** Tests that every field is in one column and, with `translate`, that every `copied` field changes the host object. */
+export function fieldsSuite({ fields, type, translate, samples = {} }: FieldsSuite): void {
   test(`each field of ${shortName(type)} is in exactly one column of the field table`, () => {
     const seen = new Set<string>()
     const problems = [...problemsOf(fields, type, seen)]
-    for (const name of Object.keys(fields)) if (!seen.has(name)) problems.push(`${name}: nothing carried leads there`)
+    for (const name of Object.keys(fields)) if (!seen.has(name)) problems.push(`${name}: nothing copied leads there`)
     assert.deepEqual(problems, [])
   })
 
-  if (carry === undefined) return
-  test(`each carried field of ${shortName(type)} reaches the host`, () => {
+  if (translate === undefined) return
+  test(`each copied field of ${shortName(type)} reaches the host`, () => {
     const lost: string[] = []
     for (const { path, make } of leaves(fields, type, samples)) {
-      const [whole, less] = [carry(make(true)), carry(make(false))].map((made) => JSON.stringify(made))
+      const [whole, less] = [translate(make(true)), translate(make(false))].map((made) => JSON.stringify(made))
       if (whole === less) lost.push(`${path}: ${whole}`)
     }
     assert.deepEqual(lost, [])
   })
 }
 
-function columnsOf({ carried, given, served, offered, refused = {} }: Columns): string[] {
-  return [carried, given, served, offered, Object.keys(refused).join(' ')].flatMap((names) => names?.split(' ') ?? [])
+function columnsOf({ copied, hostAssigned, served, allowedByRules, rejected = {} }: Columns): string[] {
+  return [copied, hostAssigned, served, allowedByRules, Object.keys(rejected).join(' ')].flatMap(
+    (names) => names?.split(' ') ?? [],
+  )
 }
 
 function* problemsOf(fields: Fields, type: string, seen: Set<string>): Generator<string> {
@@ -64,9 +66,9 @@ function* problemsOf(fields: Fields, type: string, seen: Set<string>): Generator
 }
 
 /** Whether the field's own type must be in the table as well. */
-function leads({ carried = '' }: Columns, { name, kind, type }: FieldInfo): boolean {
+function leads({ copied = '' }: Columns, { name, kind, type }: FieldInfo): boolean {
   const known = kind === 'object' && typeTable.type(type!).special === undefined && shortName(type!) !== 'ObjectMeta'
-  return known && carried.split(' ').includes(name)
+  return known && copied.split(' ').includes(name)
 }
 
 interface Leaf {
@@ -78,10 +80,10 @@ interface Leaf {
 function* leaves(fields: Fields, type: string, samples: Samples, above: readonly string[] = []): Generator<Leaf> {
   const name = shortName(type)
   const columns = fields[name]!
-  const { carried = '' } = columns
+  const { copied = '' } = columns
   const all = typeTable.type(type).fields
   for (const field of all) {
-    if (!carried.split(' ').includes(field.name)) continue
+    if (!copied.split(' ').includes(field.name)) continue
     const { [field.name]: needed, ...beside } = least(type, samples)
     if (leads(columns, field)) {
       // A recursive type adds no new fields.

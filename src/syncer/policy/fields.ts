@@ -1,29 +1,29 @@
 /**
  * Field tables declare how each field that a tenant writes is synced. Every field of every type that a kind can contain
  * appears in exactly one column of the kind's table. `fields.suite.ts` fails for a missing field, so a new Kubernetes
- * release cannot add fields that are silently dropped. It also checks that every `carried` field reaches the host.
+ * release cannot add fields that are silently dropped. It also checks that every `copied` field reaches the host.
  */
 import { typeTable } from '../../machinery/types/index.ts'
 
 /** The fields of one type, as space-separated names. */
 export interface Columns {
   /** Copied to the host, with names translated. */
-  readonly carried?: string
+  readonly copied?: string
   /** Assigned by the host and copied back to the tenant. */
-  readonly given?: string
+  readonly hostAssigned?: string
   /** Implemented by the virtual cluster. The host receives a translated form, or nothing. */
   readonly served?: string
   /** Copied if the host rules (host-rules.ts) allow the value, and rejected otherwise. */
-  readonly offered?: string
+  readonly allowedByRules?: string
   /**
    * Rejected fields, each with the message for the tenant: what the field would do on the host, and what to use
    * instead.
    */
-  readonly refused?: Readonly<Record<string, string>>
+  readonly rejected?: Readonly<Record<string, string>>
 }
 
 /**
- * Columns by type name without its group, such as `PodSpec`. Only types that `carried` fields lead to are listed.
+ * Columns by type name without its group, such as `PodSpec`. Only types that `copied` fields lead to are listed.
  * Metadata is handled alike for all kinds (translate/metadata.ts).
  */
 export type Fields = Readonly<Record<string, Columns>>
@@ -36,7 +36,7 @@ interface Step {
 
 /** The rejected fields of a type, and the nested fields that can contain more. */
 interface Plan {
-  readonly refused: readonly (readonly [field: string, why: string])[]
+  readonly rejected: readonly (readonly [field: string, why: string])[]
   readonly inner: Step[]
 }
 
@@ -62,20 +62,21 @@ export function shortName(type: string): string {
 function buildPlan(fields: Fields, type: string, known: Map<string, Plan>): Plan {
   const there = known.get(type)
   if (there !== undefined) return there
-  const { refused = {}, carried = '' } = fields[shortName(type)] ?? {}
-  const plan: Plan = { refused: Object.entries(refused), inner: [] }
+  const { rejected = {}, copied = '' } = fields[shortName(type)] ?? {}
+  const plan: Plan = { rejected: Object.entries(rejected), inner: [] }
   known.set(type, plan)
-  const names = new Set(carried.split(' '))
+  const names = new Set(copied.split(' '))
   for (const { name, kind, container, type: inner } of typeTable.type(type).fields) {
     if (kind !== 'object' || !names.has(name)) continue
     const next = buildPlan(fields, inner!, known)
-    if (next.refused.length + next.inner.length > 0) plan.inner.push({ field: name, container, plan: next })
+    if (next.rejected.length + next.inner.length > 0) plan.inner.push({ field: name, container, plan: next })
   }
   return plan
 }
 
 function collectRejected(plan: Plan, value: Record<string, unknown>, path: (string | number)[], found: string[]): void {
-  for (const [field, why] of plan.refused) if (isSet(value[field])) found.push(`${formatPath([...path, field])} ${why}`)
+  for (const [field, why] of plan.rejected)
+    if (isSet(value[field])) found.push(`${formatPath([...path, field])} ${why}`)
   for (const { field, container, plan: next } of plan.inner) {
     const inner = value[field]
     if (inner === undefined || inner === null) continue

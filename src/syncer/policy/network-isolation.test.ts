@@ -86,7 +86,7 @@ suite('network isolation', () => {
     return allows({ namespaces: { shop: {} }, policies }, connection)
   }
   const dns = {
-    answers: 'dns',
+    role: 'dns',
     protocol: 'UDP',
     portName: 'dns',
     clusterIPs: ['10.96.0.21'],

@@ -26,7 +26,7 @@ const certificate = (spec: object): KubeObject => ({
 })
 const view = tenantView({ mode: 'single', rules: { customResources } })
 const { placement } = view.tenant
-const carried = (spec: object): KubeObject['spec'] => {
+const copied = (spec: object): KubeObject['spec'] => {
   const answer = certificates.toHost(certificate(spec), view)
   return 'object' in answer ? answer.object['spec'] : answer
 }
@@ -39,7 +39,7 @@ test('toHost translates the references in the rule and copies all other fields',
     issuerRef: { name: 'own', kind: 'Issuer' },
     keys: [{ ref: { name: 'k1' } }, { ref: { name: 'k2', namespace: 'other' } }, { other: 1 }],
   }
-  assert.deepEqual(carried(spec), {
+  assert.deepEqual(copied(spec), {
     hosts: ['a'],
     secretName: placement.generatedName('shop', 'tls'),
     service: placement.name('shop', 'web'),
@@ -67,14 +67,14 @@ test('toHost rejects a cluster-scoped object whose reference lacks a namespace',
 
 test('toHost allows references to host objects only if the rule shares them', () => {
   const issuerRef = (name: string, kind = 'ClusterIssuer') => ({ issuerRef: { name, kind } })
-  assert.deepEqual(carried(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
-  assert.deepEqual(carried(issuerRef('corporate')), {
+  assert.deepEqual(copied(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
+  assert.deepEqual(copied(issuerRef('corporate')), {
     absent:
       'spec.issuerRef.name corporate is not a ClusterIssuer that the host administrator shares: refer to a shared object, or to a kind that is synced',
   })
   const key = (name: string, namespace: string) => ({ keys: [{ ref: { name, namespace } }] })
-  assert.deepEqual(carried(key('root', 'platform')), key('root', 'platform'))
-  assert.notDeepEqual(carried(key('letsencrypt', 'another-tenant')), key('letsencrypt', 'another-tenant'))
+  assert.deepEqual(copied(key('root', 'platform')), key('root', 'platform'))
+  assert.notDeepEqual(copied(key('letsencrypt', 'another-tenant')), key('letsencrypt', 'another-tenant'))
 })
 
 test('a rule can offer a kind to selected virtual clusters only', () => {

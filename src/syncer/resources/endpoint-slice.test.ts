@@ -17,7 +17,7 @@ const slice = (more: object = {}, labels: object = {}): KubeObject => ({
 fieldsSuite({
   fields: ENDPOINT_SLICE_FIELDS,
   type: 'io.k8s.api.discovery.v1.EndpointSlice',
-  carry(more) {
+  translate(more) {
     const made = endpointSlices.toHost(slice({ endpoints: undefined, ...more }), tenantView())
     return 'object' in made ? made.object : made
   },
@@ -42,11 +42,11 @@ test('a slice is not synced until its Service is on the host', () => {
 test('endpoints with forbidden addresses are dropped, with one warning per reason', () => {
   const at = (...addresses: string[]) => ({ addresses })
   const endpoints = [at('192.0.2.1'), at('192.0.2.66'), at('192.0.2.2', '192.0.2.67'), at('192.0.2.3')]
-  const view = tenantView({ refused: ['192.0.2.66', '192.0.2.67'] })
+  const view = tenantView({ rejected: ['192.0.2.66', '192.0.2.67'] })
   const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; warnings: string[] }
   assert.deepEqual(made.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
   assert.deepEqual(made.warnings, [
-    'endpoints[1] (192.0.2.66) is not synced to the host: it is refused; 1 more for the same reason',
+    'endpoints[1] (192.0.2.66) is not synced to the host: it is rejected; 1 more for the same reason',
   ])
 })
 

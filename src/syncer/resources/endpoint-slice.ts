@@ -16,19 +16,19 @@ import type { PartialObject } from '../policy/partial-object.ts'
 const HOST_MANAGED_BY = 'tenantry'
 
 export const ENDPOINT_SLICE_FIELDS = {
-  EndpointSlice: { carried: 'addressType endpoints ports', served: 'kind apiVersion metadata' },
+  EndpointSlice: { copied: 'addressType endpoints ports', served: 'kind apiVersion metadata' },
   Endpoint: {
-    carried: 'addresses conditions hostname nodeName zone hints deprecatedTopology',
+    copied: 'addresses conditions hostname nodeName zone hints deprecatedTopology',
     // The field refers to an object in the virtual cluster.
     served: 'targetRef',
   },
-  EndpointConditions: { carried: 'ready serving terminating' },
-  EndpointHints: { carried: 'forZones forNodes' },
-  ForZone: { carried: 'name' },
-  ForNode: { carried: 'name' },
-  EndpointPort: { carried: 'name protocol port appProtocol' },
+  EndpointConditions: { copied: 'ready serving terminating' },
+  EndpointHints: { copied: 'forZones forNodes' },
+  ForZone: { copied: 'name' },
+  ForNode: { copied: 'name' },
+  EndpointPort: { copied: 'name protocol port appProtocol' },
 } as const satisfies Fields
-const SYNCED_FIELDS = ENDPOINT_SLICE_FIELDS.Endpoint.carried.split(' ') as (keyof Endpoint)[]
+const SYNCED_FIELDS = ENDPOINT_SLICE_FIELDS.Endpoint.copied.split(' ') as (keyof Endpoint)[]
 
 const endpointsOf = (slice: PartialObject<EndpointSlice>): readonly Endpoint[] => slice.endpoints ?? []
 
@@ -70,17 +70,17 @@ export const endpointSlices: Descriptor<PartialObject<EndpointSlice>> = {
       return { absent: 'addressType FQDN: only IP addresses are synced to the host; use IPv4 or IPv6' }
     const endpoints: Record<string, unknown>[] = []
     /** Rejected endpoints by reason: the first endpoint, and the number of further ones. */
-    const refused = new Map<string, { readonly first: string; more: number }>()
+    const rejected = new Map<string, { readonly first: string; more: number }>()
     for (const [i, endpoint] of endpointsOf(slice).entries()) {
       const address = endpoint.addresses.find((one) => view.checkAddress(one) !== undefined)
       if (address === undefined) {
-        const carried = SYNCED_FIELDS.filter((field) => endpoint[field] !== undefined)
-        endpoints.push(Object.fromEntries(carried.map((field) => [field, endpoint[field]])))
+        const copied = SYNCED_FIELDS.filter((field) => endpoint[field] !== undefined)
+        endpoints.push(Object.fromEntries(copied.map((field) => [field, endpoint[field]])))
         continue
       }
       const why = view.checkAddress(address)!
-      const known = refused.get(why)
-      if (known === undefined) refused.set(why, { first: `endpoints[${i}] (${address})`, more: 0 })
+      const known = rejected.get(why)
+      if (known === undefined) rejected.set(why, { first: `endpoints[${i}] (${address})`, more: 0 })
       else known.more++
     }
     return {
@@ -100,7 +100,7 @@ export const endpointSlices: Descriptor<PartialObject<EndpointSlice>> = {
         endpoints,
         ...(slice.ports !== undefined && { ports: slice.ports }),
       },
-      warnings: [...refused].map(
+      warnings: [...rejected].map(
         ([why, { first, more }]) =>
           `${first} is not synced to the host: ${why}${more === 0 ? '' : `; ${more} more for the same reason`}`,
       ),

@@ -43,7 +43,7 @@ function translate(head: string, input: string): string {
   const descriptor: Descriptor = descriptors[object.kind as SyncedKind]
   const answer = descriptor.toHost(object, view)
   assert.equal(JSON.stringify(object), before, 'a translation changes nothing in the tenant’s object')
-  if ('refused' in answer) return `refused: ${answer.refused}\n`
+  if ('rejected' in answer) return `rejected: ${answer.rejected}\n`
   if ('absent' in answer) return `absent: ${answer.absent}\n`
   const { object: host, droppedKeys: missed } = applyMetadata(
     descriptor,

@@ -7,7 +7,7 @@ const view = tenantView({ classes: { public: 'host' } })
 fieldsSuite({
   fields: INGRESS_FIELDS,
   type: 'io.k8s.api.networking.v1.IngressSpec',
-  carry(spec) {
+  translate(spec) {
     const metadata = { name: 'web', namespace: 'shop', uid: 'i' }
     const made = ingresses.toHost({ kind: 'Ingress', metadata, spec: { ingressClassName: 'public', ...spec } }, view)
     return 'object' in made ? made.object['spec'] : made

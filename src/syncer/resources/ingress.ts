@@ -19,17 +19,17 @@ import { isAllowedAnnotation } from '../policy/host-keys.ts'
 import type { PartialObject } from '../policy/partial-object.ts'
 
 export const INGRESS_FIELDS: Fields = {
-  IngressSpec: { carried: 'defaultBackend tls rules', offered: 'ingressClassName' },
+  IngressSpec: { copied: 'defaultBackend tls rules', allowedByRules: 'ingressClassName' },
   IngressBackend: {
-    carried: 'service',
-    refused: { resource: 'would refer to an object on the host: use a Service as the backend' },
+    copied: 'service',
+    rejected: { resource: 'would refer to an object on the host: use a Service as the backend' },
   },
-  IngressServiceBackend: { carried: 'name port' },
-  ServiceBackendPort: { carried: 'name number' },
-  IngressTLS: { carried: 'hosts secretName' },
-  IngressRule: { carried: 'host http' },
-  HTTPIngressRuleValue: { carried: 'paths' },
-  HTTPIngressPath: { carried: 'path pathType backend' },
+  IngressServiceBackend: { copied: 'name port' },
+  ServiceBackendPort: { copied: 'name number' },
+  IngressTLS: { copied: 'hosts secretName' },
+  IngressRule: { copied: 'host http' },
+  HTTPIngressRuleValue: { copied: 'paths' },
+  HTTPIngressPath: { copied: 'path pathType backend' },
 }
 const findRejectedFields = compileFieldCheck(INGRESS_FIELDS, 'io.k8s.api.networking.v1.IngressSpec')
 

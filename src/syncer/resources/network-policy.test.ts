@@ -21,7 +21,7 @@ import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
 fieldsSuite({
   fields: NETWORK_POLICY_FIELDS,
   type: 'io.k8s.api.networking.v1.NetworkPolicySpec',
-  carry(spec) {
+  translate(spec) {
     const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: 'one' } } })
     const metadata = { name: 'p', namespace: 'shop', uid: 'u' }
     const made = networkPolicies.toHost({ kind: 'NetworkPolicy', metadata, spec } as KubeObject as NetworkPolicy, view)
@@ -134,7 +134,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   suite(`network policies, placement ${mode}`, () => {
     const servers: readonly ControlPlaneEndpoint[] = [
       {
-        answers: 'api',
+        role: 'api',
         protocol: 'TCP',
         portName: 'https',
         clusterIPs: ['10.96.0.20'],
@@ -142,7 +142,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         port: 40_001,
       },
       {
-        answers: 'dns',
+        role: 'dns',
         protocol: 'UDP',
         portName: 'dns',
         clusterIPs: ['10.96.0.21'],
@@ -196,7 +196,7 @@ for (const mode of ['namespaces', 'single'] as const) {
             const there = view.tenant.placement.namespace(name)
             hostNamespaces[there] = { [METADATA_NAME]: there, [labels.cluster]: view.tenant.uid }
           }
-          const carried: ModelCluster = {
+          const copied: ModelCluster = {
             namespaces: hostNamespaces,
             policies: tenant.policies.map(({ namespace, spec }) => ({
               namespace: view.tenant.placement.namespace(namespace),
@@ -205,7 +205,7 @@ for (const mode of ['namespaces', 'single'] as const) {
           }
           const isolation =
             networkIsolation === undefined ? [] : inhabited.flatMap((namespace) => isolationPoliciesOn(namespace, view))
-          const host: ModelCluster = { ...carried, policies: [...carried.policies, ...isolation] }
+          const host: ModelCluster = { ...copied, policies: [...copied.policies, ...isolation] }
           const strangers = new Set<object>()
           // Foreign pods with the tenant's labels, in the same and in other namespaces. The tenant sees only their
           // addresses.
@@ -242,7 +242,7 @@ for (const mode of ['namespaces', 'single'] as const) {
                   if (wanted) yes++
                   else no++
                   if (allows(host, connection) !== wanted)
-                  assert.fail(`seed ${seed}: ${wanted ? 'refused' : 'let through'}: ${JSON.stringify({ connection, tenant, host }, null, 1)}`) // prettier-ignore
+                  assert.fail(`seed ${seed}: ${wanted ? 'rejected' : 'let through'}: ${JSON.stringify({ connection, tenant, host }, null, 1)}`) // prettier-ignore
                 }
             }
         }
@@ -259,12 +259,12 @@ for (const mode of ['namespaces', 'single'] as const) {
     })
 
     /** Whether a pod with one egress rule reaches a server at its real address. */
-    const reaches = (answers: 'api' | 'dns', rule: object, namespace = 'shop'): boolean => {
+    const reaches = (role: 'api' | 'dns', rule: object, namespace = 'shop'): boolean => {
       const namespaces = { shop: {}, 'kube-system': { [METADATA_NAME]: 'kube-system' } }
       const view = tenantView({ mode, servers, namespaces })
       const spec = translate({ podSelector: {}, policyTypes: ['Egress'], egress: [rule] }, view, namespace)
       const from = onHost({ namespace, labels: {}, ip: '10.1.0.1', ports }, 0, view)
-      const { addresses, protocol, port } = servers.find((server) => server.answers === answers)!
+      const { addresses, protocol, port } = servers.find((server) => server.role === role)!
       const host = { namespaces: { [from.namespace]: {} }, policies: [{ namespace: from.namespace, spec }] }
       return allows(host, { from, to: { ip: addresses[0]! }, protocol, port })
     }

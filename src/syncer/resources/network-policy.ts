@@ -34,14 +34,14 @@ import {
 } from '../policy/network-isolation.ts'
 
 export const NETWORK_POLICY_FIELDS: Fields = {
-  NetworkPolicySpec: { carried: 'podSelector ingress egress policyTypes' },
-  NetworkPolicyIngressRule: { carried: 'ports from' },
-  NetworkPolicyEgressRule: { carried: 'ports to' },
-  NetworkPolicyPeer: { carried: 'podSelector namespaceSelector ipBlock' },
-  IPBlock: { carried: 'cidr except' },
-  NetworkPolicyPort: { carried: 'protocol port endPort' },
-  LabelSelector: { carried: 'matchLabels matchExpressions' },
-  LabelSelectorRequirement: { carried: 'key operator values' },
+  NetworkPolicySpec: { copied: 'podSelector ingress egress policyTypes' },
+  NetworkPolicyIngressRule: { copied: 'ports from' },
+  NetworkPolicyEgressRule: { copied: 'ports to' },
+  NetworkPolicyPeer: { copied: 'podSelector namespaceSelector ipBlock' },
+  IPBlock: { copied: 'cidr except' },
+  NetworkPolicyPort: { copied: 'protocol port endPort' },
+  LabelSelector: { copied: 'matchLabels matchExpressions' },
+  LabelSelectorRequirement: { copied: 'key operator values' },
 }
 
 /** The maximum number of namespace names in one policy, because the host limits the size of an object. */
@@ -198,7 +198,7 @@ class PeerTranslator {
     this.#namespace = namespace
     const { networkPolicy: isolation } = view.isolation
     if (isolation === undefined) return
-    const named = view.servers.some(({ answers }) => answers === 'dns')
+    const named = view.servers.some(({ role }) => role === 'dns')
     this.#openings = {
       from: getAllowedIngress(isolation, view.hostAddresses),
       to: getAllowedEgress(isolation, view.hostAddresses, named),
@@ -283,12 +283,12 @@ function buildControlPlaneRules(rule: EgressRule, namespace: string, view: Tenan
     (rule.ports ?? []).some((one) => (one.protocol ?? 'TCP') === protocol && one.port === port)
   return view.servers
     .filter((server) => matchesServerPort(rule.ports, server) && matchesServerPeer(rule.to, server, namespace, view))
-    .flatMap(({ answers, addresses, clusterIPs, protocol, port }) => [
+    .flatMap(({ role, addresses, clusterIPs, protocol, port }) => [
       { to: [MANAGER_PODS, ...addresses.map(toPeer)], ports: [{ protocol, port }] },
       // The Amazon VPC CNI checks egress before the cluster IP is translated. An empty list of peers would allow all.
-      ...(clusterIPs.length === 0 || allowsEverywhere(protocol, SERVICE_PORTS[answers])
+      ...(clusterIPs.length === 0 || allowsEverywhere(protocol, SERVICE_PORTS[role])
         ? []
-        : [{ to: clusterIPs.map(toPeer), ports: [{ protocol, port: SERVICE_PORTS[answers] }] }]),
+        : [{ to: clusterIPs.map(toPeer), ports: [{ protocol, port: SERVICE_PORTS[role] }] }]),
     ])
 }
 
@@ -296,10 +296,10 @@ const toPeer = (address: string): Peer => ({ ipBlock: { cidr: `${address}/${addr
 
 function matchesServerPort(
   ports: readonly Port[] = [],
-  { answers, protocol, portName, port: real }: ControlPlaneEndpoint,
+  { role, protocol, portName, port: real }: ControlPlaneEndpoint,
 ): boolean {
   if (ports.length === 0) return true
-  const known = answers === 'dns' ? [53, real] : [...API_PORTS, real]
+  const known = role === 'dns' ? [53, real] : [...API_PORTS, real]
   return ports.some(({ protocol: wanted = 'TCP', port, endPort }) => {
     if (wanted !== protocol) return false
     if (port === undefined || port === portName) return true
@@ -317,7 +317,7 @@ function matchesServerPeer(
   return peers.some(({ ipBlock, podSelector = {}, namespaceSelector }) => {
     if (ipBlock !== undefined)
       return [...server.clusterIPs, ...server.addresses].some((address) => isInIpBlock(address, ipBlock))
-    if (server.answers !== 'dns' || !matchesLabels(labelSelectorOf(podSelector), DNS_PODS.labels)) return false
+    if (server.role !== 'dns' || !matchesLabels(labelSelectorOf(podSelector), DNS_PODS.labels)) return false
     if (namespaceSelector === undefined) return namespace === DNS_PODS.namespace
     return view.selectNamespaces(namespaceSelector).includes(DNS_PODS.namespace)
   })

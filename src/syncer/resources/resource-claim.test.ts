@@ -11,7 +11,7 @@ const made = (spec: object) => resourceClaims.toHost({ kind: 'ResourceClaim', me
 fieldsSuite({
   fields: RESOURCE_CLAIM_FIELDS,
   type: 'io.k8s.api.resource.v1.ResourceClaimSpec',
-  carry(spec) {
+  translate(spec) {
     const answer = made(spec)
     return 'object' in answer ? answer.object['spec'] : answer
   },

@@ -18,23 +18,23 @@ import { describeUnofferedClass } from './classes.ts'
 const REQUEST_FIELDS = 'selectors allocationMode count tolerations capacity derivedAttributes'
 
 export const RESOURCE_CLAIM_FIELDS = {
-  ResourceClaimSpec: { carried: 'devices' },
-  DeviceClaim: { carried: 'requests constraints config' },
-  DeviceRequest: { carried: 'name exactly firstAvailable' },
+  ResourceClaimSpec: { copied: 'devices' },
+  DeviceClaim: { copied: 'requests constraints config' },
+  DeviceRequest: { copied: 'name exactly firstAvailable' },
   ExactDeviceRequest: {
-    carried: REQUEST_FIELDS,
-    offered: 'deviceClassName',
-    refused: { adminAccess: 'would give access to devices that other tenants use: remove the field' },
+    copied: REQUEST_FIELDS,
+    allowedByRules: 'deviceClassName',
+    rejected: { adminAccess: 'would give access to devices that other tenants use: remove the field' },
   },
-  DeviceSubRequest: { carried: `name ${REQUEST_FIELDS}`, offered: 'deviceClassName' },
-  DeviceSelector: { carried: 'cel' },
-  CELDeviceSelector: { carried: 'expression' },
-  DeviceToleration: { carried: 'key operator value effect tolerationSeconds' },
-  CapacityRequirements: { carried: 'requests' },
-  DeviceDerivedAttribute: { carried: 'name expression' },
-  DeviceConstraint: { carried: 'requests matchAttribute distinctAttribute' },
-  DeviceClaimConfiguration: { carried: 'requests opaque' },
-  OpaqueDeviceConfiguration: { carried: 'driver parameters' },
+  DeviceSubRequest: { copied: `name ${REQUEST_FIELDS}`, allowedByRules: 'deviceClassName' },
+  DeviceSelector: { copied: 'cel' },
+  CELDeviceSelector: { copied: 'expression' },
+  DeviceToleration: { copied: 'key operator value effect tolerationSeconds' },
+  CapacityRequirements: { copied: 'requests' },
+  DeviceDerivedAttribute: { copied: 'name expression' },
+  DeviceConstraint: { copied: 'requests matchAttribute distinctAttribute' },
+  DeviceClaimConfiguration: { copied: 'requests opaque' },
+  OpaqueDeviceConfiguration: { copied: 'driver parameters' },
 } as const satisfies Fields
 const findRejectedFields = compileFieldCheck(RESOURCE_CLAIM_FIELDS, 'io.k8s.api.resource.v1.ResourceClaimSpec')
 

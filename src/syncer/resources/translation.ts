@@ -29,7 +29,7 @@ export function translateToHost(
   const translation = descriptor.toHost(source, view, host)
   if ('absent' in translation)
     return { object: undefined, warnings: translation.absent === undefined ? [] : [translation.absent], absent: true }
-  if ('refused' in translation) return { object: undefined, warnings: [translation.refused] }
+  if ('rejected' in translation) return { object: undefined, warnings: [translation.rejected] }
   const { annotations, warnings: own = [] } = translation
   const {
     object,

@@ -52,12 +52,12 @@ export interface HostSide {
   hostName(kind: 'Service' | 'Gateway', namespace: string, name: string): string | undefined
   /** The resourceVersion of a Secret that the syncer has labelled. */
   secretVersion(namespace: string, name: string): string | undefined
-  addressRefusal(address: string): string | undefined
+  checkAddress(address: string): string | undefined
   podOf(namespace: string, hostName: string): { readonly name: string; readonly uid: string } | undefined
   offered(kind: ClassKind, rules: HostRules): readonly string[]
   priorities(rules: HostRules): readonly HostPriorityClass[]
   runtimes(rules: HostRules): readonly HostRuntimeClass[]
-  hostnameRefusal(ingress: KubeObject, host: KubeObject | undefined): string | undefined
+  checkHostnames(ingress: KubeObject, host: KubeObject | undefined): string | undefined
   /** Whether the owner of one of these addresses must be resolved again. */
   isDue(addresses: readonly string[]): boolean
 }
@@ -79,14 +79,14 @@ export class CachedTenantView implements TenantView {
   /** The objects that the last resync found in sync. */
   readonly syncedRevisions = new SyncedRevisions()
   /** The pods that the host's scheduler has not processed yet. */
-  readonly window = new PendingPodLimit(MAX_PENDING_PODS)
+  readonly pendingPods = new PendingPodLimit(MAX_PENDING_PODS)
   /** Empty until the cluster's DNS server has been started for the first pod. */
   nameServers: readonly string[] = []
   readonly #host: HostSide
 
   constructor(tenant: Tenant, host: HostSide) {
     this.tenant = tenant
-    this.isolation = tenant.walls ?? defaultIsolation
+    this.isolation = tenant.isolation ?? defaultIsolation
     this.rules = getEffectiveRules(host.rules, this.isolation)
     this.kinds = kindsOf(host.rules)
     this.#host = host
@@ -100,7 +100,7 @@ export class CachedTenantView implements TenantView {
 
   /** Starts the cluster's DNS server, and records its addresses. */
   async ensureDns(): Promise<void> {
-    if (this.nameServers.length === 0) this.nameServers = (await this.tenant.names?.()) ?? []
+    if (this.nameServers.length === 0) this.nameServers = (await this.tenant.startDns?.()) ?? []
   }
 
   get<Kind extends SyncedKind>(kind: Kind, namespace: string, name: string): ObjectOf<Kind> | undefined {
@@ -149,7 +149,7 @@ export class CachedTenantView implements TenantView {
   }
 
   checkAddress(address: string): string | undefined {
-    return this.#host.addressRefusal(address)
+    return this.#host.checkAddress(address)
   }
 
   isDue(addresses: readonly string[]): boolean {
@@ -212,7 +212,7 @@ export class CachedTenantView implements TenantView {
   }
 
   checkHostnames(ingress: KubeObject, host: KubeObject | undefined): string | undefined {
-    return this.#host.hostnameRefusal(ingress, host)
+    return this.#host.checkHostnames(ingress, host)
   }
 
   service(namespace: string, name: string): KubeObject | undefined {

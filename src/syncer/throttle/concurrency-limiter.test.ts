@@ -13,7 +13,12 @@ function limiter(options: { initial?: number; min?: number; max?: number } = {})
  * Simulates a saturated host for the given number of responses, and returns the limit after each one. `takes` gives a
  * write's duration in milliseconds from the number of concurrent writes.
  */
-async function load(l: ConcurrencyLimiter, clock: { now: number }, answers: number, takes: (beside: number) => number) {
+async function load(
+  l: ConcurrencyLimiter,
+  clock: { now: number },
+  responses: number,
+  takes: (beside: number) => number,
+) {
   const running: { readonly ends: number; readonly took: number }[] = []
   const limits: number[] = []
   let asked = 0
@@ -25,7 +30,7 @@ async function load(l: ConcurrencyLimiter, clock: { now: number }, answers: numb
       running.push({ ends: clock.now + took, took })
     })
   }
-  while (limits.length < answers) {
+  while (limits.length < responses) {
     while (asked < 4) ask()
     await settled()
     if (l.inFlight < l.limit) continue

@@ -10,7 +10,7 @@ import { releasePendingSlot } from '../lifecycle/pod/pending-slots.ts'
 const { tenant } = tenantView()
 
 function session(limit = 1): Session {
-  const made: Pick<Session, 'tenant' | 'window'> = { tenant, window: new PendingPodLimit(limit) }
+  const made: Pick<Session, 'tenant' | 'pendingPods'> = { tenant, pendingPods: new PendingPodLimit(limit) }
   return made as Session
 }
 

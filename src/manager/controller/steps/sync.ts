@@ -49,14 +49,14 @@ export async function ensureSync(
         nodeView,
         weight: entry.weight,
         api: { host: service.addresses[0], port: 443 },
-        walls: isolation,
-        names: () => dns.serve(dnsCluster),
+        isolation,
+        startDns: () => dns.serve(dnsCluster),
         searchDomains: dns.searchDomains,
       },
       use === 'first',
     )
     dns.publish(dnsCluster)
-    if (use === 'first') await syncer.shown(id)
+    if (use === 'first') await syncer.waitForMirroredObjects(id)
   }
   // An unused cluster has nothing to sync, so a packed control plane defers the start until its first request.
   if (nodes !== 'own') await (plane.beforeUse?.(startSyncing) ?? startSyncing('now'))

@@ -49,7 +49,7 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
       }
       if (isTerminal(pod)) return undefined
       const key = `${pod.metadata.namespace!}/${pod.metadata.name!}`
-      if (!session.window.enter(key)) return THROTTLED
+      if (!session.pendingPods.enter(key)) return THROTTLED
       let outcome: Outcome
       try {
         outcome = await create(target)

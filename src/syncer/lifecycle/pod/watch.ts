@@ -46,7 +46,7 @@ export function createWatchHooks(
     },
 
     onResync(session) {
-      for (const key of session.window.open) {
+      for (const key of session.pendingPods.open) {
         const slash = key.indexOf('/')
         const pod = host.find('Pod', session.tenant, key.slice(0, slash), key.slice(slash + 1))
         if (pod === undefined || isProcessedByScheduler(pod)) releasePendingSlot(queues, session, key)

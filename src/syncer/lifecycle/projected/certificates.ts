@@ -47,10 +47,10 @@ export class Certificates {
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #recordWarning: RecordWarning
 
-  constructor(host: Host, clock: Pick<Clock, 'now' | 'steady'>, complain: RecordWarning) {
+  constructor(host: Host, clock: Pick<Clock, 'now' | 'steady'>, recordWarning: RecordWarning) {
     this.#host = host
     this.#clock = clock
-    this.#recordWarning = complain
+    this.#recordWarning = recordWarning
   }
 
   /** Returns the use that a host Secret serves, or undefined if it is not a certificate Secret. */

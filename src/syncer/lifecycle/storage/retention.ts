@@ -46,7 +46,7 @@ export interface RetentionOptions {
   readonly queues: Queues
   /** By tenant. */
   readonly sessions: ReadonlyMap<string, Session>
-  readonly complain: (session: Session, object: KubeObject, reason: EventReason, message: string) => void
+  readonly recordWarning: (session: Session, object: KubeObject, reason: EventReason, message: string) => void
 }
 
 const DATA_LOST = 'The host no longer stores the data of this volume. Delete the volume to free its quota.'
@@ -116,7 +116,7 @@ export class Retention {
       if (!isMirrored(volume)) await syncImportedContent(session, volume)
       else if (!isKept(session, volume)) await deleteVolume(session, volume)
       else if (host.isCacheAuthoritative(kind) && session.storage.listByVolume(kind, name).length === 0) {
-        this.#options.complain(session, volume, 'NotSynced', DATA_LOST)
+        this.#options.recordWarning(session, volume, 'NotSynced', DATA_LOST)
         await setPhase(session, volume, 'Failed', DATA_LOST)
       } else await setPhase(session, volume, uid ? 'Released' : 'Available')
     } catch (error) {

@@ -9,7 +9,7 @@ fieldsSuite({
   fields: POD_FIELDS,
   type: 'io.k8s.api.core.v1.PodSpec',
   // Ephemeral containers are only added to an existing host pod. It has a node, so its claim names are not checked.
-  carry(spec) {
+  translate(spec) {
     const pod = tenantPod(spec)
     pod.metadata.labels = { sample: 'sample' }
     const made = pods.toHost(pod, view, { ...pod, spec: { ...pod['spec'], nodeName: 'node-0' } })

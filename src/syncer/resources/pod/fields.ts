@@ -14,146 +14,146 @@ const GMSA_NAME_MESSAGE = 'refers to an object of the host cluster: set gmsaCred
 
 export const POD_FIELDS: Fields = {
   PodSpec: {
-    carried:
+    copied:
       'volumes initContainers containers ephemeralContainers restartPolicy terminationGracePeriodSeconds activeDeadlineSeconds ' +
       'nodeSelector shareProcessNamespace securityContext imagePullSecrets hostname subdomain affinity tolerations hostAliases ' +
       'readinessGates topologySpreadConstraints setHostnameAsFQDN os hostUsers schedulingGates resources hostnameOverride',
-    given: 'nodeName overhead',
+    hostAssigned: 'nodeName overhead',
     served:
       'serviceAccountName serviceAccount automountServiceAccountToken enableServiceLinks dnsPolicy dnsConfig schedulerName ' +
       'schedulingGroup evictionResponders',
-    offered: 'runtimeClassName priorityClassName priority preemptionPolicy resourceClaims',
-    refused: {
+    allowedByRules: 'runtimeClassName priorityClassName priority preemptionPolicy resourceClaims',
+    rejected: {
       hostNetwork: "would give the pod the node's network: use a Service",
       hostPID: "would expose the node's processes to the pod: remove it",
       hostIPC: "would expose the node's shared memory to the pod: remove it",
     },
   },
   Volume: {
-    carried: 'name emptyDir secret persistentVolumeClaim downwardAPI configMap projected image',
+    copied: 'name emptyDir secret persistentVolumeClaim downwardAPI configMap projected image',
     // Translated to PersistentVolumeClaims.
     served: 'ephemeral',
     // Each of these mounts external storage with the permissions of the host's nodes.
-    offered:
+    allowedByRules:
       'csi nfs iscsi fc rbd cephfs glusterfs cinder quobyte flocker portworxVolume scaleIO storageos vsphereVolume ' +
       'photonPersistentDisk awsElasticBlockStore gcePersistentDisk azureDisk azureFile',
-    refused: {
+    rejected: {
       hostPath: "would expose the node's files: use an emptyDir or a PersistentVolumeClaim",
       flexVolume: 'would run a driver binary on the node: use a PersistentVolumeClaim',
       gitRepo: 'would run git on the node: use an init container',
     },
   },
-  EmptyDirVolumeSource: { carried: 'medium sizeLimit mode' },
-  SecretVolumeSource: { carried: 'secretName items defaultMode optional defaultUser' },
-  ConfigMapVolumeSource: { carried: 'name items defaultMode optional defaultUser' },
-  KeyToPath: { carried: 'key path mode user' },
-  PersistentVolumeClaimVolumeSource: { carried: 'claimName readOnly' },
-  DownwardAPIVolumeSource: { carried: 'items defaultMode defaultUser' },
-  DownwardAPIVolumeFile: { carried: 'path fieldRef resourceFieldRef mode user' },
-  ObjectFieldSelector: { carried: 'apiVersion fieldPath' },
-  ResourceFieldSelector: { carried: 'containerName resource divisor' },
-  ImageVolumeSource: { carried: 'reference pullPolicy' },
-  ProjectedVolumeSource: { carried: 'sources defaultMode defaultUser' },
+  EmptyDirVolumeSource: { copied: 'medium sizeLimit mode' },
+  SecretVolumeSource: { copied: 'secretName items defaultMode optional defaultUser' },
+  ConfigMapVolumeSource: { copied: 'name items defaultMode optional defaultUser' },
+  KeyToPath: { copied: 'key path mode user' },
+  PersistentVolumeClaimVolumeSource: { copied: 'claimName readOnly' },
+  DownwardAPIVolumeSource: { copied: 'items defaultMode defaultUser' },
+  DownwardAPIVolumeFile: { copied: 'path fieldRef resourceFieldRef mode user' },
+  ObjectFieldSelector: { copied: 'apiVersion fieldPath' },
+  ResourceFieldSelector: { copied: 'containerName resource divisor' },
+  ImageVolumeSource: { copied: 'reference pullPolicy' },
+  ProjectedVolumeSource: { copied: 'sources defaultMode defaultUser' },
   VolumeProjection: {
-    carried: 'secret downwardAPI configMap',
+    copied: 'secret downwardAPI configMap',
     served: 'serviceAccountToken clusterTrustBundle podCertificate',
   },
-  SecretProjection: { carried: 'name items optional' },
-  ConfigMapProjection: { carried: 'name items optional' },
-  DownwardAPIProjection: { carried: 'items' },
+  SecretProjection: { copied: 'name items optional' },
+  ConfigMapProjection: { copied: 'name items optional' },
+  DownwardAPIProjection: { copied: 'items' },
 
-  Container: { carried: CONTAINER_FIELDS },
-  EphemeralContainer: { carried: `${CONTAINER_FIELDS} targetContainerName` },
+  Container: { copied: CONTAINER_FIELDS },
+  EphemeralContainer: { copied: `${CONTAINER_FIELDS} targetContainerName` },
   ContainerPort: {
-    carried: 'name containerPort protocol hostIP',
-    refused: { hostPort: 'would bind a port on the node: use a Service of type NodePort' },
+    copied: 'name containerPort protocol hostIP',
+    rejected: { hostPort: 'would bind a port on the node: use a Service of type NodePort' },
   },
-  EnvFromSource: { carried: 'prefix configMapRef secretRef' },
-  ConfigMapEnvSource: { carried: 'name optional' },
-  SecretEnvSource: { carried: 'name optional' },
-  EnvVar: { carried: 'name value valueFrom' },
-  EnvVarSource: { carried: 'fieldRef resourceFieldRef configMapKeyRef secretKeyRef fileKeyRef' },
-  ConfigMapKeySelector: { carried: 'name key optional' },
-  SecretKeySelector: { carried: 'name key optional' },
-  FileKeySelector: { carried: 'volumeName path key optional' },
-  ResourceRequirements: { carried: 'limits requests claims' },
-  ResourceClaim: { carried: 'name request' },
-  ContainerResizePolicy: { carried: 'resourceName restartPolicy' },
-  ContainerRestartRule: { carried: 'action exitCodes' },
-  ContainerRestartRuleOnExitCodes: { carried: 'operator values' },
+  EnvFromSource: { copied: 'prefix configMapRef secretRef' },
+  ConfigMapEnvSource: { copied: 'name optional' },
+  SecretEnvSource: { copied: 'name optional' },
+  EnvVar: { copied: 'name value valueFrom' },
+  EnvVarSource: { copied: 'fieldRef resourceFieldRef configMapKeyRef secretKeyRef fileKeyRef' },
+  ConfigMapKeySelector: { copied: 'name key optional' },
+  SecretKeySelector: { copied: 'name key optional' },
+  FileKeySelector: { copied: 'volumeName path key optional' },
+  ResourceRequirements: { copied: 'limits requests claims' },
+  ResourceClaim: { copied: 'name request' },
+  ContainerResizePolicy: { copied: 'resourceName restartPolicy' },
+  ContainerRestartRule: { copied: 'action exitCodes' },
+  ContainerRestartRuleOnExitCodes: { copied: 'operator values' },
   VolumeMount: {
-    carried: 'name readOnly recursiveReadOnly mountPath subPath mountPropagation subPathExpr bindMountOptions',
+    copied: 'name readOnly recursiveReadOnly mountPath subPath mountPropagation subPathExpr bindMountOptions',
   },
-  VolumeDevice: { carried: 'name devicePath' },
+  VolumeDevice: { copied: 'name devicePath' },
   Probe: {
-    carried:
+    copied:
       'exec httpGet tcpSocket grpc initialDelaySeconds timeoutSeconds periodSeconds successThreshold failureThreshold ' +
       'terminationGracePeriodSeconds',
   },
-  Lifecycle: { carried: 'postStart preStop stopSignal' },
-  LifecycleHandler: { carried: 'exec httpGet tcpSocket sleep' },
-  ExecAction: { carried: 'command' },
-  HTTPGetAction: { carried: 'path port scheme httpHeaders protocol', refused: { host: PROBE_HOST_MESSAGE } },
-  HTTPHeader: { carried: 'name value' },
-  TCPSocketAction: { carried: 'port', refused: { host: PROBE_HOST_MESSAGE } },
-  GRPCAction: { carried: 'port service mode' },
-  SleepAction: { carried: 'seconds' },
+  Lifecycle: { copied: 'postStart preStop stopSignal' },
+  LifecycleHandler: { copied: 'exec httpGet tcpSocket sleep' },
+  ExecAction: { copied: 'command' },
+  HTTPGetAction: { copied: 'path port scheme httpHeaders protocol', rejected: { host: PROBE_HOST_MESSAGE } },
+  HTTPHeader: { copied: 'name value' },
+  TCPSocketAction: { copied: 'port', rejected: { host: PROBE_HOST_MESSAGE } },
+  GRPCAction: { copied: 'port service mode' },
+  SleepAction: { copied: 'seconds' },
 
   // syncer/resources/pod/pod-security.ts rejects some values of these synced fields.
   PodSecurityContext: {
-    carried:
+    copied:
       'seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot supplementalGroups supplementalGroupsPolicy fsGroup ' +
       'sysctls fsGroupChangePolicy seccompProfile appArmorProfile seLinuxChangePolicy',
   },
   SecurityContext: {
-    carried:
+    copied:
       'capabilities seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot readOnlyRootFilesystem ' +
       'allowPrivilegeEscalation procMount seccompProfile appArmorProfile',
-    refused: {
+    rejected: {
       privileged: 'would give the container root access to the node: add only the capabilities that it needs',
     },
   },
-  Capabilities: { carried: 'add drop' },
-  SeccompProfile: { carried: 'type localhostProfile' },
-  AppArmorProfile: { carried: 'type localhostProfile' },
-  Sysctl: { carried: 'name value' },
+  Capabilities: { copied: 'add drop' },
+  SeccompProfile: { copied: 'type localhostProfile' },
+  AppArmorProfile: { copied: 'type localhostProfile' },
+  Sysctl: { copied: 'name value' },
   SELinuxOptions: {
-    carried: 'type level',
-    refused: {
+    copied: 'type level',
+    rejected: {
       user: 'would weaken SELinux isolation between pods: remove it',
       role: 'would weaken SELinux isolation between pods: remove it',
     },
   },
   WindowsSecurityContextOptions: {
-    carried: 'gmsaCredentialSpec runAsUserName',
-    refused: {
+    copied: 'gmsaCredentialSpec runAsUserName',
+    rejected: {
       gmsaCredentialSpecName: GMSA_NAME_MESSAGE,
       hostProcess: 'would run the container as a process on the node: remove it',
     },
   },
 
-  Affinity: { carried: 'nodeAffinity podAffinity podAntiAffinity' },
-  NodeAffinity: { carried: AFFINITY_FIELDS },
-  PodAffinity: { carried: AFFINITY_FIELDS },
-  PodAntiAffinity: { carried: AFFINITY_FIELDS },
-  NodeSelector: { carried: 'nodeSelectorTerms' },
-  NodeSelectorTerm: { carried: 'matchExpressions matchFields' },
-  NodeSelectorRequirement: { carried: 'key operator values' },
-  PreferredSchedulingTerm: { carried: 'weight preference' },
+  Affinity: { copied: 'nodeAffinity podAffinity podAntiAffinity' },
+  NodeAffinity: { copied: AFFINITY_FIELDS },
+  PodAffinity: { copied: AFFINITY_FIELDS },
+  PodAntiAffinity: { copied: AFFINITY_FIELDS },
+  NodeSelector: { copied: 'nodeSelectorTerms' },
+  NodeSelectorTerm: { copied: 'matchExpressions matchFields' },
+  NodeSelectorRequirement: { copied: 'key operator values' },
+  PreferredSchedulingTerm: { copied: 'weight preference' },
   PodAffinityTerm: {
-    carried: 'labelSelector namespaces topologyKey namespaceSelector matchLabelKeys mismatchLabelKeys',
+    copied: 'labelSelector namespaces topologyKey namespaceSelector matchLabelKeys mismatchLabelKeys',
   },
-  WeightedPodAffinityTerm: { carried: 'weight podAffinityTerm' },
-  LabelSelector: { carried: 'matchLabels matchExpressions' },
-  LabelSelectorRequirement: { carried: 'key operator values' },
+  WeightedPodAffinityTerm: { copied: 'weight podAffinityTerm' },
+  LabelSelector: { copied: 'matchLabels matchExpressions' },
+  LabelSelectorRequirement: { copied: 'key operator values' },
   TopologySpreadConstraint: {
-    carried:
+    copied:
       'maxSkew topologyKey whenUnsatisfiable labelSelector minDomains nodeAffinityPolicy nodeTaintsPolicy matchLabelKeys',
   },
-  Toleration: { carried: 'key operator value effect tolerationSeconds' },
-  HostAlias: { carried: 'ip hostnames' },
-  LocalObjectReference: { carried: 'name' },
-  PodReadinessGate: { carried: 'conditionType' },
-  PodOS: { carried: 'name' },
-  PodSchedulingGate: { carried: 'name' },
+  Toleration: { copied: 'key operator value effect tolerationSeconds' },
+  HostAlias: { copied: 'ip hostnames' },
+  LocalObjectReference: { copied: 'name' },
+  PodReadinessGate: { copied: 'conditionType' },
+  PodOS: { copied: 'name' },
+  PodSchedulingGate: { copied: 'name' },
 }

@@ -7,7 +7,7 @@ const container = (more: object) => ({ containers: [{ name: 'c', image: 'busybox
 const context = (securityContext: object) => container({ securityContext })
 const volume = (source: object) => ({ volumes: [{ name: 'v', ...source }] })
 
-const refused: readonly [string, object, RegExp][] = [
+const rejected: readonly [string, object, RegExp][] = [
   ['host network', { hostNetwork: true }, /spec\.hostNetwork/],
   ['host PIDs', { hostPID: true }, /spec\.hostPID/],
   ['host IPC', { hostIPC: true }, /spec\.hostIPC/],
@@ -29,7 +29,7 @@ const refused: readonly [string, object, RegExp][] = [
   ['a hook to another host', container({ lifecycle: { preStop: { tcpSocket: { host: 'x' } } } }), /preStop\.tcpSocket/],
 ] // prettier-ignore
 
-for (const [name, spec, reason] of refused) {
+for (const [name, spec, reason] of rejected) {
   test(`findViolations rejects ${name}`, () => {
     const found = findViolations(tenantPod(spec as Record<string, unknown>))
     assert.equal(found.length, 1, found.join('; '))

@@ -57,10 +57,10 @@ export function findViolations(pod: Pick<Pod, 'metadata' | 'spec'>, level: Level
 /** Returns a copy of the field table in which the named fields are allowed. */
 function allowFields(fields: Fields, names: ReadonlySet<string>): Fields {
   const entries = Object.entries(fields).map(([type, columns]) => {
-    const left = Object.entries(columns.refused ?? {}).filter(([name]) => !names.has(name))
-    const free = Object.keys(columns.refused ?? {}).filter((name) => names.has(name))
-    const carried = [columns.carried ?? '', ...free].join(' ').trim()
-    return [type, { ...columns, carried, refused: Object.fromEntries(left) }] as const
+    const left = Object.entries(columns.rejected ?? {}).filter(([name]) => !names.has(name))
+    const free = Object.keys(columns.rejected ?? {}).filter((name) => names.has(name))
+    const copied = [columns.copied ?? '', ...free].join(' ').trim()
+    return [type, { ...columns, copied, rejected: Object.fromEntries(left) }] as const
   })
   return Object.fromEntries(entries)
 }

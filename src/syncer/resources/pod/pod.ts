@@ -53,21 +53,21 @@ export const pods: Descriptor<Pod> = {
     const { placement } = view.tenant
     const tenantSpec = pod.spec
     const hostSpec = host?.spec
-    const refused = host === undefined ? validateNewPod(pod, view) : undefined
-    if (refused !== undefined) return { refused }
+    const rejected = host === undefined ? validateNewPod(pod, view) : undefined
+    if (rejected !== undefined) return { rejected }
     // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
     const conflict = hostSpec?.nodeName === undefined ? findSelectorConflict(pod, view.isolation) : undefined
-    if (conflict !== undefined) return { refused: conflict }
+    if (conflict !== undefined) return { rejected: conflict }
     if (host === undefined && waitsForScheduler(pod, view.rules)) return { absent: undefined }
     if (hostSpec?.nodeName === undefined && getAwaitedResources(pod, view).length > 0) return { absent: undefined }
     const chosen = isBoundByTenant(pod) ? tenantSpec.nodeName : undefined
     const node = chosen === undefined ? undefined : view.hostNode(chosen)
     if (chosen !== undefined && node === undefined)
       return {
-        refused: `spec.nodeName is ${chosen}, which is not a node of the host cluster: remove the field, or name a host node`,
+        rejected: `spec.nodeName is ${chosen}, which is not a node of the host cluster: remove the field, or name a host node`,
       }
     const named = translatePodAnnotations(view, pod, host)
-    if (named?.refused !== undefined) return { refused: named.refused }
+    if (named?.rejected !== undefined) return { rejected: named.rejected }
     const spec = copyJson(tenantSpec)
     // Ephemeral containers can only be added to an existing pod.
     const debugWarnings = host === undefined ? [] : dropRejectedEphemeralContainers(spec, view.isolation.podSecurity)
@@ -109,7 +109,7 @@ export const pods: Descriptor<Pod> = {
     const annotations = translateDownwardApi(pod, spec, view)
     const topologyWarnings = translateTenantNodeLabels(spec, view.labelledNodes)
     const affinityError = restrictAffinity(spec, view, pod)
-    if (affinityError !== undefined) return { refused: affinityError }
+    if (affinityError !== undefined) return { rejected: affinityError }
     if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []), view)
     else if (canBypassScheduler(pod, spec, node, view)) spec.nodeName = node.metadata.name!
     else pinToNode(spec, node.metadata.name!)

@@ -47,10 +47,10 @@ test('hostPriority picks a non-preempting class for preemptionPolicy Never', () 
 
 test('toHost sets the host priority class, or warns that none fits', () => {
   const pod = tenantPod({ priorityClassName: 'urgent', priority: 7000, preemptionPolicy: 'PreemptLowerPriority' })
-  const carried = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; warnings: string[] }
-  const { priorityClassName, priority, preemptionPolicy } = carried.object['spec']
+  const copied = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; warnings: string[] }
+  const { priorityClassName, priority, preemptionPolicy } = copied.object['spec']
   assert.deepEqual([priorityClassName, priority, preemptionPolicy], ['also-gold', undefined, undefined])
-  assert.deepEqual(carried.warnings, [])
+  assert.deepEqual(copied.warnings, [])
   const left = pods.toHost(pod, tenantView()) as { object: KubeObject; warnings: string[] }
   assert.equal(left.object['spec'].priorityClassName, undefined)
   assert.deepEqual(left.warnings, [

@@ -18,7 +18,7 @@ export function findStaleAddress(
     return describe('API server', api, currentApi)
   if (pod.spec.dnsPolicy === 'None' || host.spec.dnsPolicy !== 'None') return undefined
   const used: readonly string[] = host.spec.dnsConfig?.nameservers ?? []
-  const currentDns = view.servers.find(({ answers }) => answers === 'dns')?.clusterIPs[0]
+  const currentDns = view.servers.find(({ role }) => role === 'dns')?.clusterIPs[0]
   if (currentDns === undefined || used[0] === undefined || used.includes(currentDns)) return undefined
   return describe('DNS server', used[0], currentDns)
 }

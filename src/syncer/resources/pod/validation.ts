@@ -50,7 +50,7 @@ export function validateNewPod(
 }
 
 /** Inline volume types that the rule `volumes` can allow. */
-const EXTERNAL_VOLUME_TYPES = POD_FIELDS['Volume']!.offered!.split(' ').filter(
+const EXTERNAL_VOLUME_TYPES = POD_FIELDS['Volume']!.allowedByRules!.split(' ').filter(
   (kind) => kind !== 'csi',
 ) as (keyof Volume)[]
 

@@ -159,7 +159,7 @@ test('a custom resource that may hold data is not deleted from the host over an 
     const object = objectOf(kinds.of(kind).kind, {}, { 'db.example/allowlist': OFFICE })
     return Object.keys(kinds.of(kind).toHost(object, view, objectOf(object.kind, {})))
   })
-  assert.deepEqual(outcomes, [['refused'], ['absent']])
+  assert.deepEqual(outcomes, [['rejected'], ['absent']])
 })
 
 test('a load balancer gets the source ranges of its annotation, unless the field is set', () => {

@@ -98,7 +98,7 @@ export function withAnnotationChecks(descriptor: Descriptor): Descriptor {
       const published = publishAnnotations(view, object, { host })
       if ('absent' in published) {
         // Deleting an object of another kind, such as a database, could destroy data. It gets no further changes instead.
-        return host === undefined || isRoutingKind(descriptor.kind) ? published : { refused: published.absent }
+        return host === undefined || isRoutingKind(descriptor.kind) ? published : { rejected: published.absent }
       }
       return { ...translation, annotations: { ...published.annotations, ...translation.annotations } }
     },

@@ -13,13 +13,13 @@ export function translatePodAnnotations(
   view: TenantView,
   pod: KubeObject,
   host: KubeObject | undefined,
-): { readonly annotations?: StringMap; readonly refused?: string } | undefined {
+): { readonly annotations?: StringMap; readonly rejected?: string } | undefined {
   const own = pod.metadata.annotations
   if (own === undefined) return undefined
   const isNew = ([key]: readonly [string, string]): boolean => host?.metadata.annotations?.[key] !== own[key]
   const { annotations, problems } = translateAnnotationReferences(view, pod)
   const problem = [...problems].find(isNew)
-  if (problem !== undefined) return { refused: problem[1] }
+  if (problem !== undefined) return { rejected: problem[1] }
   return { annotations: Object.fromEntries(Object.entries(annotations).filter(isNew)) }
 }
 

@@ -44,7 +44,7 @@ test('change ignores the addresses, node ports and defaults that the host sets',
 fieldsSuite({
   fields: SERVICE_FIELDS,
   type: 'io.k8s.api.core.v1.ServiceSpec',
-  carry(spec) {
+  translate(spec) {
     const made = services.toHost(service(spec), view)
     return 'object' in made ? made.object['spec'] : made
   },

@@ -17,30 +17,28 @@ import { checkExternalName, EXTERNAL_NAME_ANNOTATION, WITHHELD_NAME } from '../p
 
 export const SERVICE_FIELDS = {
   ServiceSpec: {
-    carried:
+    copied:
       'type selector ports externalName sessionAffinity sessionAffinityConfig publishNotReadyAddresses externalTrafficPolicy ' +
       'internalTrafficPolicy trafficDistribution loadBalancerIP loadBalancerClass loadBalancerSourceRanges allocateLoadBalancerNodePorts',
     // The tenant may also request specific values.
-    given: 'clusterIP clusterIPs ipFamilies ipFamilyPolicy healthCheckNodePort',
-    refused: {
+    hostAssigned: 'clusterIP clusterIPs ipFamilies ipFamilyPolicy healthCheckNodePort',
+    rejected: {
       // CVE-2020-8554
       externalIPs:
         "is not synced to the host, because it could intercept other tenants' traffic on the host's nodes: use type LoadBalancer or NodePort",
     },
   },
-  ServicePort: { carried: 'name protocol appProtocol port targetPort', given: 'nodePort' },
-  SessionAffinityConfig: { carried: 'clientIP' },
-  ClientIPConfig: { carried: 'timeoutSeconds' },
+  ServicePort: { copied: 'name protocol appProtocol port targetPort', hostAssigned: 'nodePort' },
+  SessionAffinityConfig: { copied: 'clientIP' },
+  ClientIPConfig: { copied: 'timeoutSeconds' },
 } as const satisfies Fields
 
 type SpecField = keyof ServiceSpec
 /** A spec or a merge patch of one: the field names are checked, and a value may be null. */
 type SpecPatch = Partial<Record<SpecField, unknown>>
 
-const SYNCED_FIELDS = (SERVICE_FIELDS.ServiceSpec.carried.split(' ') as SpecField[]).filter(
-  (field) => field !== 'ports',
-)
-const ALLOCATED_FIELDS = SERVICE_FIELDS.ServiceSpec.given.split(' ') as SpecField[]
+const SYNCED_FIELDS = (SERVICE_FIELDS.ServiceSpec.copied.split(' ') as SpecField[]).filter((field) => field !== 'ports')
+const ALLOCATED_FIELDS = SERVICE_FIELDS.ServiceSpec.hostAssigned.split(' ') as SpecField[]
 const findRejectedFields = compileFieldCheck(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
 
 /** Synced fields that the host defaults. If the tenant omits one, the host's value stays. */

@@ -9,7 +9,7 @@ import { SERVICE_FIELDS } from './service.ts'
 
 /** Index of the Services that are renamed on the host, by tenant and tenant namespace. */
 const RENAMED_INDEX = 'renamed'
-const ALLOCATED_FIELDS = SERVICE_FIELDS.ServiceSpec.given.split(' ') as (keyof ServiceSpec)[]
+const ALLOCATED_FIELDS = SERVICE_FIELDS.ServiceSpec.hostAssigned.split(' ') as (keyof ServiceSpec)[]
 
 export const SERVICE_INDEXES = {
   [RENAMED_INDEX](service: Service): string[] {

@@ -7,7 +7,7 @@ const view = tenantView({ classes: { fast: 'host' } })
 fieldsSuite({
   fields: CLAIM_FIELDS,
   type: 'io.k8s.api.core.v1.PersistentVolumeClaimSpec',
-  carry(spec) {
+  translate(spec) {
     const metadata = { name: 'data', namespace: 'shop', uid: 'c' }
     const made = claims.toHost(
       { kind: 'PersistentVolumeClaim', metadata, spec: { storageClassName: 'fast', ...spec } },

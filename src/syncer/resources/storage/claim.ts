@@ -28,14 +28,14 @@ const NAMES_HOST_VOLUME = 'would refer to a volume on the host'
 
 export const CLAIM_FIELDS = {
   PersistentVolumeClaimSpec: {
-    carried: 'accessModes resources volumeMode dataSource dataSourceRef',
-    offered: 'storageClassName volumeAttributesClassName',
-    given: 'volumeName',
-    refused: { selector: 'would select among volumes on the host: remove it and set spec.storageClassName' },
+    copied: 'accessModes resources volumeMode dataSource dataSourceRef',
+    allowedByRules: 'storageClassName volumeAttributesClassName',
+    hostAssigned: 'volumeName',
+    rejected: { selector: 'would select among volumes on the host: remove it and set spec.storageClassName' },
   },
-  VolumeResourceRequirements: { carried: 'limits requests' },
-  TypedLocalObjectReference: { carried: 'apiGroup kind name' },
-  TypedObjectReference: { carried: 'apiGroup kind name', offered: 'namespace' },
+  VolumeResourceRequirements: { copied: 'limits requests' },
+  TypedLocalObjectReference: { copied: 'apiGroup kind name' },
+  TypedObjectReference: { copied: 'apiGroup kind name', allowedByRules: 'namespace' },
 } as const satisfies Fields
 const findRejectedFields = compileFieldCheck(CLAIM_FIELDS, 'io.k8s.api.core.v1.PersistentVolumeClaimSpec')
 
@@ -84,7 +84,7 @@ export const claims: Descriptor = {
       const changed = attributes !== undefined && attributes !== host.spec.volumeAttributesClassName
       if (changed && view.classOf('VolumeAttributesClass', attributes) !== 'host')
         return {
-          refused: describeUnofferedClass(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes),
+          rejected: describeUnofferedClass(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes),
         }
     }
     const wanted: SpecPatch = {

@@ -20,7 +20,7 @@ type VolumePolicy = Pick<TenantView, 'rules' | 'isolation'>
 
 const BIND_COMPLETED_ANNOTATION = 'pv.kubernetes.io/bind-completed'
 const VOLUME_SOURCES = [
-  ...POD_FIELDS['Volume']!.offered!.split(' '),
+  ...POD_FIELDS['Volume']!.allowedByRules!.split(' '),
   'hostPath',
   'flexVolume',
   'local',
@@ -40,7 +40,7 @@ export function findTenantVolume(claim: KubeObject, view: TenantView): Persisten
 export function toInlineSource(
   { metadata, spec }: PersistentVolume,
   { rules, isolation }: VolumePolicy,
-): { readonly source: Record<string, object> } | { readonly refused: string } {
+): { readonly source: Record<string, object> } | { readonly rejected: string } {
   const { nodeAffinity, mountOptions } = spec
   const kind = VOLUME_SOURCES.find((one) => spec[one] !== undefined) ?? 'csi'
   const offered =
@@ -48,13 +48,13 @@ export function toInlineSource(
   const of = `of the volume ${metadata.name!}`
   if (!offered) {
     const all = rules.volumes.length === 0 ? 'no volume type is offered' : `offered: ${rules.volumes.join(', ')}`
-    return { refused: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}` } // prettier-ignore
+    return { rejected: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}` } // prettier-ignore
   }
   const source = spec[kind] as object
   const field = NON_INLINE_FIELDS.find((one) => Object.hasOwn(source, one))
   const left = field !== undefined ? `${kind}.${field}` : nodeAffinity !== undefined ? 'nodeAffinity' : mountOptions !== undefined ? 'mountOptions' : undefined // prettier-ignore
   if (left !== undefined)
-    return { refused: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
+    return { rejected: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
   return { source: { [kind]: source } }
 }
 
@@ -68,7 +68,7 @@ export function checkTenantVolume(
       ? 'no snapshot can bind to this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or create a VolumeSnapshot of a claim'
       : undefined
   const inline = toInlineSource(volume as PersistentVolume, policy)
-  return 'refused' in inline ? `no pod can use this volume: ${inline.refused}` : undefined
+  return 'rejected' in inline ? `no pod can use this volume: ${inline.rejected}` : undefined
 }
 
 /**
@@ -81,7 +81,7 @@ export function inlineTenantVolumes(
   spec: PodSpec,
   namespace: string,
   view: TenantView,
-): { readonly refused: string } | { readonly absent: string } | undefined {
+): { readonly rejected: string } | { readonly absent: string } | undefined {
   for (const volume of spec.volumes ?? []) {
     const { claimName, readOnly } = volume.persistentVolumeClaim ?? {}
     const claim = claimName === undefined ? undefined : getClaim(view, namespace, claimName)
@@ -92,7 +92,7 @@ export function inlineTenantVolumes(
       continue
     }
     const inline = toInlineSource(own, view)
-    if ('refused' in inline) return inline
+    if ('rejected' in inline) return inline
     delete volume.persistentVolumeClaim
     for (const [kind, source] of Object.entries(inline.source))
       Object.assign(volume, { [kind]: readOnly === true && kind !== 'hostPath' ? { ...source, readOnly } : source })
