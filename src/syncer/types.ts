@@ -113,7 +113,7 @@ export interface TenantView {
   /** Returns the current data keys of a ConfigMap or Secret of the tenant. */
   keysOf(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): readonly string[]
   /** Whether the tenant has an up-to-date copy of a Secret that was generated for a host object. */
-  hasCopy(namespace: string, made: GeneratedSecret, host: KubeObject): boolean
+  hasCopy(namespace: string, generated: GeneratedSecret, host: KubeObject): boolean
   /** Returns why an endpoint may not use an address, or undefined if it may. The address must be resolved first. */
   checkAddress(address: string): string | undefined
 }
@@ -224,7 +224,7 @@ export interface Descriptor<T extends KubeObject = KubeObject> {
    */
   omitRejected?(
     body: Record<string, unknown>,
-    refusal: StatusError,
+    rejection: StatusError,
   ): { readonly body: Record<string, unknown>; readonly left: readonly string[] } | undefined
   /** Returns the tenant-owned part of the status, as a strategic merge patch of the host's status. */
   buildStatusPatch?(object: T, host: T): Record<string, unknown> | undefined

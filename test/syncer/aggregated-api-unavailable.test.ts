@@ -16,7 +16,7 @@ const apiServices: Resource = {
 const METRICS = 'v1beta1.metrics.k8s.io'
 
 /** The steps that both tests run on a host and in its virtual cluster. */
-function story({ host, tenant, place }: Chain) {
+function createScenario({ host, tenant, place }: Chain) {
   return {
     async outage(): Promise<void> {
       const service = { namespace: 'default', name: 'nobody', port: 443 }
@@ -25,7 +25,7 @@ function story({ host, tenant, place }: Chain) {
       await host.client.create(apiServices, { metadata: { name: METRICS }, spec })
     },
     /** Creates a tenant namespace with a pod in it. */
-    async make(namespace: string): Promise<void> {
+    async create(namespace: string): Promise<void> {
       await eventually(`${namespace} is made`, () =>
         tenant.client.create(resources.namespaces, { metadata: { name: namespace } }),
       )
@@ -45,7 +45,7 @@ function story({ host, tenant, place }: Chain) {
       })
     },
     /** The host's namespace for one of the tenant's. */
-    async there(namespace: string) {
+    async getHostNamespace(namespace: string) {
       const { items } = await host.client.list(resources.namespaces)
       return items.find(({ metadata }) => metadata.name === place.namespace(namespace))?.metadata
     },
@@ -54,32 +54,32 @@ function story({ host, tenant, place }: Chain) {
 
 test('a namespace stays while it could not end, and its virtual cluster ends all the same', async () => {
   await using chain = await startChain('namespaces')
-  const { outage, make, runs, remove, there } = story(chain)
-  await make('shop')
+  const { outage, create, runs, remove, getHostNamespace } = createScenario(chain)
+  await create('shop')
   await runs('shop')
-  const before = await there('shop')
+  const before = await getHostNamespace('shop')
   await outage()
   await remove('shop')
-  await make('shop')
+  await create('shop')
   await runs('shop')
-  assert.equal((await there('shop'))!.uid, before!.uid)
+  assert.equal((await getHostNamespace('shop'))!.uid, before!.uid)
 })
 
 test("waiting for a namespace's deletion is reported, and syncing resumes afterwards", async () => {
   await using chain = await startChain('namespaces')
-  const { outage, make, runs, remove, there } = story(chain)
-  await make('first')
+  const { outage, create, runs, remove, getHostNamespace } = createScenario(chain)
+  await create('first')
   await runs('first')
   await remove('first')
-  await eventually('it is off the host', async () => (await there('first')) === undefined)
+  await eventually('it is off the host', async () => (await getHostNamespace('first')) === undefined)
 
   // What the host serves was looked up a moment ago.
-  await make('shop')
+  await create('shop')
   await runs('shop')
   await outage()
   await remove('shop')
-  await eventually('the host cannot end it', async () => (await there('shop'))?.deletionTimestamp)
-  await make('shop')
+  await eventually('the host cannot end it', async () => (await getHostNamespace('shop'))?.deletionTimestamp)
+  await create('shop')
   await eventually('the tenant is told', async () => {
     const { items } = await chain.tenant.client.list(resources.events, { namespace: 'shop' })
     return items.some((event) => (event['message'] as string).startsWith('the host has not finished removing'))

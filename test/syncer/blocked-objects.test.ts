@@ -68,8 +68,8 @@ suite('objects that are not on the host', () => {
       return (await tenant.get(resources.pods, name, { namespace }))['status'].phase === 'Running'
     })
 
-  const fail = (request: RegExp, mishap: InjectedFault) => {
-    gateway.fault = (asked) => (request.test(asked) ? mishap : undefined)
+  const fail = (request: RegExp, fault: InjectedFault) => {
+    gateway.fault = (observed) => (request.test(observed) ? fault : undefined)
   }
 
   test('a rejected namespace is reported on the pod, which starts once the host accepts it', async () => {

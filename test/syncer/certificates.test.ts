@@ -31,7 +31,7 @@ suite('certificates of pods', () => {
     })
 
   /** What a signer of the tenant does. */
-  const answer = async (request: KubeObject, type: string, more: object): Promise<void> => {
+  const respond = async (request: KubeObject, type: string, more: object): Promise<void> => {
     const condition = {
       type,
       status: 'True',
@@ -50,9 +50,9 @@ suite('certificates of pods', () => {
   const issue = async (request: KubeObject): Promise<void> => {
     const now = Math.floor(Date.now() / 1000) * 1000
     const times = { notBefore: now, notAfter: now + HOUR }
-    const asked = readRequestDer(Buffer.from(request['spec'].stubPKCS10Request, 'base64'))
-    await answer(request, 'Issued', {
-      certificateChain: signRequest(createCa({ commonName: 'ca', now }), asked, { usages: [], ...times }),
+    const parsed = readRequestDer(Buffer.from(request['spec'].stubPKCS10Request, 'base64'))
+    await respond(request, 'Issued', {
+      certificateChain: signRequest(createCa({ commonName: 'ca', now }), parsed, { usages: [], ...times }),
       notBefore: text(times.notBefore),
       notAfter: text(times.notAfter),
       beginRefreshAt: text(now + HOUR / 2),
@@ -106,10 +106,10 @@ suite('certificates of pods', () => {
     const stale = { metadata: { annotations: { 'tenantry.dev/certificate-renew': '0' } } }
     const { name, namespace } = secret.metadata as { name: string; namespace: string }
     await chain.host.client.patch(resources.secrets, name, { type: 'merge', body: stale }, { namespace })
-    let looks = 0
+    let polls = 0
     const second = await eventually('another one is asked for', async () => {
       // A node change triggers a reconcile of its pods.
-      const body = { metadata: { labels: { look: String(looks++) } } }
+      const body = { metadata: { labels: { look: String(polls++) } } }
       await chain.tenant.client.patch(resources.nodes, nodeName, { type: 'merge', body })
       const { items: all } = await chain.tenant.client.list(known.podcertificaterequests, at)
       return all.find((one) => one.metadata.name !== first.metadata.name)
@@ -144,7 +144,7 @@ suite('certificates of pods', () => {
 
   test('the pod gets the reason why no certificate was issued', async () => {
     const request = await requestFor(await podWith('denied', { credentialBundlePath: 'all.pem' }))
-    await answer(request, 'Denied', {})
+    await respond(request, 'Denied', {})
     const event = await eventually('it is told', async () =>
       (await chain.events('denied')).find((line) => line.startsWith('NotSynced')),
     )

@@ -35,16 +35,16 @@ suite('a controller of the host insists', () => {
       await using chain = await startChain(mode)
       const { host, tenant } = chain
       const labels = { tier: 'a' }
-      const make = (resource: Resource, name: string, more: object) =>
+      const create = (resource: Resource, name: string, more: object) =>
         tenant.client.create(resource, { metadata: { name, labels }, ...more }, at)
-      await make(resources.configmaps, 'settings', { data: { mode: 'fast' } })
-      await make(resources.services, 'web', { spec: { selector: labels, ports: [{ port: 80 }] } })
+      await create(resources.configmaps, 'settings', { data: { mode: 'fast' } })
+      await create(resources.services, 'web', { spec: { selector: labels, ports: [{ port: 80 }] } })
       const envFrom = [{ configMapRef: { name: 'settings' } }]
       await chain.run('web', { containers: [{ name: 'c', image: 'c', envFrom }] }, { labels })
       const over = new AbortController()
-      const twins = await Promise.all(WISHES.map(([resource, name]) => chain.getHostObject(resource, name)))
+      const hostObjects = await Promise.all(WISHES.map(([resource, name]) => chain.getHostObject(resource, name)))
       const writing = WISHES.map(async ([resource, , body], i) => {
-        const { name, namespace } = twins[i]!.metadata as { name: string; namespace: string }
+        const { name, namespace } = hostObjects[i]!.metadata as { name: string; namespace: string }
         let count = 0
         let content = true
         const watch = host.client.watch(resource, { namespace, fieldSelector: `metadata.name=${name}`, signal: over.signal }) // prettier-ignore
@@ -52,9 +52,12 @@ suite('a controller of the host insists', () => {
           if (type !== 'ADDED' && type !== 'MODIFIED') continue
           // Compares its label and its body, but not the annotations that others added.
           const own = Object.keys(object.metadata.labels!).find((key) => key.endsWith('tier'))!
-          const notes = Object.keys(object.metadata.annotations!).filter((key) => /applied|parts/.test(key))
+          const hashKeys = Object.keys(object.metadata.annotations!).filter((key) => /applied|parts/.test(key))
           const change = {
-            metadata: { labels: { [own]: 'host' }, annotations: Object.fromEntries(notes.map((key) => [key, null])) },
+            metadata: {
+              labels: { [own]: 'host' },
+              annotations: Object.fromEntries(hashKeys.map((key) => [key, null])),
+            },
             ...body(object),
           }
           const before = content

@@ -69,18 +69,27 @@ for (const placement of ['namespaces', 'single'] as const)
     await client.create(resources.secrets, secret('own-key', 'mine'), at)
     const v1beta1 = { ...CERTIFICATES, version: 'v1beta1' }
     await eventually('the kind is served', () => client.create(v1beta1, certificate, at).catch(() => undefined))
-    const twin = await eventually('it is on the host', onHost)
-    const where = { namespace: twin.metadata.namespace! }
-    const { secretName, keys, host: name } = twin['spec']
+    const hostObject = await eventually('it is on the host', onHost)
+    const where = { namespace: hostObject.metadata.namespace! }
+    const { secretName, keys, host: name } = hostObject['spec']
     assert.equal(name, 'shop.example.com')
-    const given = await eventually('its Secret is there', () => read(host.client, keys[0].secretRef.name, where))
-    assert.equal(given['data'].key, secret('', 'mine')['data'].key)
+    const hostSecret = await eventually('its Secret is there', () => read(host.client, keys[0].secretRef.name, where))
+    assert.equal(hostSecret['data'].key, secret('', 'mine')['data'].key)
 
     // What the host's program does.
     await host.client.create(resources.secrets, secret(secretName, 'first'), where)
-    const status = { ready: true, message: `${where.namespace}/${twin.metadata.name!} has ${secretName}`, secretName }
+    const status = {
+      ready: true,
+      message: `${where.namespace}/${hostObject.metadata.name!} has ${secretName}`,
+      secretName,
+    }
     const patch = (body: object) =>
-      host.client.patch(CERTIFICATES, twin.metadata.name!, { type: 'merge', body }, { ...where, subresource: 'status' })
+      host.client.patch(
+        CERTIFICATES,
+        hostObject.metadata.name!,
+        { type: 'merge', body },
+        { ...where, subresource: 'status' },
+      )
     await patch({ status })
     const event = {
       apiVersion: 'v1',
@@ -90,8 +99,8 @@ for (const placement of ['namespaces', 'single'] as const)
         ...CERTIFICATES,
         apiVersion: 'certs.example.com/v1',
         ...where,
-        name: twin.metadata.name!,
-        uid: twin.metadata.uid!,
+        name: hostObject.metadata.name!,
+        uid: hostObject.metadata.uid!,
       },
       reason: 'Issued',
       message: 'it is there',
@@ -100,11 +109,11 @@ for (const placement of ['namespaces', 'single'] as const)
     await host.client.create(resources.events, event as unknown as KubeObject, where)
     const copy = await eventually('the tenant has the made Secret', () => read(client, 'web-tls', at))
     assert.equal(copy['data'].key, secret('', 'first')['data'].key)
-    const told = await eventually('and the status', async () => {
+    const withStatus = await eventually('and the status', async () => {
       const now = await client.get(CERTIFICATES, 'web', at)
       return now['status']?.ready === true && now['status']
     })
-    assert.deepEqual([told.secretName, told.message], ['web-tls', 'default/web has web-tls'])
+    assert.deepEqual([withStatus.secretName, withStatus.message], ['web-tls', 'default/web has web-tls'])
     await eventually('and the event', async () => {
       const { items } = await client.list(resources.events, at)
       return items.some((one) => one['reason'] === 'Issued' && one['involvedObject'].name === 'web')
@@ -118,13 +127,13 @@ for (const placement of ['namespaces', 'single'] as const)
         { type: 'merge', body: { data: secret('', key)['data'] } },
         where,
       )
-    const arrives = (key: string) =>
+    const waitForKey = (key: string) =>
       eventually(`${key} arrives`, async () => {
         const now = await read(client, 'web-tls', at)
         return now?.['data'].key === secret('', key)['data'].key
       })
     await rotate('rotated')
-    await arrives('rotated')
+    await waitForKey('rotated')
 
     // Labels and annotations follow the host's; those that the tenant has added stay.
     const relabel = (of: Client, name: string, place: { namespace: string }, labels: object) =>
@@ -150,7 +159,7 @@ for (const placement of ['namespaces', 'single'] as const)
     await host.client.delete(resources.secrets, secretName, where)
     await host.client.create(resources.secrets, secret(secretName, 'second'), where)
     await patch({ status: { renewed: 1 } })
-    await arrives('second')
+    await waitForKey('second')
 
     await client.delete(CERTIFICATES, 'web', at)
     await eventually('nothing of it is left on the host', async () => {
@@ -204,31 +213,36 @@ test('kinds without namespaces: each tenant has its own, and what names them fin
         ({ metadata }) => metadata.annotations?.['tenantry.dev/cluster']?.endsWith(`/${placement}`) === true,
       )
     await client.create(resources.secrets, secret('token', placement), at)
-    const made = await eventually('and in the virtual cluster', () =>
+    const created = await eventually('and in the virtual cluster', () =>
       client.create(stores, store({ name: 'token', ...at })).catch(() => undefined),
     )
-    const twin = await eventually('it is on the host', own)
-    assert.notEqual(twin.metadata.name, 'vault')
-    const { name, namespace } = twin['spec'].auth
+    const hostObject = await eventually('it is on the host', own)
+    assert.notEqual(hostObject.metadata.name, 'vault')
+    const { name, namespace } = hostObject['spec'].auth
     const token = await eventually('its Secret is there', () =>
       host.client.get(resources.secrets, name, { namespace }).catch(() => undefined),
     )
     assert.equal(token['data'].key, secret('', placement)['data'].key)
 
-    const status = { message: `${twin.metadata.name!} is ready` }
-    await host.client.patch(stores, twin.metadata.name!, { type: 'merge', body: { status } }, { subresource: 'status' })
+    const status = { message: `${hostObject.metadata.name!} is ready` }
+    await host.client.patch(
+      stores,
+      hostObject.metadata.name!,
+      { type: 'merge', body: { status } },
+      { subresource: 'status' },
+    )
     await eventually(
       'the status comes back',
       async () => (await client.get(stores, 'vault'))['status']?.message === 'vault is ready',
     )
     const about = { apiVersion: 'certs.example.com/v1', kind: 'ClusterStore' }
-    const involvedObject = { ...about, name: twin.metadata.name!, uid: twin.metadata.uid! }
+    const involvedObject = { ...about, name: hostObject.metadata.name!, uid: hostObject.metadata.uid! }
     const metadata = { name: `checked-${placement}` }
     const event = { apiVersion: 'v1', kind: 'Event', metadata, involvedObject, reason: 'Checked', type: 'Normal' }
     await host.client.create(resources.events, event as unknown as KubeObject, at)
     await eventually('and the event', async () =>
       (await client.list(resources.events, at)).items.some(
-        ({ reason, involvedObject: of }) => reason === 'Checked' && of.uid === made.metadata.uid,
+        ({ reason, involvedObject: of }) => reason === 'Checked' && of.uid === created.metadata.uid,
       ),
     )
 
@@ -236,7 +250,7 @@ test('kinds without namespaces: each tenant has its own, and what names them fin
     await eventually('certificates are served, too', () => client.create(CERTIFICATES, named, at))
     await eventually('who names it finds it', async () => {
       const { items } = await host.client.list(CERTIFICATES)
-      return items.some(({ spec: { store: named } }) => named.name === twin.metadata.name)
+      return items.some(({ spec: { store: named } }) => named.name === hostObject.metadata.name)
     })
     await client.delete(stores, 'vault')
     await eventually('it goes', async () => (await own()) === undefined)

@@ -85,9 +85,9 @@ suite('a host that tells late', () => {
     const now = Math.floor(Date.now() / 1000) * 1000
     const [notBefore, beginRefreshAt, notAfter] = [0, 0.5, 1].map((hours) => now + hours * 3_600_000) as [number, number, number] // prettier-ignore
     const text = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`
-    const asked = readRequestDer(Buffer.from(request['spec'].stubPKCS10Request, 'base64'))
+    const parsed = readRequestDer(Buffer.from(request['spec'].stubPKCS10Request, 'base64'))
     const status = {
-      certificateChain: signRequest(createCa({ commonName: 'ca', now }), asked, { usages: [], notBefore, notAfter }),
+      certificateChain: signRequest(createCa({ commonName: 'ca', now }), parsed, { usages: [], notBefore, notAfter }),
       notBefore: text(notBefore),
       notAfter: text(notAfter),
       beginRefreshAt: text(beginRefreshAt),
@@ -97,8 +97,8 @@ suite('a host that tells late', () => {
     await eventually('the host has it', async () => (await secrets()).some(({ data }) => data.bundle !== undefined))
     // A node change triggers a reconcile of its pods, until well after the host's events have arrived.
     const { nodeName } = (await client.get(resources.pods, 'certified', at))['spec']
-    for (let look = 0; look < 20; look++) {
-      const body = { metadata: { labels: { look: String(look) } } }
+    for (let poll = 0; poll < 20; poll++) {
+      const body = { metadata: { labels: { look: String(poll) } } }
       await client.patch(resources.nodes, nodeName, { type: 'merge', body })
       await sleep(100)
     }
@@ -120,10 +120,10 @@ suite('a host that tells late', () => {
     }
     await event('early', { metadata })
     await event('next', known)
-    const told = async (name: string, what: string) => (await chain.events(name)).includes(`${what}: ${what}`)
-    await eventually('the one after it comes', () => told('bound', 'next'))
-    assert.equal(await told('unlucky', 'early'), false)
+    const hasEvent = async (name: string, what: string) => (await chain.events(name)).includes(`${what}: ${what}`)
+    await eventually('the one after it comes', () => hasEvent('bound', 'next'))
+    assert.equal(await hasEvent('unlucky', 'early'), false)
     resolve()
-    await eventually('it comes, too', () => told('unlucky', 'early'))
+    await eventually('it comes, too', () => hasEvent('unlucky', 'early'))
   })
 })

@@ -63,8 +63,8 @@ test('devices go to pods of tenants, one after another', { skip: skipWithout(pro
     children.push(
       await cli.start(`manager --kubeconfig ${kubeconfig} --store memory --rules {"deviceClasses":["gpu"],"fromHost":[${slices}]}`), // prettier-ignore
     )
-    const made = await cli.run(`create acme --timeout 300 --kubeconfig ${kubeconfig}`)
-    assert.equal(made.code, 0, made.stderr)
+    const result = await cli.run(`create acme --timeout 300 --kubeconfig ${kubeconfig}`)
+    assert.equal(result.code, 0, result.stderr)
     const secret = await host.get(resources.secrets, 'acme-kubeconfig', { namespace: 'tenantry' })
     const tenant = connect(Buffer.from(secret['data'].kubeconfig as string, 'base64').toString())
     const pod = (name: string, phase: string): Promise<KubeObject> =>
@@ -73,8 +73,8 @@ test('devices go to pods of tenants, one after another', { skip: skipWithout(pro
         return now['status'].phase === phase && now
       })
 
-    const shown = await eventually('the class', () => tenant.get(deviceclasses, 'gpu'))
-    assert.deepEqual(shown['spec'], {}, 'without what it says to the driver')
+    const mirrored = await eventually('the class', () => tenant.get(deviceclasses, 'gpu'))
+    assert.deepEqual(mirrored['spec'], {}, 'without what it says to the driver')
     await eventually('the devices', async () => (await tenant.list(resourceslices)).items.length === 1)
 
     await eventually('the account is there', () => tenant.get(resources.serviceaccounts, 'default', at))

@@ -46,8 +46,8 @@ for (const mode of ['namespaces', 'single'] as const) {
     const allows = (name: string, pods: number, disruptions: number): Promise<true> =>
       eventually(`${name} counts ${pods} pods and allows ${disruptions} disruptions`, async () => {
         const own = await chain.tenant.client.get(resources.poddisruptionbudgets, name, at)
-        const twin = await chain.getHostObject(resources.poddisruptionbudgets, name)
-        return [own, twin].every(
+        const hostBudget = await chain.getHostObject(resources.poddisruptionbudgets, name)
+        return [own, hostBudget].every(
           ({ status }) =>
             status?.currentHealthy === pods &&
             status.desiredHealthy === pods - disruptions &&
@@ -85,8 +85,8 @@ for (const mode of ['namespaces', 'single'] as const) {
       await budget('ring', { minAvailable: 1, selector: { matchLabels: { app: 'ring' } } })
       await allows('ring', 2, 1)
       const pods = (await chain.tenant.client.list(resources.pods, { ...at, labelSelector: 'app=ring' })).items
-      const twins = await Promise.all(pods.map((pod) => chain.getHostObject(resources.pods, pod.metadata.name!)))
-      assert.equal(await evict(chain.host.client, twins[0]!), true)
+      const hostPods = await Promise.all(pods.map((pod) => chain.getHostObject(resources.pods, pod.metadata.name!)))
+      assert.equal(await evict(chain.host.client, hostPods[0]!), true)
       await eventually('another one came for it', async () => {
         const { items } = await chain.tenant.client.list(resources.pods, { ...at, labelSelector: 'app=ring' })
         return items.length === 2 && items.every((pod) => pod.metadata.uid !== pods[0]!.metadata.uid)
@@ -94,7 +94,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       const body = { spec: { minAvailable: 2 } }
       await chain.tenant.client.patch(resources.poddisruptionbudgets, 'ring', { type: 'merge', body }, at)
       await allows('ring', 2, 0)
-      assert.equal(await evict(chain.host.client, twins[1]!), false)
+      assert.equal(await evict(chain.host.client, hostPods[1]!), false)
       assert.equal(await evict(chain.tenant.client, pods[1]!), false)
     })
 
@@ -103,8 +103,8 @@ for (const mode of ['namespaces', 'single'] as const) {
       await budget('all', { minAvailable: 0, selector: {} })
       const { spec } = await chain.getHostObject(resources.poddisruptionbudgets, 'all')
       assert.equal(spec.selector.matchLabels['tenantry.dev/cluster-uid'], chain.uid)
-      const there = await chain.onHost(resources.poddisruptionbudgets)
-      assert.ok(!there.some((b) => b.metadata.annotations!['tenantry.dev/name'] === 'idle'))
+      const hostBudgets = await chain.onHost(resources.poddisruptionbudgets)
+      assert.ok(!hostBudgets.some((b) => b.metadata.annotations!['tenantry.dev/name'] === 'idle'))
       await chain.tenant.client.delete(resources.poddisruptionbudgets, 'all', at)
       await eventually('it went', async () => {
         const left = await chain.onHost(resources.poddisruptionbudgets)

@@ -53,18 +53,18 @@ suite('a host with both families', { skip: skipWithout(programs, 'the control pl
     }
 
     test(`Services get the families that they request, placement ${placement}`, async () => {
-      const asked: readonly (readonly [name: string, spec: object, wanted: string])[] = [
+      const cases: readonly (readonly [name: string, spec: object, wanted: string])[] = [
         ['plain', {}, 'SingleStack IPv4 10.97.'],
         ['both', { ipFamilyPolicy: 'PreferDualStack' }, 'PreferDualStack IPv4,IPv6 10.97.,fd97::'],
         ['turned', { ipFamilyPolicy: 'RequireDualStack', ipFamilies: ['IPv6', 'IPv4'] }, 'RequireDualStack IPv6,IPv4 fd97::,10.97.'], // prettier-ignore
         ['other', { ipFamilies: ['IPv6'] }, 'SingleStack IPv6 fd97::'],
         ['headless', { ipFamilyPolicy: 'RequireDualStack', clusterIP: 'None' }, 'RequireDualStack IPv4,IPv6 None'],
       ]
-      for (const [name, more, wanted] of asked) {
+      for (const [name, more, wanted] of cases) {
         const spec = { selector: { app: 'a' }, ports: [{ port: 80 }], ...more }
-        const made = await tenants[placement]!.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec }, at) // prettier-ignore
-        assert.equal(families(made['spec']), wanted, name)
-        assert.deepEqual((await onHost(name)).clusterIPs, made['spec'].clusterIPs)
+        const created = await tenants[placement]!.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec }, at) // prettier-ignore
+        assert.equal(families(created['spec']), wanted, name)
+        assert.deepEqual((await onHost(name)).clusterIPs, created['spec'].clusterIPs)
       }
     })
 

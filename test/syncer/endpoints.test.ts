@@ -47,20 +47,20 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     /** Returns a Service's endpoints on the host, regardless of their writer. */
-    async function behind(name: string): Promise<string> {
-      const twin = (await host.manager()).syncer.hostService(tenant.object.metadata.uid!, 'default', name)
-      if (twin === undefined) return 'no Service'
-      const labelSelector = `kubernetes.io/service-name=${twin.metadata.name!}`
-      const { items } = await host.client.list(resources.endpointslices, { namespace: twin.metadata.namespace!, labelSelector }) // prettier-ignore
+    async function getHostEndpoints(name: string): Promise<string> {
+      const hostService = (await host.manager()).syncer.hostService(tenant.object.metadata.uid!, 'default', name)
+      if (hostService === undefined) return 'no Service'
+      const labelSelector = `kubernetes.io/service-name=${hostService.metadata.name!}`
+      const { items } = await host.client.list(resources.endpointslices, { namespace: hostService.metadata.namespace!, labelSelector }) // prettier-ignore
       return items
         .flatMap((one) => (one['endpoints'] ?? []) as { addresses: string[] }[])
         .flatMap(({ addresses }) => addresses)
         .toSorted()
         .join()
     }
-    const leadsTo = (name: string, addresses: string) =>
-      eventually(`${name} leads to ${addresses || 'nothing'}`, async () => (await behind(name)) === addresses)
-    const told = (about: string, what: RegExp) =>
+    const waitForEndpoints = (name: string, addresses: string) =>
+      eventually(`${name} leads to ${addresses || 'nothing'}`, async () => (await getHostEndpoints(name)) === addresses)
+    const waitForEvent = (about: string, what: RegExp) =>
       eventually(`an event about ${about}`, async () => {
         const { items } = await tenant.client.list(resources.events, at)
         return items.find((event) => event['involvedObject'].name === about && what.test(event['message']))
@@ -75,41 +75,41 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('an EndpointSlice, before and after its Service, changed and removed', async () => {
       await tenant.client.create(resources.endpointslices, slice('legacy-1', 'legacy', OUTSIDE), at)
       await tenant.client.create(resources.services, service('legacy'), at)
-      await leadsTo('legacy', OUTSIDE)
+      await waitForEndpoints('legacy', OUTSIDE)
       const body = { endpoints: [{ addresses: ['192.0.2.11'] }] }
       await tenant.client.patch(resources.endpointslices, 'legacy-1', { type: 'merge', body }, at)
-      await leadsTo('legacy', '192.0.2.11')
+      await waitForEndpoints('legacy', '192.0.2.11')
       await tenant.client.create(resources.endpointslices, slice('legacy-2', 'legacy', '192.0.2.12'), at)
-      await leadsTo('legacy', '192.0.2.11,192.0.2.12')
+      await waitForEndpoints('legacy', '192.0.2.11,192.0.2.12')
       await tenant.client.delete(resources.endpointslices, 'legacy-1', at)
-      await leadsTo('legacy', '192.0.2.12')
+      await waitForEndpoints('legacy', '192.0.2.12')
     })
 
     test('Endpoints', async () => {
       await tenant.client.create(resources.services, service('old'), at)
       const subsets = [{ addresses: [{ ip: OUTSIDE }], ports: [{ port: 5432 }] }]
       await tenant.client.create(resources.endpoints, { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'old' }, subsets }, at) // prettier-ignore
-      await leadsTo('old', OUTSIDE)
+      await waitForEndpoints('old', OUTSIDE)
       await tenant.client.delete(resources.endpoints, 'old', at)
-      await leadsTo('old', '')
+      await waitForEndpoints('old', '')
     })
 
     test('a pod of one’s own as long as it is there, never one of another tenant', async () => {
       const mine = await podAddress(tenant, 'mine')
-      const theirs = await podAddress(other, 'theirs')
+      const foreignAddress = await podAddress(other, 'theirs')
       await tenant.client.create(resources.services, service('mixed'), at)
-      await tenant.client.create(resources.endpointslices, slice('mixed-1', 'mixed', mine, theirs, OUTSIDE), at)
-      await leadsTo('mixed', [mine, OUTSIDE].toSorted().join())
-      await told('mixed-1', new RegExp(`^endpoints\\[1\\] \\(${theirs}\\) is not synced to the host: it belongs to a pod outside this virtual cluster$`)) // prettier-ignore
+      await tenant.client.create(resources.endpointslices, slice('mixed-1', 'mixed', mine, foreignAddress, OUTSIDE), at)
+      await waitForEndpoints('mixed', [mine, OUTSIDE].toSorted().join())
+      await waitForEvent('mixed-1', new RegExp(`^endpoints\\[1\\] \\(${foreignAddress}\\) is not synced to the host: it belongs to a pod outside this virtual cluster$`)) // prettier-ignore
       await tenant.client.delete(resources.pods, 'mine', { ...at, gracePeriodSeconds: 0 })
-      await leadsTo('mixed', OUTSIDE)
+      await waitForEndpoints('mixed', OUTSIDE)
     })
 
     test('outside the ranges that the host administrator allows', async () => {
       await tenant.client.create(resources.services, service('far'), at)
       await tenant.client.create(resources.endpointslices, slice('far-1', 'far', '203.0.113.5'), at)
-      await told('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore
-      assert.equal(await behind('far'), '')
+      await waitForEvent('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore
+      assert.equal(await getHostEndpoints('far'), '')
     })
 
     test('deleting a Service removes its endpoints from the host', async () => {

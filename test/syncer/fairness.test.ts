@@ -44,7 +44,7 @@ function changed(client: Client, calls: Partial<Client>): Client {
   })
 }
 
-const trouble = () =>
+const createError = () =>
   new StatusError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', reason: 'InternalError', message: 'trouble', code: 500 }) // prettier-ignore
 
 suite('tenants beside each other', () => {
@@ -107,12 +107,12 @@ suite('tenants beside each other', () => {
     const order: string[] = []
     /** The small tenant starts once this many of the greedy tenant's objects are in flight. */
     const BEFORE = 20
-    let comes: Promise<unknown> | undefined
+    let released: Promise<unknown> | undefined
     const slow: Client['create'] = async (...args) => {
       const [{ resource }, { metadata }] = args
       if (resource === 'services') order.push(metadata.labels!['tenantry.dev/cluster-uid']!)
-      if (order.length === BEFORE) comes ??= small.client.create(resources.services, service('only'), at)
-      await comes
+      if (order.length === BEFORE) released ??= small.client.create(resources.services, service('only'), at)
+      await released
       await sleep(10)
       return host.client.create(...args)
     }
@@ -130,7 +130,7 @@ suite('tenants beside each other', () => {
   test('up: the same', async () => {
     const order: string[] = []
     const go = Promise.withResolvers<void>()
-    const held = (cluster: TestVirtualCluster) => (client: Client) =>
+    const delayPatches = (cluster: TestVirtualCluster) => (client: Client) =>
       changed(client, {
         patch: async (...args) => {
           if (args[0].resource === 'services') order.push(cluster.object.metadata.uid!)
@@ -141,7 +141,7 @@ suite('tenants beside each other', () => {
     const status = (text: string) => ({
       conditions: [{ type: 'Seen', status: 'True', reason: text, message: '', lastTransitionTime: '2030-01-01T00:00:00Z' }],
     }) // prettier-ignore
-    const seen = async (cluster: TestVirtualCluster) =>
+    const listServices = async (cluster: TestVirtualCluster) =>
       (await cluster.client.list(resources.services, at)).items.filter((s) => s['status']?.conditions?.length > 0)
         .length
     const mark = (one: KubeObject) =>
@@ -153,18 +153,18 @@ suite('tenants beside each other', () => {
       )
     await run(host.client, async (syncer) => {
       try {
-        await syncer.add(await asTenant(small, held(small)))
-        await syncer.add(await asTenant(greedy, held(greedy)))
+        await syncer.add(await asTenant(small, delayPatches(small)))
+        await syncer.add(await asTenant(greedy, delayPatches(greedy)))
         await Promise.all((await onHost(greedy)).map((one) => mark(one)))
         await eventually('the greedy one is on its way', () => order.length > 20)
         for (const one of await onHost(small)) await mark(one)
       } finally {
         go.resolve()
       }
-      await eventually('the small one knows', async () => (await seen(small)) === 1)
+      await eventually('the small one knows', async () => (await listServices(small)) === 1)
       const ahead = order.indexOf(small.object.metadata.uid!)
       assert.ok(ahead < MANY / 2, `${ahead} of ${MANY} were served first`)
-      await eventually('all know', async () => (await seen(greedy)) === MANY)
+      await eventually('all know', async () => (await listServices(greedy)) === MANY)
     })
   })
 
@@ -204,7 +204,7 @@ suite('tenants beside each other', () => {
     const failing = (client: Client) =>
       changed(client, {
         patch: async (resource, name, patch, query) => {
-          if (query?.subresource === 'status') throw trouble()
+          if (query?.subresource === 'status') throw createError()
           return client.patch(resource, name, patch, query)
         },
       })
@@ -221,8 +221,8 @@ suite('tenants beside each other', () => {
   })
 
   test('a spec that cannot be written keeps no status from the tenant', async () => {
-    const refuse = () => Promise.reject(trouble())
-    await run(changed(host.client, { create: refuse, patch: refuse }), async (syncer) => {
+    const reject = () => Promise.reject(createError())
+    await run(changed(host.client, { create: reject, patch: reject }), async (syncer) => {
       await syncer.add(await asTenant(small), true)
       await small.client.create(resources.services, service('stuck'), at)
       const [one] = await onHost(small)

@@ -86,8 +86,8 @@ test('they follow the host, and a tenant changes nothing of them', async () => {
   await client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'late' } })
   await eventually('a namespace that comes later has them, with a root certificate of its own', async () => {
     const { items } = await client.list(resources.configmaps, { namespace: 'late' })
-    const shown = items.filter(({ metadata }) => metadata.labels?.['tenantry.dev/view'] === 'shown')
-    return items.length > shown.length && shown.map(({ metadata }) => metadata.name).join() === 'motd'
+    const mirrored = items.filter(({ metadata }) => metadata.labels?.['tenantry.dev/view'] === 'shown')
+    return items.length > mirrored.length && mirrored.map(({ metadata }) => metadata.name).join() === 'motd'
   })
   await using other = await createVirtualCluster({ host, name: 'other' })
   await eventually('another one has what is for all', async () => {

@@ -44,8 +44,9 @@ for (const placement of ['namespaces', 'single'] as const) {
       const { items } = await host.client.list(resource, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
       return items.find(({ metadata }) => metadata.annotations?.['tenantry.dev/name'] === name)
     }
-    const twin = (resource: Resource, name: string) => eventually(`${name} is on the host`, () => find(resource, name))
-    const told = (about: string, what: string) =>
+    const waitForHostObject = (resource: Resource, name: string) =>
+      eventually(`${name} is on the host`, () => find(resource, name))
+    const waitForEvent = (about: string, what: string) =>
       eventually(`an event about ${about}: ${what}`, async () => {
         const { items } = await tenant.client.list(resources.events)
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
@@ -65,11 +66,11 @@ for (const placement of ['namespaces', 'single'] as const) {
         { name: 'all', port: 80, protocol: 'HTTP', allowedRoutes: { namespaces: { from: 'All' } } },
       ]
       await create('Gateway', 'door', { gatewayClassName: 'shared', listeners })
-      const there = await twin(of('Gateway'), 'door')
-      const secret = await twin(resources.secrets, 'cert')
-      assert.equal(there['spec'].listeners[0].tls.certificateRefs[0].name, secret.metadata.name)
-      const condition = { type: 'Programmed', status: 'True', reason: 'Programmed', message: `${there.metadata.namespace}/${there.metadata.name} is up`, observedGeneration: there.metadata.generation } // prettier-ignore
-      await report(of('Gateway'), there, { addresses: [{ value: '192.0.2.7' }], conditions: [condition] })
+      const hostObject = await waitForHostObject(of('Gateway'), 'door')
+      const secret = await waitForHostObject(resources.secrets, 'cert')
+      assert.equal(hostObject['spec'].listeners[0].tls.certificateRefs[0].name, secret.metadata.name)
+      const condition = { type: 'Programmed', status: 'True', reason: 'Programmed', message: `${hostObject.metadata.namespace}/${hostObject.metadata.name} is up`, observedGeneration: hostObject.metadata.generation } // prettier-ignore
+      await report(of('Gateway'), hostObject, { addresses: [{ value: '192.0.2.7' }], conditions: [condition] })
       const status = await eventually('the address', async () => {
         const now = (await tenant.client.get(of('Gateway'), 'door', at))['status'] as KubeObject['status']
         return now?.addresses !== undefined && now
@@ -83,17 +84,20 @@ for (const placement of ['namespaces', 'single'] as const) {
       const mirror = { type: 'RequestMirror', requestMirror: { backendRef: { name: 'web', port: 80 } } }
       const rules = [{ backendRefs: [{ name: 'web', port: 80 }], filters: [mirror] }]
       await create('HTTPRoute', 'shop', { parentRefs: [{ name: 'door' }], hostnames: ['shop.example'], rules })
-      const there = await twin(of('HTTPRoute'), 'shop')
-      const [service, gateway] = [await twin(resources.services, 'web'), await twin(of('Gateway'), 'door')]
-      const [rule] = there['spec'].rules
+      const hostObject = await waitForHostObject(of('HTTPRoute'), 'shop')
+      const [service, gateway] = [
+        await waitForHostObject(resources.services, 'web'),
+        await waitForHostObject(of('Gateway'), 'door'),
+      ]
+      const [rule] = hostObject['spec'].rules
       assert.equal(rule.backendRefs[0].name, service.metadata.name)
       assert.equal(rule.filters[0].requestMirror.backendRef.name, service.metadata.name)
-      assert.equal(there['spec'].parentRefs[0].name, gateway.metadata.name)
+      assert.equal(hostObject['spec'].parentRefs[0].name, gateway.metadata.name)
       const accepted = { type: 'Accepted', status: 'True', reason: 'Accepted', message: '' }
       const parents = [
-        { parentRef: there['spec'].parentRefs[0], controllerName: 'example.com/one', conditions: [accepted] },
+        { parentRef: hostObject['spec'].parentRefs[0], controllerName: 'example.com/one', conditions: [accepted] },
       ]
-      await report(of('HTTPRoute'), there, { parents })
+      await report(of('HTTPRoute'), hostObject, { parents })
       const status = await eventually('what the parent says', async () => {
         const now = (await tenant.client.get(of('HTTPRoute'), 'shop', at))['status'] as KubeObject['status']
         return now?.parents?.length === 1 && now
@@ -110,10 +114,13 @@ for (const placement of ['namespaces', 'single'] as const) {
       const rules = [{ backendRefs: [{ name: 'web', namespace: 'default', port: 80 }] }]
       const parentRefs = [{ name: 'door', namespace: 'default' }]
       await create('HTTPRoute', 'guest', { parentRefs, hostnames: ['guest.example'], rules }, 'team')
-      await told('guest', 'no ReferenceGrant in namespace default allows a HTTPRoute in team to refer to Service web')
-      const before = await twin(of('HTTPRoute'), 'guest')
+      await waitForEvent(
+        'guest',
+        'no ReferenceGrant in namespace default allows a HTTPRoute in team to refer to Service web',
+      )
+      const before = await waitForHostObject(of('HTTPRoute'), 'guest')
       assert.equal(before['spec'].parentRefs[0].sectionName, 'all')
-      const service = await twin(resources.services, 'web')
+      const service = await waitForHostObject(resources.services, 'web')
       assert.notEqual(before['spec'].rules[0].backendRefs[0].name, service.metadata.name)
       const from = [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'team' }]
       await create('ReferenceGrant', 'let', { from, to: [{ group: '', kind: 'Service', name: 'web' }] })
@@ -122,7 +129,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         return now!['spec'].rules[0].backendRefs[0].name === service.metadata.name
       })
       if (placement === 'namespaces') {
-        const grant = await twin(of('ReferenceGrant'), 'let')
+        const grant = await waitForHostObject(of('ReferenceGrant'), 'let')
         assert.equal(grant['spec'].from[0].namespace, before.metadata.namespace)
         assert.equal(grant['spec'].to[0].name, service.metadata.name)
       }
@@ -131,28 +138,31 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('Gateways of the host, where they are offered', async () => {
       const route = { hostnames: ['public.example'], rules: [{ backendRefs: [{ name: 'web', port: 443 }] }] }
       await create('TLSRoute', 'public', { parentRefs: [{ name: 'public', namespace: 'infra' }], ...route })
-      const there = await twin(of('TLSRoute'), 'public')
-      assert.deepEqual([there['spec'].parentRefs[0].namespace, there['spec'].parentRefs[0].name], ['infra', 'public'])
+      const hostObject = await waitForHostObject(of('TLSRoute'), 'public')
+      assert.deepEqual(
+        [hostObject['spec'].parentRefs[0].namespace, hostObject['spec'].parentRefs[0].name],
+        ['infra', 'public'],
+      )
       await create('TLSRoute', 'secret', { parentRefs: [{ name: 'internal', namespace: 'infra' }], ...route })
-      await told(
+      await waitForEvent(
         'secret',
         'there is no Gateway infra/internal, and the host offers none of that name; offered: infra/public',
       )
       await host.client.create(of('HTTPRoute'), object('HTTPRoute', 'bank', { hostnames: ['bank.example'] }), at)
       await create('HTTPRoute', 'thief', { parentRefs: [{ name: 'public', namespace: 'infra' }], hostnames: ['bank.example'] }) // prettier-ignore
-      await told('thief', 'the host name bank.example is already in use on the host cluster')
+      await waitForEvent('thief', 'the host name bank.example is already in use on the host cluster')
       assert.equal(await find(of('HTTPRoute'), 'thief'), undefined)
     })
 
     test('what would mean something else on the host keeps a route from it', async () => {
       const filter = { type: 'ExtensionRef', extensionRef: { group: 'example.com', kind: 'Auth', name: 'login' } }
       await create('HTTPRoute', 'guarded', { parentRefs: [{ name: 'door' }], rules: [{ filters: [filter] }] })
-      await told(
+      await waitForEvent(
         'guarded',
         'spec.rules[0].filters[0].extensionRef would refer to an object on the host: use another filter type',
       )
       await create('HTTPRoute', 'later', { parentRefs: [{ name: 'door' }], rules: [{ quota: 5 }] })
-      await told('later', 'spec.rules[0].quota is not supported for syncing to the host: remove the field')
+      await waitForEvent('later', 'spec.rules[0].quota is not supported for syncing to the host: remove the field')
       assert.equal((await find(of('HTTPRoute'), 'guarded')) ?? (await find(of('HTTPRoute'), 'later')), undefined)
     })
 
@@ -164,7 +174,10 @@ for (const placement of ['namespaces', 'single'] as const) {
       await create('Gateway', 'inner', { gatewayClassName: 'mine', listeners: [] })
       await create('HTTPRoute', 'inner', { parentRefs: [{ name: 'inner' }] })
       await create('Gateway', 'wrong', { gatewayClassName: 'none', listeners: [] })
-      await told('wrong', 'spec.gatewayClassName is none, which the host administrator does not offer; offered: shared')
+      await waitForEvent(
+        'wrong',
+        'spec.gatewayClassName is none, which the host administrator does not offer; offered: shared',
+      )
       const { items } = await tenant.client.list(resources.events, at)
       assert.ok(items.every((event) => event['involvedObject'].name !== 'inner'))
     })

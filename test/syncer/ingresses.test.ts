@@ -43,12 +43,12 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host[Symbol.asyncDispose]()
     })
 
-    async function twin(name: string, resource: Resource = resources.ingresses, of = tenant) {
+    async function findHostObject(name: string, resource: Resource = resources.ingresses, of = tenant) {
       const selector = `tenantry.dev/cluster-uid=${of.object.metadata.annotations!['tenantry.dev/state'] ?? of.object.metadata.uid!}`
       const { items } = await host.client.list(resource, { labelSelector: selector })
       return items.find(({ metadata }) => metadata.annotations?.['tenantry.dev/name'] === name)
     }
-    const told = (of: TestVirtualCluster, about: string, what: string) =>
+    const waitForEvent = (of: TestVirtualCluster, about: string, what: string) =>
       eventually(`an event about ${about}: ${what}`, async () => {
         const { items } = await of.client.list(resources.events, at)
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
@@ -68,18 +68,18 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }, at) // prettier-ignore
       const annotations = { 'nginx.ingress.kubernetes.io/auth-secret': 'users' }
       const tls = [{ hosts: ['shop.example'], secretName: 'cert' }]
-      const made = await tenant.client.create(resources.ingresses, ingress('shop', 'shop.example', { tls }, { annotations }), at) // prettier-ignore
-      assert.equal(made['spec'].ingressClassName, 'web')
+      const created = await tenant.client.create(resources.ingresses, ingress('shop', 'shop.example', { tls }, { annotations }), at) // prettier-ignore
+      assert.equal(created['spec'].ingressClassName, 'web')
       for (const name of ['cert', 'users'])
         await tenant.client.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: {} }, at) // prettier-ignore
-      const there = await eventually('the Ingress', () => twin('shop'))
-      const [cert, users] = await Promise.all(['cert', 'users'].map((name) => eventually(`the Secret ${name}`, () => twin(name, resources.secrets)))) // prettier-ignore
-      const service = await eventually('the Service', () => twin('web', resources.services))
-      assert.equal(there['spec'].tls[0].secretName, cert!.metadata.name)
-      assert.equal(there.metadata.annotations!['nginx.ingress.kubernetes.io/auth-secret'], users!.metadata.name)
-      assert.equal(there['spec'].rules[0].http.paths[0].backend.service.name, service.metadata.name)
+      const hostObject = await eventually('the Ingress', () => findHostObject('shop'))
+      const [cert, users] = await Promise.all(['cert', 'users'].map((name) => eventually(`the Secret ${name}`, () => findHostObject(name, resources.secrets)))) // prettier-ignore
+      const service = await eventually('the Service', () => findHostObject('web', resources.services))
+      assert.equal(hostObject['spec'].tls[0].secretName, cert!.metadata.name)
+      assert.equal(hostObject.metadata.annotations!['nginx.ingress.kubernetes.io/auth-secret'], users!.metadata.name)
+      assert.equal(hostObject['spec'].rules[0].http.paths[0].backend.service.name, service.metadata.name)
       const status = { loadBalancer: { ingress: [{ ip: '192.0.2.7' }] } }
-      await host.client.patch(resources.ingresses, there.metadata.name!, { type: 'merge', body: { status } }, { namespace: there.metadata.namespace!, subresource: 'status' }) // prettier-ignore
+      await host.client.patch(resources.ingresses, hostObject.metadata.name!, { type: 'merge', body: { status } }, { namespace: hostObject.metadata.namespace!, subresource: 'status' }) // prettier-ignore
       await eventually('the address', async () => {
         const { status: own } = await tenant.client.get(resources.ingresses, 'shop', at)
         return (own as KubeObject['status']).loadBalancer.ingress?.[0].ip === '192.0.2.7'
@@ -87,27 +87,27 @@ for (const placement of ['namespaces', 'single'] as const) {
       const event = {
         apiVersion: 'v1',
         kind: 'Event',
-        metadata: { name: 'e', namespace: there.metadata.namespace! },
+        metadata: { name: 'e', namespace: hostObject.metadata.namespace! },
         involvedObject: {
           kind: 'Ingress',
-          name: there.metadata.name!,
-          namespace: there.metadata.namespace!,
-          uid: there.metadata.uid!,
+          name: hostObject.metadata.name!,
+          namespace: hostObject.metadata.namespace!,
+          uid: hostObject.metadata.uid!,
         },
         reason: 'Sync',
-        message: `Scheduled for ${there.metadata.namespace!}/${there.metadata.name!}`,
+        message: `Scheduled for ${hostObject.metadata.namespace!}/${hostObject.metadata.name!}`,
         type: 'Normal',
       }
-      await host.client.create(resources.events, event, { namespace: there.metadata.namespace! })
-      await told(tenant, 'shop', 'Scheduled for default/shop')
+      await host.client.create(resources.events, event, { namespace: hostObject.metadata.namespace! })
+      await waitForEvent(tenant, 'shop', 'Scheduled for default/shop')
     })
 
     test('a host name belongs to its first user', async () => {
       await other.client.create(resources.ingresses, ingress('thief', '*.example', { ingressClassName: 'web' }), at)
-      await told(other, 'thief', 'the host name *.example is already in use on the host cluster')
-      assert.equal(await twin('thief', resources.ingresses, other), undefined)
+      await waitForEvent(other, 'thief', 'the host name *.example is already in use on the host cluster')
+      assert.equal(await findHostObject('thief', resources.ingresses, other), undefined)
       await tenant.client.delete(resources.ingresses, 'shop', at)
-      await eventually('it is free', () => twin('thief', resources.ingresses, other))
+      await eventually('it is free', () => findHostObject('thief', resources.ingresses, other))
     })
 
     test('classes that are not the host’s, or not offered', async () => {
@@ -116,7 +116,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         ingress('inner', 'inner.test', { ingressClassName: 'internal' }),
         at,
       )
-      await told(
+      await waitForEvent(
         tenant,
         'inner',
         'spec.ingressClassName is internal, which the host administrator does not offer; offered: web',
@@ -124,9 +124,9 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.ingressclasses, ingressClass('own'))
       await tenant.client.create(resources.ingresses, ingress('served', 'served.test', { ingressClassName: 'own' }), at)
       await tenant.client.create(resources.ingresses, ingress('moving', 'moving.test'), at)
-      await eventually('it is on the host', () => twin('moving'))
+      await eventually('it is on the host', () => findHostObject('moving'))
       await tenant.client.patch(resources.ingresses, 'moving', { type: 'merge', body: { spec: { ingressClassName: 'own' } } }, at) // prettier-ignore
-      await eventually('the host has it no more', async () => (await twin('moving')) === undefined)
+      await eventually('the host has it no more', async () => (await findHostObject('moving')) === undefined)
       const { items } = await tenant.client.list(resources.events, at)
       assert.ok(items.every((event) => !['served', 'moving'].includes(event['involvedObject'].name)))
     })

@@ -19,7 +19,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host[Symbol.asyncDispose]()
     })
 
-    async function twin(): Promise<KubeObject | undefined> {
+    async function findHostObject(): Promise<KubeObject | undefined> {
       const { items } = await host.client.list(resources.networkpolicies, { labelSelector: 'tenantry.dev/managed-by=tenantry' }) // prettier-ignore
       assert.ok(items.length < 2)
       return items[0]
@@ -30,26 +30,26 @@ for (const placement of ['namespaces', 'single'] as const) {
       const spec = { podSelector: {}, ingress: [{ from }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'web' }, spec }
       await tenant.client.create(resources.networkpolicies, policy, at)
-      const first = await eventually('it is on the host', twin)
+      const first = await eventually('it is on the host', findHostObject)
       assert.equal(first['spec'].ingress, undefined, 'nobody is let in')
 
       const labels = { team: 'web' }
       await tenant.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'front', labels } }) // prettier-ignore
       const named = (now: KubeObject | undefined) => JSON.stringify(now?.['spec'].ingress ?? []).includes('front')
-      await eventually('a new namespace is let in', async () => named(await twin()))
+      await eventually('a new namespace is let in', async () => named(await findHostObject()))
       const body = { metadata: { labels: { team: null } } }
       await tenant.client.patch(resources.namespaces, 'front', { type: 'merge', body })
-      await eventually('a namespace with other labels is not', async () => !named(await twin()))
+      await eventually('a namespace with other labels is not', async () => !named(await findHostObject()))
 
       await tenant.client.delete(resources.networkpolicies, 'web', at)
-      await eventually('it is gone', async () => (await twin()) === undefined)
+      await eventually('it is gone', async () => (await findHostObject()) === undefined)
     })
 
     test('a rule for DNS follows the name server', async () => {
       const spec = { podSelector: {}, policyTypes: ['Egress'], egress: [{ ports: [{ port: 53, protocol: 'UDP' }] }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'dns' }, spec }
       await tenant.client.create(resources.networkpolicies, policy, at)
-      const first = await eventually('it is on the host', twin)
+      const first = await eventually('it is on the host', findHostObject)
       assert.equal(first['spec'].egress.length, 1)
       const { namespace } = tenant.object.metadata as { namespace: string }
       // The manager points the Service at the address where pods reach the manager.
@@ -65,7 +65,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       }
       await host.client.create(resources.endpointslices, slice, { namespace })
       const second = await eventually('it leads there', async () => {
-        const rules = (await twin())!['spec'].egress
+        const rules = (await findHostObject())!['spec'].egress
         return rules.length === 2 && rules[1]
       })
       assert.deepEqual(second.ports, [{ protocol: 'UDP', port: 40_053 }])

@@ -17,7 +17,7 @@ import { end, Tenantry } from '../support/tenantry.ts'
 const at = { namespace: 'default' }
 
 /** Returns the warnings about pod fields that the host dropped. */
-async function toldOf(tenant: Client, name: string): Promise<string> {
+async function waitForWarning(tenant: Client, name: string): Promise<string> {
   const { message } = await eventually('an event says so', async () => {
     const { items } = await tenant.list(resources.events, at)
     return items.find(
@@ -29,7 +29,7 @@ async function toldOf(tenant: Client, name: string): Promise<string> {
 }
 
 /** As 1.28 has it without its feature gates: no user namespaces, no sidecars. */
-function forgetful(client: Client): Client {
+function dropFields(client: Client): Client {
   const create: Client['create'] = (resource, object, ...more) => {
     if (resource.resource !== 'pods') return client.create(resource, object, ...more)
     const known = structuredClone(object) as KubeObject
@@ -48,13 +48,16 @@ function forgetful(client: Client): Client {
 
 test('a tenant is warned about pod fields that the host dropped', async () => {
   await using host = await ManagedHost.start()
-  await using manager = await host.manager('state', { host: forgetful(host.client) })
+  await using manager = await host.manager('state', { host: dropFields(host.client) })
   const { metadata } = await host.create('acme')
   const tenant = await eventually('it is served', () => manager.manager.controlPlane(metadata.uid!)?.admin)
   await eventually('the account is there', () => tenant.get(resources.serviceaccounts, 'default', at))
   const initContainers = [{ name: 'proxy', image: 'registry.example/proxy:1', restartPolicy: 'Always' }]
   await tenant.create(resources.pods, podOf('modern', { hostUsers: false, initContainers }), at)
-  assert.match(await toldOf(tenant, 'modern'), /: spec\.initContainers\[proxy\]\.restartPolicy, spec\.hostUsers$/)
+  assert.match(
+    await waitForWarning(tenant, 'modern'),
+    /: spec\.initContainers\[proxy\]\.restartPolicy, spec\.hostUsers$/,
+  )
 })
 
 const older = olderControlPlane('v1.31.4')
@@ -69,15 +72,18 @@ test(
     writeFileSync(kubeconfig, plane.kubeconfig)
     const manager = await cli.start(`manager --kubeconfig ${kubeconfig} --store memory`)
     try {
-      const made = await cli.run(`create acme --timeout 300 --kubeconfig ${kubeconfig}`)
-      assert.equal(made.code, 0, made.stderr)
+      const result = await cli.run(`create acme --timeout 300 --kubeconfig ${kubeconfig}`)
+      assert.equal(result.code, 0, result.stderr)
       await using host = closing(plane.kubeconfig)
       const secret = await host.client.get(resources.secrets, 'acme-kubeconfig', { namespace: 'tenantry' })
       await using tenant = closing(Buffer.from(secret['data'].kubeconfig as string, 'base64').toString())
       await eventually('the account is there', () => tenant.client.get(resources.serviceaccounts, 'default', at))
       const modern = { hostUsers: false, hostnameOverride: 'web.example', resources: { limits: { cpu: '1' } } }
       await tenant.client.create(resources.pods, podOf('modern', modern), at)
-      assert.match(await toldOf(tenant.client, 'modern'), /: spec\.hostUsers, spec\.resources, spec\.hostnameOverride$/)
+      assert.match(
+        await waitForWarning(tenant.client, 'modern'),
+        /: spec\.hostUsers, spec\.resources, spec\.hostnameOverride$/,
+      )
     } finally {
       await end(manager.child, 'SIGTERM')
     }

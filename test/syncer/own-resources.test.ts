@@ -34,7 +34,7 @@ suite('resources of the tenant’s own', () => {
       { type: 'merge', body: { status: { capacity: amounts, ...(of === 'host' && { allocatable: amounts }) } } },
       { subresource: 'status' },
     )
-  const asking = (name: string, count: number, more: object = {}): KubeObject => {
+  const buildPod = (name: string, count: number, more: object = {}): KubeObject => {
     const amounts = { [SEAT]: String(count) }
     const containers = [{ name: 'c', image: 'registry.example/c:1', resources: { requests: amounts, limits: amounts } }]
     return podOf(name, { containers, ...more })
@@ -52,7 +52,7 @@ suite('resources of the tenant’s own', () => {
     (await chain.onHost(resources.pods)).map(({ metadata }) => metadata.annotations!['tenantry.dev/name']!).sort()
 
   test('a pod created before its resource is scheduled to the node that gets it, without requesting it on the host', async () => {
-    await create(asking('early', 1))
+    await create(buildPod('early', 1))
     await waits('early', /Insufficient example\.com\/seat/)
     await capacity('tenant', node, { [SEAT]: '2', cpu: '1000' })
     assert.equal((await runs('early'))['spec'].nodeName, node)
@@ -67,7 +67,7 @@ suite('resources of the tenant’s own', () => {
   })
 
   test('several at once share what there is', async () => {
-    await Promise.all(['one', 'two', 'three'].map((name) => create(asking(name, 1, { priorityClassName: 'low' }))))
+    await Promise.all(['one', 'two', 'three'].map((name) => create(buildPod(name, 1, { priorityClassName: 'low' }))))
     const left = await eventually('one runs, two wait', async () => {
       const { items } = await chain.tenant.client.list(resources.pods, at)
       const those = items.filter(({ metadata }) => ['one', 'two', 'three'].includes(metadata.name!))
@@ -101,7 +101,7 @@ suite('resources of the tenant’s own', () => {
   })
 
   test('an important pod takes the place of another one of the virtual cluster', async () => {
-    await create(asking('important', 1, { priorityClassName: 'high' }))
+    await create(buildPod('important', 1, { priorityClassName: 'high' }))
     await runs('important')
     const { items } = await chain.tenant.client.list(resources.pods, at)
     assert.deepEqual(items.map(({ metadata }) => metadata.name!).sort(), ['early', 'important', 'plain'])
@@ -122,13 +122,16 @@ suite('resources of the tenant’s own', () => {
       const { status } = await chain.tenant.client.get(workloads.resourcequotas, 'seats', at)
       return status?.used?.[`requests.${SEAT}`] === '2'
     })
-    await assert.rejects(create(asking('more', 1)), /exceeded quota: seats, requested: requests\.example\.com\/seat=1/)
+    await assert.rejects(
+      create(buildPod('more', 1)),
+      /exceeded quota: seats, requested: requests\.example\.com\/seat=1/,
+    )
     await chain.tenant.client.delete(workloads.resourcequotas, 'seats', at)
   })
 
   test('without the resource, new pods wait for it on the host and running pods continue', async () => {
     await capacity('tenant', node, { [SEAT]: null })
-    await create(asking('late', 1))
+    await create(buildPod('late', 1))
     await eventually('it is on the host', async () => (await onHost()).includes('late'))
     await waits('late', /Insufficient example\.com\/seat/)
     assert.equal((await runs('early')).metadata.deletionTimestamp, undefined)
@@ -143,7 +146,7 @@ suite('resources of the tenant’s own', () => {
       const { status, metadata } = await chain.tenant.client.get(resources.nodes, node)
       return status.capacity[SEAT] === undefined && metadata.annotations!['tenantry.dev/own-resources'] === undefined
     })
-    await create(asking('there', 1))
+    await create(buildPod('there', 1))
     assert.equal((await runs('there'))['spec'].nodeName, other)
     const { spec } = await chain.getHostObject(resources.pods, 'there')
     assert.equal(spec.containers[0].resources.requests[SEAT], '1')

@@ -26,16 +26,16 @@ test('claims get them in the virtual cluster, pods have inline what is behind th
   const persistentVolumeClaim = { claimName: 'files', readOnly: true }
   await eventually('the account is there', () => client.get(resources.serviceaccounts, 'default', at))
   await client.create(pods, podOf('web', { volumes: [{ name: 'files', persistentVolumeClaim }] }), at)
-  const told = (about: string, what: string) =>
+  const waitForEvent = (about: string, what: string) =>
     eventually(`an event about ${about}: ${what}`, async () =>
       (await client.list(resources.events, at)).items.some(
         (event) => event['involvedObject'].name === about && event['message'].includes(what),
       ),
     )
-  await told('web', 'the claim files has no volume yet')
+  await waitForEvent('web', 'the claim files has no volume yet')
 
   await client.create(volumes, volume('disk', { storageClassName: 'other', iscsi: { targetPortal: '10.0.0.1', iqn: 'iqn.2001-04.com.example:a', lun: 0 } })) // prettier-ignore
-  await told('disk', 'spec.iscsi of the volume disk names storage that the host administrator does not offer')
+  await waitForEvent('disk', 'spec.iscsi of the volume disk names storage that the host administrator does not offer')
   await client.delete(volumes, 'disk')
   await client.create(volumes, volume('files', { nfs }))
   await eventually('the claim has it', async () => {
@@ -43,8 +43,8 @@ test('claims get them in the virtual cluster, pods have inline what is behind th
     return status.phase === 'Bound' && spec.volumeName === 'files'
   })
   await eventually('the pod runs', async () => (await client.get(pods, 'web', at))['status'].phase === 'Running')
-  const [twin] = (await host.client.list(pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })).items
-  assert.deepEqual(twin!['spec'].volumes[0], { name: 'files', nfs: { ...nfs, readOnly: true } })
+  const [findHostObject] = (await host.client.list(pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })).items
+  assert.deepEqual(findHostObject!['spec'].volumes[0], { name: 'files', nfs: { ...nfs, readOnly: true } })
   assert.deepEqual((await host.client.list(claims)).items, [])
   assert.deepEqual((await host.client.list(volumes)).items, [])
   assert.equal((await client.get(claims, 'files', at))['status'].phase, 'Bound')

@@ -54,7 +54,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await host[Symbol.asyncDispose]()
     })
 
-    async function twin(resource: Resource, name: string, namespace = 'default'): Promise<KubeObject> {
+    async function findHostObject(resource: Resource, name: string, namespace = 'default'): Promise<KubeObject> {
       return eventually(`${name} is on the host`, async () => {
         const { items } = await host.client.list(resource, { labelSelector: `tenantry.dev/cluster-uid=${uid}` })
         return items.find(
@@ -68,7 +68,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     async function run(name: string, spec: object = {}, metadata: object = {}): Promise<KubeObject> {
       await tenant.client.create(resources.pods, pod(name, spec, metadata), at)
       await running(tenant.client, name)
-      return twin(resources.pods, name)
+      return findHostObject(resources.pods, name)
     }
 
     const running = (client: Client, name: string): Promise<KubeObject> =>
@@ -78,12 +78,12 @@ for (const mode of ['namespaces', 'single'] as const) {
       })
 
     test('objects that replicators copy to every namespace are not read, not replaced and cause no conflict', async () => {
-      const theirs = [
+      const foreign = [
         [resources.secrets, object('Secret', 'regcred', { data: { key: 'aG9zdA==' } })],
         [resources.configmaps, object('ConfigMap', 'istio-ca-root-cert', { data: { key: 'host' } })],
         [resources.services, object('Service', 'gateway', { spec: { ports: [{ port: 1 }] } })],
       ] as const
-      for (const [resource, one] of theirs) await host.client.create(resource, one, hostAt)
+      for (const [resource, one] of foreign) await host.client.create(resource, one, hostAt)
       const volumes = [
         { name: 's', secret: { secretName: 'regcred', optional: true } },
         { name: 'c', configMap: { name: 'istio-ca-root-cert', optional: true } },
@@ -94,7 +94,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         pod('curious', { volumes, imagePullSecrets: [{ name: 'regcred' }] }),
         at,
       )
-      const { spec } = await twin(resources.pods, 'curious')
+      const { spec } = await findHostObject(resources.pods, 'curious')
       const names = [
         spec.volumes[0].secret.secretName,
         spec.volumes[1].configMap.name,
@@ -117,7 +117,10 @@ for (const mode of ['namespaces', 'single'] as const) {
         object('Service', 'gateway', { spec: { ports: [{ port: 2 }] } }),
         at,
       )
-      const mine = [await twin(resources.secrets, 'regcred'), await twin(resources.configmaps, 'istio-ca-root-cert')]
+      const mine = [
+        await findHostObject(resources.secrets, 'regcred'),
+        await findHostObject(resources.configmaps, 'istio-ca-root-cert'),
+      ]
       assert.deepEqual(
         mine.map((o) => [o.metadata.name, o['data'].key]),
         [
@@ -125,15 +128,15 @@ for (const mode of ['namespaces', 'single'] as const) {
           [names[1], 'mine'],
         ],
       )
-      assert.equal((await twin(resources.services, 'gateway'))['spec'].ports[0].port, 2)
-      for (const [resource, one] of theirs) {
+      assert.equal((await findHostObject(resources.services, 'gateway'))['spec'].ports[0].port, 2)
+      for (const [resource, one] of foreign) {
         const now = await host.client.get(resource, one.metadata.name!, hostAt)
         assert.deepEqual(now['data'] ?? now['spec'].ports[0].port, one['data'] ?? 1)
       }
     })
 
     test('a host pod runs as nobody, and has an owner whom nobody deletes by accident', async () => {
-      const { spec, metadata } = await twin(resources.pods, 'first')
+      const { spec, metadata } = await findHostObject(resources.pods, 'first')
       const account = await host.client.get(resources.serviceaccounts, spec.serviceAccountName as string, hostAt)
       assert.equal(account['automountServiceAccountToken'], false)
       const namespace = await host.client.get(resources.namespaces, hostAt.namespace)
@@ -144,30 +147,34 @@ for (const mode of ['namespaces', 'single'] as const) {
     if (mode === 'namespaces')
       test('the host administrator’s quota holds whatever the tenant deletes and recreates', async () => {
         const shop = { namespace: 'shop' }
-        const there = { namespace: place.namespace('shop') }
-        const make = async (): Promise<void> => {
+        const inHostNamespace = { namespace: place.namespace('shop') }
+        const create = async (): Promise<void> => {
           await eventually('the namespace is made', () =>
             tenant.client.create(resources.namespaces, object('Namespace', 'shop', {})),
           )
           await eventually('its account', () => tenant.client.get(resources.serviceaccounts, 'default', shop))
           await tenant.client.create(resources.pods, pod('one'), shop)
-          await twin(resources.pods, 'one', 'shop')
+          await findHostObject(resources.pods, 'one', 'shop')
         }
         const gone = (resource: Resource, name: string, where = {}): Promise<true> =>
           eventually(`${name} is gone`, async () => {
             const { items } = await tenant.client.list(resource, where)
             return !items.some((o) => o.metadata.name === name)
           })
-        await make()
-        const first = await host.client.get(resources.namespaces, there.namespace)
-        await host.client.create(quotas, object('ResourceQuota', 'most', { spec: { hard: { pods: '1' } } }), there)
+        await create()
+        const first = await host.client.get(resources.namespaces, inHostNamespace.namespace)
+        await host.client.create(
+          quotas,
+          object('ResourceQuota', 'most', { spec: { hard: { pods: '1' } } }),
+          inHostNamespace,
+        )
 
         await tenant.client.delete(resources.pods, 'one', shop)
         await gone(resources.pods, 'one', shop)
         await tenant.client.delete(resources.namespaces, 'shop')
         await gone(resources.namespaces, 'shop')
-        await make()
-        const second = await host.client.get(resources.namespaces, there.namespace)
+        await create()
+        const second = await host.client.get(resources.namespaces, inHostNamespace.namespace)
         assert.equal(second.metadata.uid, first.metadata.uid)
         await tenant.client.create(resources.pods, pod('two'), shop)
         await eventually('the quota is told', async () => {
@@ -175,12 +182,12 @@ for (const mode of ['namespaces', 'single'] as const) {
           return items.some((e) => /exceeded quota: most/.test(e['message'] as string))
         })
 
-        await host.client.delete(quotas, 'most', there)
+        await host.client.delete(quotas, 'most', inHostNamespace)
         await tenant.client.delete(resources.namespaces, 'shop')
         await gone(resources.namespaces, 'shop')
         await eventually('nothing of others is in it', async () => {
           const { items } = await host.client.list(resources.namespaces)
-          return !items.some((n) => n.metadata.name === there.namespace)
+          return !items.some((n) => n.metadata.name === inHostNamespace.namespace)
         })
       })
 
@@ -200,7 +207,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         const { items } = await host.client.list(resources.endpointslices, { ...hostAt, labelSelector })
         return items.flatMap((slice) => (slice['endpoints'] ?? []) as unknown[]).length
       }
-      const name = (await twin(resources.services, 'billing')).metadata.name!
+      const name = (await findHostObject(resources.services, 'billing')).metadata.name!
       await eventually('the tenant’s Service has its pod', async () => (await addresses(name)) === 1)
       assert.deepEqual([await addresses('own-0'), await addresses('own-1')], [0, 0])
     })
@@ -221,14 +228,14 @@ for (const mode of ['namespaces', 'single'] as const) {
         hostAt,
       )
       // The syncer takes up edits on the host in order, so it has seen the pod when it has reverted this later one.
-      const sentinel = (await twin(resources.configmaps, 'sentinel')).metadata.name!
+      const sentinel = (await findHostObject(resources.configmaps, 'sentinel')).metadata.name!
       await host.client.patch(resources.configmaps, sentinel, { type: 'merge', body: { data: { by: 'host' } } }, hostAt)
       await eventually(
         'the edit is reverted',
-        async () => (await twin(resources.configmaps, 'sentinel'))['data'].by === 'tenant',
+        async () => (await findHostObject(resources.configmaps, 'sentinel'))['data'].by === 'tenant',
       )
       await (await host.manager()).syncer.settled(uid)
-      const now = await twin(resources.pods, 'quiet')
+      const now = await findHostObject(resources.pods, 'quiet')
       assert.equal(now['spec'].containers[0].image, 'mirror.example/nginx')
       assert.equal(now.metadata.labels![key], 'host')
       assert.equal(now.metadata.generation, changed.metadata.generation)
@@ -236,7 +243,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.patch(resources.pods, 'quiet', { type: 'merge', body }, at)
       const more = mode === 'single' ? 'label.tenantry.dev/more' : 'more'
       const last = await eventually('the tenant’s change comes', async () => {
-        const pod_ = await twin(resources.pods, 'quiet')
+        const pod_ = await findHostObject(resources.pods, 'quiet')
         return pod_.metadata.labels![more] === 'yes' && pod_
       })
       assert.equal(last['spec'].containers[0].image, 'mirror.example/nginx')

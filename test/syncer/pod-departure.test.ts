@@ -6,7 +6,7 @@ import { resources, type KubeObject } from '../../src/index.ts'
 import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
-const held = { finalizers: ['example.com/hold'] }
+const withFinalizer = { finalizers: ['example.com/hold'] }
 const importJob = {
   apiVersion: 'batch/v1',
   kind: 'Job',
@@ -33,7 +33,7 @@ suite('PodDepartures', () => {
     })
 
   test('fails a pod that the host force-deletes, and marks it as disrupted', async () => {
-    await chain.run('forced', {}, held)
+    await chain.run('forced', {}, withFinalizer)
     const hostPod = await chain.getHostObject(resources.pods, 'forced')
     await chain.host.client.delete(resources.pods, hostPod.metadata.name!, { ...chain.hostAt, gracePeriodSeconds: 0 })
     const pod = await waitForFailure('forced')
@@ -43,7 +43,7 @@ suite('PodDepartures', () => {
   })
 
   test('does not report a deletion by the tenant as a disruption', async () => {
-    await chain.run('deleted', {}, held)
+    await chain.run('deleted', {}, withFinalizer)
     await chain.tenant.client.delete(resources.pods, 'deleted', at)
     assert.equal(findCondition(await waitForFailure('deleted'), 'DisruptionTarget'), undefined)
   })
@@ -58,7 +58,7 @@ suite('PodDepartures', () => {
     const { name, uid } = (await chain.getHostObject(resources.pods, 'waiting')).metadata
     const patchHostPod = (body: object, subresource = {}) =>
       host.client.patch(resources.pods, name!, { type: 'merge', body }, { ...hostAt, ...subresource })
-    await patchHostPod({ metadata: held })
+    await patchHostPod({ metadata: withFinalizer })
     await host.client.delete(resources.pods, name!, hostAt)
     await patchHostPod({ status: { message: 'terminating' } }, { subresource: 'status' })
     await chain.pod('waiting', 'has seen the deletion', (pod) => pod['status'].message === 'terminating')
@@ -71,7 +71,7 @@ suite('PodDepartures', () => {
   })
 
   test('fails a deleted pod that never reached the host', async () => {
-    await chain.tenant.client.create(resources.pods, podOf('unplaced', { schedulerName: 'absent' }, held), at)
+    await chain.tenant.client.create(resources.pods, podOf('unplaced', { schedulerName: 'absent' }, withFinalizer), at)
     await chain.tenant.client.delete(resources.pods, 'unplaced', at)
     await waitForFailure('unplaced')
   })

@@ -21,7 +21,11 @@ for (const mode of ['namespaces', 'single'] as const) {
       )
 
     /** Waits for a state of the host's pod. */
-    const twin = (name: string, what: string, is: (spec: KubeObject['spec']) => boolean): Promise<KubeObject> =>
+    const waitForHostObject = (
+      name: string,
+      what: string,
+      is: (spec: KubeObject['spec']) => boolean,
+    ): Promise<KubeObject> =>
       eventually(`${name} on the host ${what}`, async () => {
         const now = await chain.getHostObject(resources.pods, name)
         return is(now['spec']) && now
@@ -32,14 +36,14 @@ for (const mode of ['namespaces', 'single'] as const) {
       const debug = (name: string, more: object = {}) =>
         patch('api', { spec: { ephemeralContainers: [{ name, image: 'busybox', ...more }] } }, 'ephemeralcontainers')
       await debug('probe', { env: [{ name: 'ME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }] })
-      const { spec } = await twin('api', 'has it', ({ ephemeralContainers: all = [] }) => all.length === 1)
+      const { spec } = await waitForHostObject('api', 'has it', ({ ephemeralContainers: all = [] }) => all.length === 1)
       assert.equal(spec.ephemeralContainers[0].env.find((one: { name: string }) => one.name === 'ME').value, 'api')
       await assert.rejects(
         debug('root', { securityContext: { privileged: true } }),
         /violates PodSecurity "baseline:latest"/,
       )
       await debug('shell')
-      const now = await twin('api', 'has another', ({ ephemeralContainers: all }) => all.length === 2)
+      const now = await waitForHostObject('api', 'has another', ({ ephemeralContainers: all }) => all.length === 2)
       assert.deepEqual(now['spec'].ephemeralContainers.map((one: { name: string }) => one.name).sort(), [
         'probe',
         'shell',
@@ -66,7 +70,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       const gated = podOf('early', { schedulingGates: [{ name: 'example.com/later' }] })
       await chain.tenant.client.create(resources.pods, gated, at)
       await patch('early', { spec: { ephemeralContainers: [{ name: 'd', image: 'busybox' }] } }, 'ephemeralcontainers')
-      await twin('early', 'has it', ({ ephemeralContainers: all = [] }) => all.length === 1)
+      await waitForHostObject('early', 'has it', ({ ephemeralContainers: all = [] }) => all.length === 1)
     })
 
     test('a pod with a scheduler of the tenant’s own waits for it, and goes where that puts it', async () => {
@@ -100,9 +104,9 @@ for (const mode of ['namespaces', 'single'] as const) {
         metadata: { name: `own-${mode}`, labels: { 'kubernetes.io/hostname': `own-${mode}` } },
       })
       // Simulated kubelets do not report container resources, so the test acts as this node's kubelet.
-      const room = { cpu: '4', memory: '8Gi', pods: '110' }
+      const capacity = { cpu: '4', memory: '8Gi', pods: '110' }
       const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: new Date().toISOString() }
-      const status = { capacity: room, allocatable: room, conditions: [ready] }
+      const status = { capacity, allocatable: capacity, conditions: [ready] }
       const merge = (body: object) => ({ type: 'merge', body }) as const
       await chain.host.client.patch(resources.nodes, node.metadata.name!, merge({ status }), { subresource: 'status' })
       const requests = { cpu: '100m' }
@@ -112,7 +116,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       ]
       const nodeSelector = { 'kubernetes.io/hostname': node.metadata.name }
       await chain.tenant.client.create(resources.pods, podOf('sized', { nodeSelector, containers }), at)
-      const { metadata } = await twin('sized', 'has a node', ({ nodeName }) => nodeName !== undefined)
+      const { metadata } = await waitForHostObject('sized', 'has a node', ({ nodeName }) => nodeName !== undefined)
       const states = containers.map(({ name, image }) => ({
         name,
         image,
@@ -129,19 +133,19 @@ for (const mode of ['namespaces', 'single'] as const) {
       await chain.host.client.patch(resources.pods, metadata.name!, running, { ...where, subresource: 'status' })
       await chain.pod('sized', 'runs', (pod) => pod['status'].phase === 'Running')
       await eventually('the tenant knows how much room there is', async () => {
-        const { status: shown } = await chain.tenant.client.get(resources.nodes, node.metadata.name!)
-        return shown?.allocatable?.cpu === room.cpu
+        const { status: tenantStatus } = await chain.tenant.client.get(resources.nodes, node.metadata.name!)
+        return tenantStatus?.allocatable?.cpu === capacity.cpu
       })
       const resize = (name: string, cpu: string) => ({
         spec: { containers: [{ name, resources: { requests: { cpu } } }] },
       })
-      const theirs = { type: 'strategic', body: resize('b', '200m') } as const
-      await chain.host.client.patch(resources.pods, metadata.name!, theirs, { ...where, subresource: 'resize' })
+      const hostPatch = { type: 'strategic', body: resize('b', '200m') } as const
+      await chain.host.client.patch(resources.pods, metadata.name!, hostPatch, { ...where, subresource: 'resize' })
 
       await patch('sized', resize('a', '150m'), 'resize')
       const cpus = ({ containers: all }: KubeObject['spec']): string =>
         all.map((one: KubeObject['container']) => one.resources.requests.cpu).join()
-      await twin('sized', 'is resized', (spec) => cpus(spec) === '150m,200m')
+      await waitForHostObject('sized', 'is resized', (spec) => cpus(spec) === '150m,200m')
     })
   })
 }

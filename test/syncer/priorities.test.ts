@@ -25,12 +25,12 @@ test('pods keep their order on the host, and evict nobody', async () => {
     await host.client.create(resources.priorityclasses, one)
   await using tenant = await createVirtualCluster({ host, name: 'acme' })
   const { client } = tenant
-  const seen = await eventually('the classes appear', async () => {
+  const mirrored = await eventually('the classes appear', async () => {
     const { items } = await client.list(resources.priorityclasses)
     const names = items.map(({ metadata }) => metadata.name!).filter((name) => !name.startsWith('system-'))
     return names.length > 1 && names
   })
-  assert.deepEqual(seen, ['tenants-high', 'tenants-low'])
+  assert.deepEqual(mirrored, ['tenants-high', 'tenants-low'])
   await client.create(resources.priorityclasses, priorityClass('urgent', 2000, 'PreemptLowerPriority'))
   await eventually('the account is there', () => client.get(resources.serviceaccounts, 'default', at))
   const classes = { urgent: 'tenants-high', 'tenants-low': 'tenants-low', 'system-node-critical': 'tenants-high' }
@@ -44,7 +44,7 @@ test('pods keep their order on the host, and evict nobody', async () => {
       return pod['status'].phase === 'Running'
     })
     const { items } = await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
-    const twin = items.find(({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name)!
-    assert.deepEqual([twin['spec'].priorityClassName, twin['spec'].preemptionPolicy], [onHost, 'Never'])
+    const hostPod = items.find(({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name)!
+    assert.deepEqual([hostPod['spec'].priorityClassName, hostPod['spec'].preemptionPolicy], [onHost, 'Never'])
   }
 })

@@ -47,8 +47,8 @@ test('without permissions for NetworkPolicies and Ingresses', async () => {
   const manager = ends.adopt(createManager({ host: own, connection, runtime, log: silentLog, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
   await manager.start()
   const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'acme' }, spec: {} }
-  const made = await eventually('it is made', () => client.create(resources.virtualclusters, object, at))
-  const plane = await eventually('it runs', () => manager.controlPlane(made.metadata.uid!))
+  const created = await eventually('it is made', () => client.create(resources.virtualclusters, object, at))
+  const plane = await eventually('it runs', () => manager.controlPlane(created.metadata.uid!))
   const tenant = plane.admin
   await eventually('the account is there', () => tenant.get(resources.serviceaccounts, 'default', at))
 

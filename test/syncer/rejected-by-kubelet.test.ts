@@ -20,7 +20,7 @@ test('a pod that the kubelet rejects fails, and its StatefulSet recreates it unt
       const now = await get(name).catch(() => undefined)
       return now?.['status'].phase === wanted && now
     })
-  const twins = async (name: string): Promise<KubeObject[]> =>
+  const listHostPods = async (name: string): Promise<KubeObject[]> =>
     (await host.client.list(resources.pods)).items.filter((p) => p.metadata.annotations?.['tenantry.dev/name'] === name)
 
   await tenant.client.create(resources.pods, podOf('first', { nodeName, containers }), at)
@@ -30,21 +30,21 @@ test('a pod that the kubelet rejects fails, and its StatefulSet recreates it unt
   assert.equal(status['reason'], 'NodePorts')
   assert.match(status['message'] as string, /^Pod was rejected: Predicate NodePorts failed/)
   await tenant.client.delete(resources.pods, 'alone', at)
-  await eventually('the host has forgotten it', async () => (await twins('alone')).length === 0)
+  await eventually('the host has forgotten it', async () => (await listHostPods('alone')).length === 0)
 
   const labels = { app: 'db' }
   const template = { metadata: { labels }, spec: { nodeName, containers } }
   const spec = { replicas: 1, serviceName: 'db', selector: { matchLabels: labels }, template }
   await tenant.client.create(workloads.statefulsets, { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec }, at) // prettier-ignore
-  const seen = new Set<string>()
+  const uids = new Set<string>()
   await eventually('it is made anew again and again', async () => {
     const now = await get('db-0').catch(() => undefined)
-    if (now !== undefined) seen.add(now.metadata.uid!)
-    return seen.size > 2
+    if (now !== undefined) uids.add(now.metadata.uid!)
+    return uids.size > 2
   })
   await tenant.client.delete(resources.pods, 'first', at)
   const running = await phase('db-0', 'Running')
-  const [twin, ...more] = await twins('db-0')
+  const [findHostObject, ...more] = await listHostPods('db-0')
   assert.equal(more.length, 0)
-  assert.equal(twin!.metadata.annotations!['tenantry.dev/uid'], running.metadata.uid)
+  assert.equal(findHostObject!.metadata.annotations!['tenantry.dev/uid'], running.metadata.uid)
 })

@@ -38,7 +38,7 @@ suite('a scan', () => {
   let host: HostCluster
   let tenant: TestVirtualCluster
   let syncer: Syncer
-  let deaf = false
+  let dropsEvents = false
   /** Pods that were looked into because of a scan. */
   let read = 0
 
@@ -47,7 +47,7 @@ suite('a scan', () => {
     const informer = (resource: Resource, options?: InformerOptions): Informer => {
       const inner = client.informer(resource, options)
       return withOther(inner, {
-        onEvent: (handler) => inner.onEvent((event: InformerEvent) => void (deaf || handler(event))),
+        onEvent: (handler) => inner.onEvent((event: InformerEvent) => void (dropsEvents || handler(event))),
         states: (index, value) =>
           inner.states!(index, value).map((state) => ({
             revision: state.revision,
@@ -61,7 +61,7 @@ suite('a scan', () => {
     return withOther(client, { informer: informer as Client['informer'] })
   }
 
-  const twin = async (name: string): Promise<KubeObject | undefined> => {
+  const findHostObject = async (name: string): Promise<KubeObject | undefined> => {
     const { items } = await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
     return items.find(({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name)
   }
@@ -102,7 +102,7 @@ suite('a scan', () => {
       await syncer.scan()
       return read === 0
     })
-    deaf = true
+    dropsEvents = true
   })
   after(async () => {
     await syncer.stop()
@@ -111,7 +111,7 @@ suite('a scan', () => {
   })
 
   test('finds external changes to a host pod', async () => {
-    const { metadata } = (await twin('edited'))!
+    const { metadata } = (await findHostObject('edited'))!
     // Of what simulated kubelets leave as it is.
     const body = { status: { resize: 'Infeasible' } }
     const where = { namespace: metadata.namespace!, subresource: 'status' }
@@ -130,7 +130,7 @@ suite('a scan', () => {
   })
 
   test('finds that a host pod has gone', async () => {
-    const { metadata } = (await twin('lost'))!
+    const { metadata } = (await findHostObject('lost'))!
     await host.client.delete(resources.pods, metadata.name!, {
       namespace: metadata.namespace!,
       gracePeriodSeconds: 0,
@@ -142,12 +142,12 @@ suite('a scan', () => {
   test("finds a host pod whose tenant's has gone", async () => {
     await tenant.client.delete(resources.pods, 'left', { ...at, gracePeriodSeconds: 0 })
     await syncer.scan()
-    await eventually('it has gone, too', async () => (await twin('left')) === undefined)
+    await eventually('it has gone, too', async () => (await findHostObject('left')) === undefined)
   })
 
   test('finds a new pod', async () => {
     await tenant.client.create(resources.pods, pod('new'), at)
     await syncer.scan()
-    await eventually('it is on the host', () => twin('new'))
+    await eventually('it is on the host', () => findHostObject('new'))
   })
 })

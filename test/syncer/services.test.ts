@@ -23,7 +23,7 @@ const service = (name: string, spec: object = {}, metadata: object = {}): KubeOb
   spec: { selector: { app: name }, ports: [{ port: 80 }], ...spec },
 })
 
-async function refusal(what: Promise<unknown>): Promise<string> {
+async function getRejection(what: Promise<unknown>): Promise<string> {
   const error: unknown = await what.then(
     () => assert.fail('it was accepted'),
     (e: unknown) => e,
@@ -72,9 +72,9 @@ for (const engine of ['packed', 'dedicated'] as const) {
     }
 
     test('a created Service has the address of the host', async () => {
-      const made = await create(service('plain'))
-      assert.match(made['spec'].clusterIP, /^10\.96\./)
-      await settled(made)
+      const created = await create(service('plain'))
+      assert.match(created['spec'].clusterIP, /^10\.96\./)
+      await settled(created)
     })
 
     test('created with server-side apply, with a generated name, headless', async () => {
@@ -86,41 +86,41 @@ for (const engine of ['packed', 'dedicated'] as const) {
     })
 
     test('requested ports and addresses are used', async () => {
-      const asked = {
+      const requested = {
         type: 'LoadBalancer',
         externalTrafficPolicy: 'Local',
         healthCheckNodePort: 30_033,
         loadBalancerIP: '192.0.2.9',
       }
-      const made = await create(
-        service('asked', { ...asked, clusterIP: '10.96.0.77', ports: [{ port: 80, nodePort: 30_011 }] }),
+      const created = await create(
+        service('asked', { ...requested, clusterIP: '10.96.0.77', ports: [{ port: 80, nodePort: 30_011 }] }),
       )
-      const { clusterIP, ports, ...spec } = made['spec']
+      const { clusterIP, ports, ...spec } = created['spec']
       assert.deepEqual([clusterIP, ports[0].nodePort], ['10.96.0.77', 30_011])
-      for (const [field, value] of Object.entries(asked)) assert.equal(spec[field], value, field)
-      await settled(made)
+      for (const [field, value] of Object.entries(requested)) assert.equal(spec[field], value, field)
+      await settled(created)
       assert.equal((await onHost('asked'))!['spec'].loadBalancerIP, '192.0.2.9')
     })
 
     test('the host’s rejection is returned to the tenant', async () => {
       const taken = (await host.client.get(resources.services, 'kubernetes', at))['spec'].clusterIP
       assert.equal(
-        await refusal(create(service('thief', { clusterIP: taken }))),
+        await getRejection(create(service('thief', { clusterIP: taken }))),
         `422 Service "thief" is invalid: spec.clusterIPs: Invalid value: ["${taken}"]: failed to allocate IP ${taken}: provided IP is already allocated`,
       )
       assert.equal(
-        await refusal(create(service('thief', { type: 'NodePort', ports: [{ port: 80, nodePort: 30_011 }] }))),
+        await getRejection(create(service('thief', { type: 'NodePort', ports: [{ port: 80, nodePort: 30_011 }] }))),
         '422 Service "thief" is invalid: spec.ports[0].nodePort: Invalid value: 30011: provided port is already allocated',
       )
-      assert.match(await refusal(create(service('thief', { ipFamilies: ['IPv6'] }))), /^422 Service "thief" is invalid: .*not configured on this cluster$/) // prettier-ignore
+      assert.match(await getRejection(create(service('thief', { ipFamilies: ['IPv6'] }))), /^422 Service "thief" is invalid: .*not configured on this cluster$/) // prettier-ignore
       assert.equal(await onHost('thief'), undefined)
     })
 
     test('a dry run creates nothing', async () => {
-      const made = await create(service('dry', { type: 'NodePort' }), { dryRun: true })
-      assert.ok(made['spec'].clusterIP !== undefined && made['spec'].ports[0].nodePort > 0)
-      const elsewhere = { ...service('dry'), metadata: { name: 'dry', namespace: 'kube-public' } }
-      await tenant.client.create(resources.services, elsewhere, { namespace: 'kube-public', dryRun: true })
+      const created = await create(service('dry', { type: 'NodePort' }), { dryRun: true })
+      assert.ok(created['spec'].clusterIP !== undefined && created['spec'].ports[0].nodePort > 0)
+      const inOtherNamespace = { ...service('dry'), metadata: { name: 'dry', namespace: 'kube-public' } }
+      await tenant.client.create(resources.services, inOtherNamespace, { namespace: 'kube-public', dryRun: true })
       assert.equal(await onHost('dry'), undefined)
     })
 
@@ -156,8 +156,8 @@ for (const engine of ['packed', 'dedicated'] as const) {
       const quotas = { group: '', version: 'v1', resource: 'resourcequotas', kind: 'ResourceQuota', namespaced: true }
       await tenant.client.create(quotas, quota, at)
       await eventually('the quota counts', async () => (await tenant.client.get(quotas, 'few', at))['status']?.hard !== undefined) // prettier-ignore
-      assert.match(await refusal(create(service('balanced', { type: 'LoadBalancer' }))), /exceeded quota: few/)
-      assert.match(await refusal(patch('plain', { type: 'LoadBalancer' })), /exceeded quota: few/)
+      assert.match(await getRejection(create(service('balanced', { type: 'LoadBalancer' }))), /exceeded quota: few/)
+      assert.match(await getRejection(patch('plain', { type: 'LoadBalancer' })), /exceeded quota: few/)
       await eventually('it is gone', async () => (await onHost('balanced')) === undefined)
       await eventually('it is as it was', async () => (await onHost('plain'))!['spec'].type === 'ClusterIP')
       await tenant.client.delete(quotas, 'few', at)
@@ -165,15 +165,15 @@ for (const engine of ['packed', 'dedicated'] as const) {
 
     test('of two concurrent creates with one name, one succeeds', async () => {
       const both = await Promise.allSettled([create(service('same')), create(service('same'))])
-      const [made] = both.filter((one) => one.status === 'fulfilled')
+      const [created] = both.filter((one) => one.status === 'fulfilled')
       const [refused] = both.filter((one) => one.status === 'rejected')
       assert.equal((refused!.reason as Error).message, 'services "same" already exists')
-      await settled(made!.value)
+      await settled(created!.value)
     })
 
     test('a Service whose addresses differ from the host’s gets those of the host', async () => {
-      const made = await create(service('former', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' }))
-      const { clusterIP, healthCheckNodePort, ports } = made['spec']
+      const created = await create(service('former', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' }))
+      const { clusterIP, healthCheckNodePort, ports } = created['spec']
       const { client } = (await host.manager()).controlPlane(tenant.object.metadata.uid!)!
       const wrong = { clusterIP: '10.9.9.9', clusterIPs: ['10.9.9.9'], healthCheckNodePort: 30_003, ports: [{ ...ports[0], nodePort: 30_004 }] } // prettier-ignore
       const body = { spec: { ...wrong, sessionAffinity: 'ClientIP' } }
@@ -251,7 +251,10 @@ test('a create that loses the race for a name leaves the host Service of the win
       return winner
     }),
   )
-  assert.match(await refusal(tenant.client.create(resources.services, service('web'), at)), /^409 .*already exists/)
+  assert.match(
+    await getRejection(tenant.client.create(resources.services, service('web'), at)),
+    /^409 .*already exists/,
+  )
   const kept = await host.client.get(resources.services, metadata.name!, { namespace: metadata.namespace! })
   assert.equal(kept.metadata.uid, metadata.uid)
 })

@@ -57,8 +57,9 @@ for (const placement of ['namespaces', 'single'] as const) {
       (await host.client.list(resource)).items.find(
         ({ metadata }) => metadata.annotations?.['tenantry.dev/name'] === name,
       )
-    const twin = (resource: Resource, name: string) => eventually(`${name} is on the host`, () => find(resource, name))
-    const told = (about: string, what: string): Promise<unknown> =>
+    const waitForHostObject = (resource: Resource, name: string) =>
+      eventually(`${name} is on the host`, () => find(resource, name))
+    const waitForEvent = (about: string, what: string): Promise<unknown> =>
       eventually(`an event about ${about}: ${what}`, async () => {
         const { items } = await tenant.client.list(resources.events, at)
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
@@ -68,12 +69,12 @@ for (const placement of ['namespaces', 'single'] as const) {
       host.client.patch(volumeSnapshots, metadata.name!, { type: 'merge', body: { status } }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
 
     test('virtual clusters have them when the host has', async () => {
-      const shown = await eventually('the classes', async () => {
+      const mirrored = await eventually('the classes', async () => {
         const { items } = await tenant.client.list(volumeSnapshotClasses).catch(() => ({ items: [] }))
         return items.length === 2 && items
       })
       assert.deepEqual(
-        shown.map(({ metadata, driver, deletionPolicy, parameters }) => [
+        mirrored.map(({ metadata, driver, deletionPolicy, parameters }) => [
           metadata.name,
           driver,
           deletionPolicy,
@@ -88,25 +89,25 @@ for (const placement of ['namespaces', 'single'] as const) {
 
     test('one of a claim, with the class of its driver', async () => {
       await tenant.client.create(claims, claim('data'), at)
-      const data = await twin(claims, 'data')
+      const data = await waitForHostObject(claims, 'data')
       await tenant.client.create(volumeSnapshots, snapshot('monday', { persistentVolumeClaimName: 'data' }), at)
-      const there = await twin(volumeSnapshots, 'monday')
-      assert.deepEqual(there['spec'], {
+      const hostObject = await waitForHostObject(volumeSnapshots, 'monday')
+      assert.deepEqual(hostObject['spec'], {
         volumeSnapshotClassName: 'daily',
         source: { persistentVolumeClaimName: data.metadata.name },
       })
-      const message = `Failed to create snapshot content snapcontent-${there.metadata.uid!} of claim ${data.metadata.name!}`
-      await report(there, { readyToUse: false, error: { message } })
+      const message = `Failed to create snapshot content snapcontent-${hostObject.metadata.uid!} of claim ${data.metadata.name!}`
+      await report(hostObject, { readyToUse: false, error: { message } })
       const { uid } = (await one(volumeSnapshots, 'monday'))!.metadata
       await eventually('what goes wrong is told in the words of the tenant', async () => {
         const now = await one(volumeSnapshots, 'monday')
         return now?.['status']?.error?.message === `Failed to create snapshot content snapcontent-${uid!} of claim data`
       })
-      await report(there, {
+      await report(hostObject, {
         readyToUse: true,
         restoreSize: '1Gi',
         creationTime: '2026-12-01T00:00:00Z',
-        boundVolumeSnapshotContentName: `snapcontent-${there.metadata.uid!}`,
+        boundVolumeSnapshotContentName: `snapcontent-${hostObject.metadata.uid!}`,
         error: null,
       })
       const now = await eventually('it is ready', async () => {
@@ -129,24 +130,24 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('claims are restored from it', async () => {
       const source = { apiGroup: SNAPSHOT_API_GROUP, kind: 'VolumeSnapshot', name: 'monday' }
       await tenant.client.create(claims, claim('restored', { dataSource: source }), at)
-      const { name } = (await twin(volumeSnapshots, 'monday')).metadata
-      assert.deepEqual((await twin(claims, 'restored'))['spec'].dataSourceRef, { ...source, name })
+      const { name } = (await waitForHostObject(volumeSnapshots, 'monday')).metadata
+      assert.deepEqual((await waitForHostObject(claims, 'restored'))['spec'].dataSourceRef, { ...source, name })
     })
 
     test('nobody names what is the host’s', async () => {
       const secret = { volumeSnapshotContentName: 'snapcontent-of-others' }
       await tenant.client.create(volumeSnapshots, snapshot('thief', secret), at)
-      await told('thief', 'spec.source.volumeSnapshotContentName would refer to a snapshot on the host')
+      await waitForEvent('thief', 'spec.source.volumeSnapshotContentName would refer to a snapshot on the host')
       const source = { persistentVolumeClaimName: 'data' }
       await tenant.client.create(volumeSnapshots, snapshot('curious', source, { volumeSnapshotClassName: 'internal' }), at) // prettier-ignore
-      await told('curious', 'spec.volumeSnapshotClassName is "internal", which the host does not offer; offered: daily, other') // prettier-ignore
+      await waitForEvent('curious', 'spec.volumeSnapshotClassName is "internal", which the host does not offer; offered: daily, other') // prettier-ignore
       for (const name of ['thief', 'curious']) assert.equal(await find(volumeSnapshots, name), undefined)
     })
 
     test('one that the host has lost is not taken again', async () => {
-      const { metadata } = await twin(volumeSnapshots, 'monday')
+      const { metadata } = await waitForHostObject(volumeSnapshots, 'monday')
       await host.client.delete(volumeSnapshots, metadata.name!, { namespace: metadata.namespace! })
-      await told('monday', 'this snapshot no longer exists on the host')
+      await waitForEvent('monday', 'this snapshot no longer exists on the host')
       const now = await eventually('it says so', async () => {
         const known = (await one(volumeSnapshots, 'monday'))!
         return known['status'].readyToUse === false && known

@@ -50,7 +50,7 @@ for (const placement of ['namespaces', 'single'] as const) {
 
     const one = (resource: Resource, name: string): Promise<KubeObject | undefined> =>
       tenant.client.get(resource, name, resource.namespaced ? at : {}).catch(() => undefined)
-    async function twin(name: string): Promise<KubeObject | undefined> {
+    async function findHostObject(name: string): Promise<KubeObject | undefined> {
       const { items } = await host.client.list(persistentvolumeclaims)
       return items.find(({ metadata }) => metadata.annotations?.['tenantry.dev/name'] === name)
     }
@@ -61,7 +61,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       })
     const running = (name: string): Promise<unknown> =>
       eventually(`pod ${name} runs`, async () => (await one(pods, name))?.['status'].phase === 'Running')
-    const told = (about: string, what: string): Promise<unknown> =>
+    const waitForEvent = (about: string, what: string): Promise<unknown> =>
       eventually(`an event about ${about}: ${what}`, async () => {
         const { items } = await tenant.client.list(resources.events, at)
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
@@ -82,21 +82,21 @@ for (const placement of ['namespaces', 'single'] as const) {
 
     test('a volume is provisioned for the first pod, and mirrored to match the claim', async () => {
       await tenant.client.create(persistentvolumeclaims, claim('data'), at)
-      await told('data', 'waiting for first consumer to be created before binding')
+      await waitForEvent('data', 'waiting for first consumer to be created before binding')
       await tenant.client.create(pods, pod('db', using('data')), at)
       await running('db')
       const { metadata, spec, status } = await bound('data')
       assert.equal(spec.storageClassName, 'standard')
       assert.deepEqual(status, { phase: 'Bound', accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' } })
-      await told('data', `Successfully provisioned volume pvc-${metadata.uid!}`)
+      await waitForEvent('data', `Successfully provisioned volume pvc-${metadata.uid!}`)
       const volume = (await one(persistentvolumes, `pvc-${metadata.uid!}`))!
       assert.equal(spec.volumeName, volume.metadata.name)
       assert.deepEqual(volume['status'].phase, 'Bound')
       assert.deepEqual([volume['spec'].claimRef.name, volume['spec'].claimRef.uid], ['data', metadata.uid])
-      const there = (await twin('data'))!
+      const hostObject = (await findHostObject('data'))!
       assert.ok(
-        !JSON.stringify(volume).includes(there.metadata.uid!) &&
-          !JSON.stringify(volume).includes(there['spec'].volumeName),
+        !JSON.stringify(volume).includes(hostObject.metadata.uid!) &&
+          !JSON.stringify(volume).includes(hostObject['spec'].volumeName),
       )
     })
 
@@ -121,13 +121,16 @@ for (const placement of ['namespaces', 'single'] as const) {
         at,
       )
       await bound('copy')
-      assert.equal((await twin('copy'))!['spec'].dataSource.name, (await twin('data'))!.metadata.name)
+      assert.equal(
+        (await findHostObject('copy'))!['spec'].dataSource.name,
+        (await findHostObject('data'))!.metadata.name,
+      )
       const { spec } = claim('', { storageClassName: 'fast' })
       await tenant.client.create(pods, pod('job', { ephemeral: { volumeClaimTemplate: { spec } } }), at)
       await running('job')
       await bound('job-data')
       await tenant.client.delete(pods, 'job', at)
-      await eventually('its volume goes with it', async () => (await twin('job-data')) === undefined)
+      await eventually('its volume goes with it', async () => (await findHostObject('job-data')) === undefined)
     })
 
     test('nobody names what is the host’s', async () => {
@@ -137,43 +140,43 @@ for (const placement of ['namespaces', 'single'] as const) {
         claim('thief', { storageClassName: 'fast', volumeName: secret }),
         at,
       )
-      await told('thief', 'spec.volumeName would refer to a volume on the host')
+      await waitForEvent('thief', 'spec.volumeName would refer to a volume on the host')
       await tenant.client.create(persistentvolumeclaims, claim('curious', { storageClassName: 'internal' }), at)
-      await told(
+      await waitForEvent(
         'curious',
         'spec.storageClassName is "internal", which the host does not offer; offered: fast, standard',
       )
       await tenant.client.create(persistentvolumeclaims, claim('free', { storageClassName: '' }), at)
-      await told('free', 'spec.storageClassName is ""')
+      await waitForEvent('free', 'spec.storageClassName is ""')
       const dataSourceRef = { kind: 'PersistentVolumeClaim', name: 'data', namespace: 'shop' }
       await tenant.client.create(persistentvolumeclaims, claim('far', { storageClassName: 'fast', dataSourceRef }), at)
-      await told('far', 'spec.dataSourceRef.namespace is shop, but the host supports data sources only in')
+      await waitForEvent('far', 'spec.dataSourceRef.namespace is shop, but the host supports data sources only in')
       const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/etc' } }
       await tenant.client.create(persistentvolumes, { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'etc' }, spec }) // prettier-ignore
-      await told('etc', 'no pod can use this volume: spec.hostPath of the volume etc names storage')
-      for (const name of ['thief', 'curious', 'free', 'far']) assert.equal(await twin(name), undefined)
+      await waitForEvent('etc', 'no pod can use this volume: spec.hostPath of the volume etc names storage')
+      for (const name of ['thief', 'curious', 'free', 'far']) assert.equal(await findHostObject(name), undefined)
       await tenant.client.create(pods, pod('waits', using('curious')), at)
-      await told('waits', 'persistentvolumeclaim "curious" not found')
+      await waitForEvent('waits', 'persistentvolumeclaim "curious" not found')
     })
 
     test('a claim goes with its volume, after its pods', async () => {
       const { spec } = (await one(persistentvolumeclaims, 'data'))!
       await tenant.client.delete(persistentvolumeclaims, 'data', at)
-      assert.ok(await twin('data'))
+      assert.ok(await findHostObject('data'))
       await tenant.client.delete(pods, 'db', at)
-      await eventually('the host’s claim is gone', async () => (await twin('data')) === undefined)
+      await eventually('the host’s claim is gone', async () => (await findHostObject('data')) === undefined)
       await eventually('the volume is gone', async () => (await one(persistentvolumes, spec.volumeName)) === undefined)
     })
 
     test('a volume that the host has lost is not recreated without its data', async () => {
-      const { metadata } = (await twin('copy'))!
+      const { metadata } = (await findHostObject('copy'))!
       await host.client.delete(persistentvolumeclaims, metadata.name!, { namespace: metadata.namespace! })
       await eventually(
         'it is lost',
         async () => (await one(persistentvolumeclaims, 'copy'))!['status'].phase === 'Lost',
       )
-      await told('copy', 'its data is lost')
-      assert.equal(await twin('copy'), undefined)
+      await waitForEvent('copy', 'its data is lost')
+      assert.equal(await findHostObject('copy'), undefined)
     })
   })
 }

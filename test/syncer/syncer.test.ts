@@ -75,7 +75,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       return name === undefined ? items : items.filter((o) => o.metadata.annotations![NAME] === name)
     }
 
-    const twin = (resource: Resource, name: string): Promise<KubeObject> =>
+    const waitForHostObject = (resource: Resource, name: string): Promise<KubeObject> =>
       eventually(`${name} is on the host`, async () => (await onHost(resource, name))[0])
 
     /** The tenant as a syncer of the test's own sees it. */
@@ -102,7 +102,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     test('the same name again is another object', async () => {
       const first = await tenant.client.create(resources.pods, pod('again'), at)
       await phase(tenant.client, 'again')
-      const old = await twin(resources.pods, 'again')
+      const old = await waitForHostObject(resources.pods, 'again')
       await tenant.client.delete(resources.pods, 'again', { ...at, gracePeriodSeconds: 0 })
       const second = await tenant.client.create(resources.pods, pod('again'), at)
       assert.notEqual(first.metadata.uid, second.metadata.uid)
@@ -121,7 +121,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.configmaps, configMap('settings', { mode: 'fast' }), at)
       await tenant.client.create(resources.pods, pod('reader', uses('settings')), at)
       await phase(tenant.client, 'reader')
-      const copy = await twin(resources.configmaps, 'settings')
+      const copy = await waitForHostObject(resources.configmaps, 'settings')
       assert.equal(copy['data'].mode, 'fast')
 
       const change = (data: object) =>
@@ -129,14 +129,14 @@ for (const mode of ['namespaces', 'single'] as const) {
       await change({ mode: 'slow', more: '1' })
       await eventually(
         'the change went down',
-        async () => (await twin(resources.configmaps, 'settings'))['data'].more === '1',
+        async () => (await waitForHostObject(resources.configmaps, 'settings'))['data'].more === '1',
       )
 
       const hostAt = { namespace: copy.metadata.namespace! }
       const edit = { data: { mode: 'hacked' }, metadata: { annotations: { 'host.example/kept': 'yes' } } }
       await host.client.patch(resources.configmaps, copy.metadata.name!, { type: 'merge', body: edit }, hostAt)
       const right = await eventually('the edit was put right', async () => {
-        const now = await twin(resources.configmaps, 'settings')
+        const now = await waitForHostObject(resources.configmaps, 'settings')
         return now['data'].mode === 'slow' && now
       })
       assert.equal(right.metadata.annotations!['host.example/kept'], 'yes', 'what is the host’s stays')
@@ -155,12 +155,15 @@ for (const mode of ['namespaces', 'single'] as const) {
     test('a Secret that comes after its pod, and is updated', async () => {
       const volumes = [{ name: 'v', secret: { secretName: 'later' } }]
       await tenant.client.create(resources.pods, pod('waiter', { volumes }), at)
-      await twin(resources.pods, 'waiter')
+      await waitForHostObject(resources.pods, 'waiter')
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'later' }, data: { a: 'YQ==' } }
       await tenant.client.create(resources.secrets, secret, at)
-      assert.equal((await twin(resources.secrets, 'later'))['data'].a, 'YQ==')
+      assert.equal((await waitForHostObject(resources.secrets, 'later'))['data'].a, 'YQ==')
       await tenant.client.patch(resources.secrets, 'later', { type: 'merge', body: { data: { a: 'Yg==' } } }, at)
-      await eventually('updated', async () => (await twin(resources.secrets, 'later'))['data'].a === 'Yg==')
+      await eventually(
+        'updated',
+        async () => (await waitForHostObject(resources.secrets, 'later'))['data'].a === 'Yg==',
+      )
       await tenant.client.delete(resources.pods, 'waiter', at)
       await tenant.client.delete(resources.secrets, 'later', at)
       await eventually('gone', async () => (await onHost(resources.secrets, 'later')).length === 0)
@@ -170,7 +173,10 @@ for (const mode of ['namespaces', 'single'] as const) {
       for (const how of ['evict', 'delete'] as const) {
         await tenant.client.create(resources.pods, pod(how), at)
         await phase(tenant.client, how)
-        const { name, namespace } = (await twin(resources.pods, how)).metadata as { name: string; namespace: string }
+        const { name, namespace } = (await waitForHostObject(resources.pods, how)).metadata as {
+          name: string
+          namespace: string
+        }
         if (how === 'delete') await host.client.delete(resources.pods, name, { namespace })
         else {
           const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } }
@@ -185,8 +191,8 @@ for (const mode of ['namespaces', 'single'] as const) {
       const place = placement({ mode, uid, namespace: tenant.object.metadata.namespace!, name: 'acme' })
       const namespace = place.namespace('default')
       const foreign = configMap(place.sealedName('default', 'taken'), { whose: 'host' }, namespace)
-      const keeper = await tenant.client.create(resources.pods, pod('keeper'), at)
-      await phase(tenant.client, keeper.metadata.name!)
+      const remaining = await tenant.client.create(resources.pods, pod('keeper'), at)
+      await phase(tenant.client, remaining.metadata.name!)
       await host.client.create(resources.configmaps, foreign, { namespace })
       await tenant.client.create(resources.configmaps, configMap('taken', { whose: 'tenant' }), at)
       await tenant.client.create(resources.pods, pod('user', uses('taken')), at)
@@ -195,18 +201,18 @@ for (const mode of ['namespaces', 'single'] as const) {
           /^SyncError: .* does not belong to this object, so it is left unchanged/.test(e),
         ),
       )
-      const there = await host.client.get(resources.configmaps, foreign.metadata.name!, { namespace })
-      assert.equal(there['data'].whose, 'host')
+      const hostObject = await host.client.get(resources.configmaps, foreign.metadata.name!, { namespace })
+      assert.equal(hostObject['data'].whose, 'host')
       assert.equal((await eventsOf('taken')).length, 1, 'said once')
       await host.client.delete(resources.configmaps, foreign.metadata.name!, { namespace })
-      assert.equal((await twin(resources.configmaps, 'taken'))['data'].whose, 'tenant')
+      assert.equal((await waitForHostObject(resources.configmaps, 'taken'))['data'].whose, 'tenant')
       for (const name of ['user', 'keeper']) await tenant.client.delete(resources.pods, name, at)
     })
 
     test('a copy of a host object that claims to be it is not', async () => {
       const config = await tenant.client.create(resources.configmaps, configMap('real', { a: '1' }), at)
       await tenant.client.create(resources.pods, pod('user2', uses('real')), at)
-      const real = await twin(resources.configmaps, 'real')
+      const real = await waitForHostObject(resources.configmaps, 'real')
       const { labels, annotations } = real.metadata as { labels: Record<string, string>; annotations: object }
       const fake = {
         apiVersion: 'v1',
@@ -245,7 +251,11 @@ for (const mode of ['namespaces', 'single'] as const) {
     test('events of the host about a tenant’s objects reach it, again when they change', async () => {
       await tenant.client.create(resources.pods, pod('watched'), at)
       await phase(tenant.client, 'watched')
-      const { name = '', namespace = '', uid: hostUid = '' } = (await twin(resources.pods, 'watched')).metadata
+      const {
+        name = '',
+        namespace = '',
+        uid: hostUid = '',
+      } = (await waitForHostObject(resources.pods, 'watched')).metadata
       const event = (what: string, message: string, of = hostUid) => ({
         apiVersion: 'v1',
         kind: 'Event',
@@ -257,11 +267,11 @@ for (const mode of ['namespaces', 'single'] as const) {
       })
       await host.client.create(resources.events, event('other', 'of the one before', 'old'), { namespace })
       await host.client.create(resources.events, event('pull', `one for ${name}`), { namespace })
-      const comes = (message: string) =>
+      const waitForEvent = (message: string) =>
         eventually(message, async () => (await eventsOf('watched')).includes(`Pulling: ${message}`))
-      await comes('one for watched')
+      await waitForEvent('one for watched')
       await host.client.patch(resources.events, 'pull', { type: 'merge', body: { message: 'two' } }, { namespace })
-      await comes('two')
+      await waitForEvent('two')
       assert.equal((await eventsOf('watched')).filter((line) => line.startsWith('Pulling')).length, 1)
       await tenant.client.delete(resources.pods, 'watched', at)
     })
@@ -283,7 +293,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         await set(status)
         await eventually(`Ready is ${status}`, async () => {
           const now = await tenant.client.get(resources.pods, 'gated', at)
-          return ready(now) === status && ready(await twin(resources.pods, 'gated')) === status
+          return ready(now) === status && ready(await waitForHostObject(resources.pods, 'gated')) === status
         })
       }
       await tenant.client.delete(resources.pods, 'gated', at)
@@ -298,12 +308,12 @@ for (const mode of ['namespaces', 'single'] as const) {
       const same = (what: string, check: (spec: KubeObject['spec']) => boolean) =>
         eventually(what, async () => {
           const ours = await tenant.client.get(resources.services, 'web', at)
-          const theirs = (await onHost(resources.services, 'web'))[0]
+          const foreign = (await onHost(resources.services, 'web'))[0]
           return (
-            theirs !== undefined &&
-            check(theirs['spec']) &&
-            ours['spec'].clusterIP === theirs['spec'].clusterIP &&
-            ours['spec'].ports?.[0]?.nodePort === theirs['spec'].ports?.[0]?.nodePort
+            foreign !== undefined &&
+            check(foreign['spec']) &&
+            ours['spec'].clusterIP === foreign['spec'].clusterIP &&
+            ours['spec'].ports?.[0]?.nodePort === foreign['spec'].ports?.[0]?.nodePort
           )
         })
       await same('one cluster IP', (s) => s.type === 'ClusterIP' && s.clusterIP !== undefined)
@@ -391,12 +401,12 @@ for (const mode of ['namespaces', 'single'] as const) {
         await tenant.client.create(resources.pods, pod(name, uses(name)), at)
       }
       for (const name of names) await phase(tenant.client, name)
-      const kept = await twin(resources.pods, 'kept')
+      const kept = await waitForHostObject(resources.pods, 'kept')
       const manager = await host.manager()
       manager.syncer.remove(uid)
 
       const now = { ...at, gracePeriodSeconds: 0 }
-      const lost = await twin(resources.pods, 'lost')
+      const lost = await waitForHostObject(resources.pods, 'lost')
       await host.client.delete(resources.pods, lost.metadata.name!, {
         namespace: lost.metadata.namespace!,
         gracePeriodSeconds: 0,
@@ -424,13 +434,13 @@ for (const mode of ['namespaces', 'single'] as const) {
         assert.notEqual(renewed.metadata.uid, before.metadata.uid)
         await eventually(
           'the change came down',
-          async () => (await twin(resources.configmaps, 'kept'))['data'].at === 'second',
+          async () => (await waitForHostObject(resources.configmaps, 'kept'))['data'].at === 'second',
         )
         await eventually('what nobody refers to went', async () => {
           const left = (await onHost(resources.configmaps)).map((o) => o.metadata.annotations![NAME])
           return !left.includes('lost') && !left.includes('deleted') && !left.includes('renewed')
         })
-        const same = await twin(resources.pods, 'kept')
+        const same = await waitForHostObject(resources.pods, 'kept')
         assert.equal(same.metadata.uid, kept.metadata.uid)
         assert.equal(
           same.metadata.resourceVersion,
@@ -457,12 +467,12 @@ for (const mode of ['namespaces', 'single'] as const) {
       const claims = JSON.parse(Buffer.from(token(first).split('.')[1]!, 'base64url').toString()) as KubeObject
       assert.equal(claims['sub'], 'system:serviceaccount:default:default')
       const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token: token(first) } }
-      const answer = async (cluster: { client: Client }) =>
+      const reviewToken = async (cluster: { client: Client }) =>
         JSON.parse(
           await cluster.client.raw('POST', '/apis/authentication.k8s.io/v1/tokenreviews', JSON.stringify(review)),
         ) as KubeObject
-      assert.equal((await answer(tenant))['status'].authenticated, true)
-      assert.notEqual((await answer(host))['status'].authenticated, true, 'it opens nothing on the host')
+      assert.equal((await reviewToken(tenant))['status'].authenticated, true)
+      assert.notEqual((await reviewToken(host))['status'].authenticated, true, 'it opens nothing on the host')
 
       const where = { namespace: first.metadata.namespace! }
       await host.client.delete(resources.secrets, first.metadata.name!, where)

@@ -18,9 +18,9 @@ for (const mode of ['namespaces', 'single'] as const) {
         for (const { secret } of volume.projected?.sources ?? []) {
           if (secret?.items[0].path !== path) continue
           const { items } = await chain.host.client.list(resources.secrets, chain.hostAt)
-          const there = items.find(({ metadata }) => metadata.name === secret.name)
-          const data = there?.['data'][secret.items[0].key] as string | undefined
-          return data === undefined ? undefined : { secret: there!, token: Buffer.from(data, 'base64').toString() }
+          const hostObject = items.find(({ metadata }) => metadata.name === secret.name)
+          const data = hostObject?.['data'][secret.items[0].key] as string | undefined
+          return data === undefined ? undefined : { secret: hostObject!, token: Buffer.from(data, 'base64').toString() }
         }
       return undefined
     }

@@ -8,7 +8,7 @@ import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
 const SIGNER = 'example.com/mesh'
-const authority = (commonName: string) => createCa({ commonName, now: Date.now() }).certificate.trim()
+const createCertificate = (commonName: string) => createCa({ commonName, now: Date.now() }).certificate.trim()
 
 suite('trust bundles', () => {
   let chain: Chain
@@ -38,7 +38,7 @@ suite('trust bundles', () => {
   }
 
   test('certificates of all chosen bundles are there once, and change with these', async () => {
-    const [one, two, three] = [authority('one'), authority('two'), authority('three')]
+    const [one, two, three] = [createCertificate('one'), createCertificate('two'), createCertificate('three')]
     await bundle('a', [one, two], { live: 'yes' })
     await bundle('b', [two], { live: 'yes' })
     await bundle('c', [three], { live: 'no' })
@@ -73,7 +73,7 @@ suite('trust bundles', () => {
     const empty = await eventually('there is an empty one', () => mapOf('starts'))
     assert.equal(empty['data']['ca.crt'], '')
     assert.equal(await mapOf('waits'), undefined)
-    const certificate = authority('later')
+    const certificate = createCertificate('later')
     await chain.tenant.client.create(known.clustertrustbundles, {
       apiVersion: 'certificates.k8s.io/v1',
       kind: 'ClusterTrustBundle',

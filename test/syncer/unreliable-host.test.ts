@@ -11,7 +11,7 @@ import { Gateway, type InjectedFault } from '../support/gateway.ts'
 import { at, deploy, ManagedHost, running, type RunningManager } from '../support/managers.ts'
 
 /** Each so many requests. */
-const mishaps: readonly (readonly [number, InjectedFault])[] = [
+const faults: readonly (readonly [number, InjectedFault])[] = [
   [13, { code: 429, headers: { 'retry-after': '1' }, body: '' }],
   [5, { code: 502 }],
   [7, { code: 504, after: true }],
@@ -22,7 +22,7 @@ suite('a way to the host that loses something all the time', () => {
   let gateway: Gateway
   let manager: RunningManager
   let tenant: Client
-  const met = new Set<number>()
+  const injected = new Set<number>()
 
   before(async () => {
     host = await ManagedHost.start()
@@ -33,9 +33,9 @@ suite('a way to the host that loses something all the time', () => {
     gateway.fault = () => {
       count++
       // The first request fails more often than the client retries by itself.
-      const mishap = count <= 6 ? { code: 502 } : mishaps.find(([each]) => count % each === 0)?.[1]
-      if (mishap !== undefined) met.add(mishap.code)
-      return mishap
+      const fault = count <= 6 ? { code: 502 } : faults.find(([each]) => count % each === 0)?.[1]
+      if (fault !== undefined) injected.add(fault.code)
+      return fault
     }
     manager = await host.manager('state', { way: gateway.kubeconfig })
     const { metadata } = await host.create('acme')
@@ -69,7 +69,7 @@ suite('a way to the host that loses something all the time', () => {
       const names = pods.map(({ metadata }) => metadata.name!).sort()
       await eventually('the host has the same', async () => assert.deepEqual(await onHost(), names) ?? true)
     }
-    assert.deepEqual(met, new Set([502, 504, 429]))
+    assert.deepEqual(injected, new Set([502, 504, 429]))
   })
 
   test('what a tenant changes arrives', async () => {

@@ -128,6 +128,6 @@ function findSyncDirection(
   if (hostObject === undefined || identityOf(hostObject)!.uid !== uid) return 'down'
   const addresses = session.kinds.of(kind).addresses?.(object) ?? []
   if (addresses.length > 0 && session.isDue(addresses)) return 'down'
-  const upward = session.kinds.of(kind).toTenant?.(object, hostObject, session)
-  return upward !== undefined && Object.keys(upward).length > 0 ? 'up' : undefined
+  const update = session.kinds.of(kind).toTenant?.(object, hostObject, session)
+  return update !== undefined && Object.keys(update).length > 0 ? 'up' : undefined
 }

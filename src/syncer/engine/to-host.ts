@@ -55,15 +55,15 @@ export class ToHostReconciler {
     const { tenant } = session
     const object = session.get(kind, namespace, name)
     const wanted = object !== undefined && session.shouldSync(kind, object)
-    const places = wanted ? this.#host.listHostNames(kind, tenant, namespace, name, object.metadata.uid) : []
+    const hostNames = wanted ? this.#host.listHostNames(kind, tenant, namespace, name, object.metadata.uid) : []
     if (!wanted) hooks.onUnwanted?.(session, namespace, name)
-    const both = ([0, 1] as const).map((rank) => hostName(kind, tenant, namespace, name, rank))
-    const at = (candidate: string) => this.#host.getByHostName(kind, tenant, namespace, name, candidate)
+    const candidates = ([0, 1] as const).map((rank) => hostName(kind, tenant, namespace, name, rank))
+    const getCopy = (candidate: string) => this.#host.getByHostName(kind, tenant, namespace, name, candidate)
     // Read before the sync, so that an object that it creates under the fallback name is not deleted as misplaced.
-    const misplaced = both.filter((candidate) => !places.includes(candidate)).map(at)
+    const misplaced = candidates.filter((candidate) => !hostNames.includes(candidate)).map(getCopy)
     let outcome: Outcome
-    for (const candidate of places) {
-      const next = await this.#syncTarget({ session, kind, object: object!, hostName: candidate }, at(candidate))
+    for (const candidate of hostNames) {
+      const next = await this.#syncTarget({ session, kind, object: object!, hostName: candidate }, getCopy(candidate))
       if (typeof outcome !== 'object') outcome = next
     }
     for (const host of misplaced) if (host !== undefined) await this.#remove(kind, host)
@@ -147,12 +147,12 @@ export class ToHostReconciler {
       // The host object of an earlier tenant object with this name is still being deleted.
       throw new BlockedError(REPLACING, error)
     }
-    const { namespace: of = '' } = object.metadata
-    const other = hostName(kind, session.tenant, of, object.metadata.name!, 1)
-    const usual = hostName(kind, session.tenant, of, object.metadata.name!, 0)
+    const { namespace: tenantNamespace = '' } = object.metadata
+    const fallback = hostName(kind, session.tenant, tenantNamespace, object.metadata.name!, 1)
+    const usual = hostName(kind, session.tenant, tenantNamespace, object.metadata.name!, 0)
     // A foreign object has the readable name. Only the syncer generates the fallback name.
-    if (name === usual && other !== usual && traitsOf(kind).isSyncedOnReference !== true)
-      return this.#create({ ...target, hostName: other })
+    if (name === usual && fallback !== usual && traitsOf(kind).isSyncedOnReference !== true)
+      return this.#create({ ...target, hostName: fallback })
     const message = `${kind} ${namespace}/${name} already exists on the host and does not belong to this object, so it is left unchanged; rename this object, or ask the host administrator to remove that one`
     throw new BlockedError({ reason: 'SyncError', message }, error)
   }
@@ -197,11 +197,11 @@ export class ToHostReconciler {
   }
 
   /** Writes all of the tenant's changes in one patch, apart from subresources. */
-  async #write(target: SyncTarget, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
+  async #write(target: SyncTarget, descriptor: Descriptor, translated: KubeObject, host: KubeObject): Promise<void> {
     const { session, kind, object } = target
     const hooks = this.#options.hooksOf(kind)
     const isGenerated = traitsOf(kind).generated?.has(object.metadata.name!) === true
-    const desired = isGenerated ? own : keepHostAdditions(kind, own, host)
+    const desired = isGenerated ? translated : keepHostAdditions(kind, translated, host)
     const touched = touchedSince(desired, host)
     const failure = await this.#writeSubresources(target, descriptor.subresources?.(desired, host, touched) ?? [], host)
     let change = descriptor.buildPatch(desired, host, touched)
@@ -270,23 +270,23 @@ export class ToHostReconciler {
         this.#reportOverwritten(target, body, await write(body))
         return
       } catch (error) {
-        const lesser = error instanceof StatusError ? session.kinds.of(kind).omitRejected?.(body, error) : undefined
-        if (lesser === undefined) throw error
-        for (const why of lesser.left)
+        const reduced = error instanceof StatusError ? session.kinds.of(kind).omitRejected?.(body, error) : undefined
+        if (reduced === undefined) throw error
+        for (const why of reduced.left)
           this.#recordWarning(
             session,
             object,
             'SyncError',
             `the host rejected a part of the object, which is synced without it: ${why}`,
           )
-        body = lesser.body
+        body = reduced.body
       }
     }
   }
 
   #reportOverwritten({ session, object }: SyncTarget, sent: Record<string, unknown>, stored: KubeObject): void {
-    const { labels, annotations: notes } = (sent['metadata'] ?? {}) as KubeObject['metadata']
-    const paths = findOverwritten({ ...sent, metadata: { labels, annotations: notes } }, stored)
+    const { labels, annotations: sentAnnotations } = (sent['metadata'] ?? {}) as KubeObject['metadata']
+    const paths = findOverwritten({ ...sent, metadata: { labels, annotations: sentAnnotations } }, stored)
     if (paths.length === 0) return
     const message = `the host has replaced the values of ${formatList(paths)}; "tenantry explain" shows the values in effect`
     this.#recordWarning(session, object, 'ChangedByHost', message)

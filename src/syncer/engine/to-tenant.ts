@@ -42,31 +42,31 @@ export class ToTenantReconciler {
     if (hooks.mustRemove?.(session, object, host) === true) return 'down'
     if (hooks.onHostDeleting !== undefined && isDeleting(host) && !isDeleting(object))
       await hooks.onHostDeleting(session, object, host)
-    const upward = session.kinds.of(kind).toTenant?.(object, host, session)
-    if (upward === undefined) return undefined
-    if (upward.bind !== undefined && (await hooks.bind?.(session, object, host, upward.bind)) === false)
+    const update = session.kinds.of(kind).toTenant?.(object, host, session)
+    if (update === undefined) return undefined
+    if (update.bind !== undefined && (await hooks.bind?.(session, object, host, update.bind)) === false)
       return undefined
     try {
-      if (upward.volume !== undefined) await hooks.applyVolume?.(session, upward.volume)
+      if (update.volume !== undefined) await hooks.applyVolume?.(session, update.volume)
       // The patch carries a resourceVersion, so that it cannot overwrite a list that the tenant has changed meanwhile.
-      if (upward.patch !== undefined || upward.annotations !== undefined) {
+      if (update.patch !== undefined || update.annotations !== undefined) {
         const { resourceVersion } = object.metadata
-        const metadata = { resourceVersion, ...(upward.annotations && { annotations: upward.annotations }) }
-        await this.#patch(session, kind, object, 'merge', { metadata, ...upward.patch })
+        const metadata = { resourceVersion, ...(update.annotations && { annotations: update.annotations }) }
+        await this.#patch(session, kind, object, 'merge', { metadata, ...update.patch })
       }
     } finally {
-      if (upward.statusPatch !== undefined)
-        await this.#patch(session, kind, object, 'strategic', { status: upward.statusPatch }, 'status')
-      else if (upward.status !== undefined) {
-        const status = mergeDiff(object['status'] ?? {}, upward.status)
+      if (update.statusPatch !== undefined)
+        await this.#patch(session, kind, object, 'strategic', { status: update.statusPatch }, 'status')
+      else if (update.status !== undefined) {
+        const status = mergeDiff(object['status'] ?? {}, update.status)
         await this.#patch(session, kind, object, 'merge', { status }, 'status')
       }
     }
-    if (upward.generatedSecrets !== undefined)
+    if (update.generatedSecrets !== undefined)
       await copyGeneratedSecrets(
         this.#host,
         { session, kind, object, hostObject: host },
-        upward.generatedSecrets,
+        update.generatedSecrets,
         this.#recordWarning,
       )
     return undefined

@@ -23,18 +23,18 @@ const NOT_SYNCED_REASONS: Partial<Readonly<Record<SyncedKind, string>>> = {
   EndpointSlice: 'the host generates the endpoints of this Service itself',
 }
 
-export function findBlockers(known: InspectedObject): string[] {
-  const { kind, object, host, wanted } = known
-  const ending = describeDeletion(object)
-  if (!wanted) return [...ending, NOT_SYNCED_REASONS[kind] ?? 'the object stays in the virtual cluster']
-  if (host === undefined) return [...ending, ...describeAbsence(known)]
-  const isReplaced = kind !== 'Pod' && host.metadata.deletionTimestamp !== undefined && ending.length === 0
-  if (identityOf(host)?.uid !== object.metadata.uid || isReplaced) return [...ending, REPLACING.message]
+export function findBlockers(inspected: InspectedObject): string[] {
+  const { kind, object, host, wanted } = inspected
+  const deletion = describeDeletion(object)
+  if (!wanted) return [...deletion, NOT_SYNCED_REASONS[kind] ?? 'the object stays in the virtual cluster']
+  if (host === undefined) return [...deletion, ...describeAbsence(inspected)]
+  const isReplaced = kind !== 'Pod' && host.metadata.deletionTimestamp !== undefined && deletion.length === 0
+  if (identityOf(host)?.uid !== object.metadata.uid || isReplaced) return [...deletion, REPLACING.message]
   return [
-    ...ending,
-    ...describePendingWrites(known, host),
-    ...(kind === 'Pod' && (host as Pod).status?.phase === 'Pending' ? describeBlockedVolumes(known) : []),
-    ...describeStatus({ ...known, events: known.events.host, cluster: 'the host' }, host),
+    ...deletion,
+    ...describePendingWrites(inspected, host),
+    ...(kind === 'Pod' && (host as Pod).status?.phase === 'Pending' ? describeBlockedVolumes(inspected) : []),
+    ...describeStatus({ ...inspected, events: inspected.events.host, cluster: 'the host' }, host),
   ]
 }
 
@@ -45,8 +45,8 @@ export function describeDeletion({ metadata }: KubeObject): string[] {
 }
 
 /** Returns why the object is not on the host, in the words of the syncer's event. */
-function describeAbsence(known: InspectedObject): string[] {
-  const { kind, object, view, missing, translated, hasService = () => true } = known
+function describeAbsence(inspected: InspectedObject): string[] {
+  const { kind, object, view, missing, translated, hasService = () => true } = inspected
   if (translated.object === undefined) {
     if (translated.warnings.length > 0) return [...translated.warnings]
     return [
@@ -55,7 +55,7 @@ function describeAbsence(known: InspectedObject): string[] {
     ]
   }
   if (missing !== undefined) return [missing]
-  return [findLatestBlocker(known) ?? 'the manager has not synced the object to the host yet']
+  return [findLatestBlocker(inspected) ?? 'the manager has not synced the object to the host yet']
 }
 
 /** Only the syncer knows of rejections, errors and queues, and its latest event has the current one. */
@@ -75,8 +75,8 @@ function describeBlockedVolumes({ events }: InspectedObject): string[] {
 }
 
 /** Describes the writes that the syncer has not made yet, in either direction. */
-function describePendingWrites(known: InspectedObject, host: KubeObject): string[] {
-  const { kind, descriptor, object, view, translated } = known
+function describePendingWrites(inspected: InspectedObject, host: KubeObject): string[] {
+  const { kind, descriptor, object, view, translated } = inspected
   const desired = translated.object
   const out = desired === undefined ? [...translated.warnings] : []
   if (desired !== undefined && !isApplied(desired, host)) {
@@ -86,12 +86,12 @@ function describePendingWrites(known: InspectedObject, host: KubeObject): string
       ...(change === undefined ? [] : [change]),
       ...(descriptor.subresources?.(desired, host, touched) ?? []),
     ]
-    const blocker = findLatestBlocker(known)
+    const blocker = findLatestBlocker(inspected)
     for (const { body } of changes) out.push(`changes to ${formatPatchedFields(body)} are not synced to the host yet`)
     if (changes.length > 0 && blocker !== undefined) out.push(blocker)
   }
-  const back = descriptor.toTenant?.(object, host, view) ?? {}
-  if (hasTenantUpdate(back)) out.push("the host's status is not synced to the virtual cluster yet")
+  const update = descriptor.toTenant?.(object, host, view) ?? {}
+  if (hasTenantUpdate(update)) out.push("the host's status is not synced to the virtual cluster yet")
   return out
 }
 

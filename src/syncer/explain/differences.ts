@@ -47,8 +47,8 @@ function diffLists(from: readonly unknown[], to: readonly unknown[], path: strin
 /** Maps old item names to new ones. Items count as renamed only if as many were removed as added. */
 function findRenames(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): Map<string, string> {
   const gone = [...before.keys()].filter((name) => !after.has(name))
-  const come = [...after.keys()].filter((name) => !before.has(name))
-  return new Map(gone.length === come.length ? gone.map((name, i) => [name, come[i]!]) : [])
+  const added = [...after.keys()].filter((name) => !before.has(name))
+  return new Map(gone.length === added.length ? gone.map((name, i) => [name, added[i]!]) : [])
 }
 
 /** Indexes items by name. Returns undefined unless every item has a unique name. */

@@ -66,8 +66,8 @@ export function buildExplanation(known: InspectedObject): Explanation {
   const { kind, view, object, wanted, translated, place } = known
   const desired = wanted ? translated.object : undefined
   const host = known.host && traitsOf(kind).cachesDigests === true ? resolveDigests(known.host, desired) : known.host
-  const given = getHostAssignedFields(kind)
-  const isGiven = ({ path }: Difference): boolean => given.includes(path.replace(/^spec\./, ''))
+  const hostAssigned = getHostAssignedFields(kind)
+  const isHostAssigned = ({ path }: Difference): boolean => hostAssigned.includes(path.replace(/^spec\./, ''))
   const changed = desired === undefined ? [] : diffObjects(getBody(object), getBody(desired), '')
   const own = host !== undefined && identityOf(host)?.uid === object.metadata.uid
   // A field that the syncer omits and the host defaults to the same value is not a change.
@@ -83,16 +83,16 @@ export function buildExplanation(known: InspectedObject): Explanation {
         .filter(({ path, to }) => to !== undefined || differing?.has(path) !== false)
         .map(trimLeadingDot)
         // Host-assigned fields are never sent, so their absence is not a change.
-        .filter((one) => !(isGiven(one) && one.to === undefined))
+        .filter((one) => !(isHostAssigned(one) && one.to === undefined))
         .map((one) => ({ ...one, why: getChangeReason(kind, one.path) })),
       ...(desired === undefined ? [] : diffMetadata(kind, view, object, desired)),
     ].map((one) => redactSecretData(kind, one)),
     otherwise: (desired === undefined || !own ? [] : diffObjects(getBody(desired), getBody(host), ''))
       .map(trimLeadingDot)
-      .filter((one) => !isGiven(one) && (one.from !== undefined || REPORTED_ADDITIONS.test(one.path)))
+      .filter((one) => !isHostAssigned(one) && (one.from !== undefined || REPORTED_ADDITIONS.test(one.path)))
       .map((one) => redactSecretData(kind, one)),
     given: Object.fromEntries(
-      given.flatMap((field) => {
+      hostAssigned.flatMap((field) => {
         const value = (object['spec'] as Record<string, unknown> | undefined)?.[field]
         return !own || value === undefined ? [] : [[`spec.${field}`, value] as const]
       }),

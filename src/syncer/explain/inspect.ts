@@ -33,11 +33,11 @@ export interface ExplainTarget {
 }
 
 /** Returns undefined if the virtual cluster has no such object. */
-export async function explainObject(options: InspectOptions, named: ExplainTarget): Promise<Explanation | undefined> {
+export async function explainObject(options: InspectOptions, target: ExplainTarget): Promise<Explanation | undefined> {
   const { steady } = systemClock
   const client = snapshotClient(options.host)
   const tenant = { ...options.tenant, client: snapshotClient(options.tenant.client) }
-  const { kind, namespace, name } = named
+  const { kind, namespace, name } = target
   const rules = { ...defaultRules, ...options.rules }
   const host = new Host({
     client,

@@ -27,15 +27,16 @@ export async function explainOnPrivateNodes(
   kinds: Kinds,
   { kind, namespace, name }: ExplainTarget,
 ): Promise<Explanation | undefined> {
-  const { kind: shown, resource } = kinds.of(kind)
+  const { kind: displayKind, resource } = kinds.of(kind)
   const at = resource.namespaced ? { namespace } : {}
   const object = await ignoreNotFound(client.get(resource, name, at))
   if (object === undefined) return undefined
   const [events, missing] = await Promise.all([listEvents(client, object), findMissingReferences(client, kind, object)])
-  const locate = (of: ReferredKind, called: string) => (missing.has(`${of}/${called}`) ? 'nowhere' : 'host')
-  const said = describeStatus({ kind, object, locate, events, cluster: 'the virtual cluster' }, object)
+  const locate = (referredKind: ReferredKind, referredName: string) =>
+    missing.has(`${referredKind}/${referredName}`) ? 'nowhere' : 'host'
+  const blockers = describeStatus({ kind, object, locate, events, cluster: 'the virtual cluster' }, object)
   return {
-    kind: shown,
+    kind: displayKind,
     namespace: object.metadata.namespace ?? '',
     name,
     cluster,
@@ -43,7 +44,7 @@ export async function explainOnPrivateNodes(
     otherwise: [],
     given: {},
     told: [],
-    holds: [...describeDeletion(object), ...(await describeMissingNodes(client, kind, object)), ...said],
+    holds: [...describeDeletion(object), ...(await describeMissingNodes(client, kind, object)), ...blockers],
     events: events.map((event) => toExplainedEvent(event, 'tenant')),
   }
 }
@@ -65,9 +66,9 @@ async function findMissingReferences(
 ): Promise<ReadonlySet<string>> {
   const referred = new Map<string, Promise<KubeObject | undefined>>()
   if (kind === 'Pod')
-    renameReferences(object['spec'], (of, name) => {
+    renameReferences(object['spec'], (referredKind, name) => {
       const at = { namespace: object.metadata.namespace! }
-      referred.set(`${of}/${name}`, ignoreNotFound(client.get(REFERENCED_RESOURCES[of], name, at)))
+      referred.set(`${referredKind}/${name}`, ignoreNotFound(client.get(REFERENCED_RESOURCES[referredKind], name, at)))
       return name
     })
   const all = await Promise.all([...referred].map(async ([key, one]) => [key, await one] as const))

@@ -102,8 +102,8 @@ export class ServiceRanges {
   }
 
   async #probePreferredFamily(): Promise<unknown> {
-    const made = await this.#dryRun({})
-    return typeof made === 'string' ? undefined : (made as Service).spec.ipFamilies?.[0]
+    const result = await this.#dryRun({})
+    return typeof result === 'string' ? undefined : (result as Service).spec.ipFamilies?.[0]
   }
 
   /** Creates a Service as a dry run. Returns the Service, or the message of the host's rejection. */

@@ -31,7 +31,7 @@ test('hostAddresses opens no address that a pod has or may get', () => {
 function bookOf(node: KubeObject) {
   const pods: KubeObject[] = []
   const handlers: ((event: InformerEvent) => void)[] = []
-  const heard: string[] = []
+  const warnings: string[] = []
   const podInformer: Informer = {
     ...EMPTY_INFORMER,
     list: () => pods,
@@ -45,8 +45,8 @@ function bookOf(node: KubeObject) {
     nodes: { ...EMPTY_INFORMER, list: () => [node] },
     pods: podInformer,
     ranges: () => [],
-    onChange: () => heard.push('changed'),
-    warn: (message) => heard.push(message),
+    onChange: () => warnings.push('changed'),
+    warn: (message) => warnings.push(message),
   })
   book.start()
   const addPod = (podIP: string): void => {
@@ -54,7 +54,7 @@ function bookOf(node: KubeObject) {
     pods.push(object)
     for (const handler of handlers) handler({ type: 'add', object })
   }
-  return { book, heard, addPod }
+  return { book, heard: warnings, addPod }
 }
 
 test('HostAddressBook closes an opened address as soon as a pod gets it', () => {
@@ -75,18 +75,19 @@ test('HostAddressBook warns once, and only on a host with Cilium', () => {
 })
 
 test('network isolation allows DNS and the API server at their cluster IPs, and nothing else there', () => {
-  const behind = { portName: '', addresses: ['10.9.0.2'], port: 40_002 }
+  const endpoint = { portName: '', addresses: ['10.9.0.2'], port: 40_002 }
   const servers = [
-    { ...behind, role: 'dns', protocol: 'UDP', clusterIPs: ['10.96.0.21'] },
-    { ...behind, role: 'api', protocol: 'TCP', clusterIPs: ['10.96.0.22'] },
-    { ...behind, role: 'dns', protocol: 'TCP', clusterIPs: [] },
+    { ...endpoint, role: 'dns', protocol: 'UDP', clusterIPs: ['10.96.0.21'] },
+    { ...endpoint, role: 'api', protocol: 'TCP', clusterIPs: ['10.96.0.22'] },
+    { ...endpoint, role: 'dns', protocol: 'TCP', clusterIPs: [] },
   ] as const
   const view = tenantView({ isolation: { networkPolicy: {} }, servers })
   const translation = networkPolicies.toHost(createIsolationPolicy('shop', 'isolation:egress', 'u'), view)
   assert.ok('object' in translation)
   const cluster = { namespaces: { shop: {} }, policies: [{ namespace: 'shop', spec: translation.object['spec'] }] }
   const from = { namespace: 'shop', labels: { 'tenantry.dev/cluster-uid': view.tenant.uid }, ip: '10.1.0.9', ports: [] }
-  const reaches = (ip: string, protocol: string, port: number) => allows(cluster, { from, to: { ip }, protocol, port })
-  assert.deepEqual([reaches('10.96.0.21', 'UDP', 53), reaches('10.96.0.22', 'TCP', 443)], [true, true])
-  assert.deepEqual([reaches('10.96.0.10', 'TCP', 53), reaches('10.96.0.1', 'TCP', 443)], [false, false])
+  const isAllowed = (ip: string, protocol: string, port: number) =>
+    allows(cluster, { from, to: { ip }, protocol, port })
+  assert.deepEqual([isAllowed('10.96.0.21', 'UDP', 53), isAllowed('10.96.0.22', 'TCP', 443)], [true, true])
+  assert.deepEqual([isAllowed('10.96.0.10', 'TCP', 53), isAllowed('10.96.0.1', 'TCP', 443)], [false, false])
 })

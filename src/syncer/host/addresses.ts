@@ -33,9 +33,9 @@ export interface AddressSources {
 }
 
 export function hostAddresses({ nodes, services, servers, pods: podIPs }: AddressSources): HostAddresses {
-  const given = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean))
+  const nodeCidrs = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean))
   // A new node may have no pod CIDR yet.
-  const ranges = widenToNetworks(given.flat())
+  const ranges = widenToNetworks(nodeCidrs.flat())
   const known = ranges.length > 0 && podIPs.every((address) => ranges.some((range) => isInRange(address, range)))
   const pods = known
     ? ranges
@@ -50,7 +50,7 @@ export function hostAddresses({ nodes, services, servers, pods: podIPs }: Addres
       .filter((address) => !taken.has(address))
       .map(toHostCidr),
     // A node has the first address of its range, or that of the network itself, unless the plug-in ignores the range.
-    ...(known && !hasCalicoIpam(node) ? given[i]! : []).flatMap((range) => {
+    ...(known && !hasCalicoIpam(node) ? nodeCidrs[i]! : []).flatMap((range) => {
       const block = toPairCidr(firstAddress(range))
       const free = listAddresses(block).filter((address) => !taken.has(address))
       return free.length === 2 ? [block] : free.map(toHostCidr)

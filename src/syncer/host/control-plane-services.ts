@@ -37,7 +37,7 @@ export class ControlPlaneEndpoints {
   of({ namespace, name }: Owner): readonly ControlPlaneEndpoint[] {
     const out: ControlPlaneEndpoint[] = []
     for (const slice of this.#slices.byIndex(BY_OWNER, `${namespace}/${name}`) as Slice[]) {
-      const { labels, annotations: notes } = slice.metadata
+      const { labels, annotations: sliceAnnotations } = slice.metadata
       // Only slices in the VirtualCluster's namespace count. Tenant objects may be there too, but never have the
       // label.
       if (slice.metadata.namespace !== namespace) continue
@@ -47,7 +47,7 @@ export class ControlPlaneEndpoints {
           role: labels![CONTROL_PLANE_ROLE_LABEL] as ControlPlaneEndpoint['role'],
           protocol,
           portName,
-          clusterIPs: notes?.[CLUSTER_IPS_ANNOTATION]?.split(',') ?? [],
+          clusterIPs: sliceAnnotations?.[CLUSTER_IPS_ANNOTATION]?.split(',') ?? [],
           addresses,
           port,
         })

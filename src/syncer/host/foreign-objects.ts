@@ -62,8 +62,8 @@ export class ForeignObjects {
       const name = namespace.metadata.name!
       const rules = await this.#rules(name)
       for (const resource of await this.#resources()) {
-        const asked = { user: ANY_USER, verb: 'list', group: resource.group, resource: resource.resource }
-        if (!LISTABLE_RESOURCES.has(resource.resource) && !rules.some((rule) => ruleAllows(rule, asked))) continue
+        const attributes = { user: ANY_USER, verb: 'list', group: resource.group, resource: resource.resource }
+        if (!LISTABLE_RESOURCES.has(resource.resource) && !rules.some((rule) => ruleAllows(rule, attributes))) continue
         if (await this.#hasForeign(resource, name)) return true
       }
       return false

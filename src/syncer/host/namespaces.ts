@@ -93,10 +93,10 @@ export class HostNamespaces {
       : undefined
   }
 
-  async #once(key: string, make: () => Promise<KubeObject>): Promise<KubeObject> {
+  async #once(key: string, create: () => Promise<KubeObject>): Promise<KubeObject> {
     let creation = this.#creations.get(key)
     if (creation === undefined) {
-      creation = make().finally(() => this.#creations.delete(key))
+      creation = create().finally(() => this.#creations.delete(key))
       this.#creations.set(key, creation)
     }
     return creation

@@ -10,12 +10,12 @@ test('NodesOfPods keeps the address of a node while one of its pods reports it',
   const { client } = cluster
   const informer = client.informer(resources.pods)
   const nodes = new NodesOfPods(informer, { now: () => 0, steady: () => 0 })
-  const heard = new Set<string>()
-  informer.onEvent(({ type, object }) => heard.add(`${type} ${object.metadata.name}`))
+  const notified = new Set<string>()
+  informer.onEvent(({ type, object }) => notified.add(`${type} ${object.metadata.name}`))
   await nodes.ready()
   await client.create(resources.serviceaccounts, { metadata: { name: 'default' } }, at)
   const addresses = async (after: string) => {
-    await eventually(after, () => heard.has(after))
+    await eventually(after, () => notified.has(after))
     return nodes.get('', 'one')!['status'].addresses.map(({ address }: { address: string }) => address)
   }
   const run = (name: string) =>

@@ -29,9 +29,9 @@ suite('OptionalInformer', () => {
 
   test('is empty while the host does not serve the resource', async () => {
     const informer = new OptionalInformer(host.client, gadgets, 'ours=yes')
-    const seen: string[] = []
+    const observed: string[] = []
     informer.addIndex('name', ({ metadata }) => [metadata.name!])
-    informer.onEvent(({ type, object }) => void seen.push(`${type} ${object.metadata.name!}`))
+    informer.onEvent(({ type, object }) => void observed.push(`${type} ${object.metadata.name!}`))
     await informer.ready()
     assert.equal(informer.missing, 'the host cluster does not serve Gadget of example.dev/v1')
     assert.deepEqual(informer.list(), [])
@@ -47,15 +47,15 @@ suite('OptionalInformer', () => {
     await host.client.delete(resources.customresourcedefinitions, definition.metadata.name!)
     await eventually('it is served no longer', async () => (await informer.refresh(), informer.missing !== undefined))
     assert.deepEqual(informer.list(), [])
-    assert.deepEqual(seen, ['add a', 'delete a'])
+    assert.deepEqual(observed, ['add a', 'delete a'])
   })
 
   test('retries when the availability check fails', async () => {
     await using gateway = new Gateway(host.kubeconfig)
     await gateway.start()
-    let asked = 0
+    let checks = 0
     // More often than a client asks again by itself.
-    gateway.fault = () => (++asked <= 5 ? { code: 502 } : undefined)
+    gateway.fault = () => (++checks <= 5 ? { code: 502 } : undefined)
     const client = new HttpsClient(parseKubeconfig(gateway.kubeconfig))
     try {
       const informer = new OptionalInformer(client, { ...gadgets, group: 'nobody.dev' }, 'ours=yes')

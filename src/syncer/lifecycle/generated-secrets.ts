@@ -46,7 +46,7 @@ export function getGeneratedSecretOwner({ metadata }: KubeObject) {
 export async function copyGeneratedSecrets(
   host: Host,
   pair: Pair,
-  made: readonly GeneratedSecret[],
+  generated: readonly GeneratedSecret[],
   recordWarning: RecordWarning,
 ): Promise<void> {
   const { session, kind, object, hostObject } = pair
@@ -58,7 +58,7 @@ export async function copyGeneratedSecrets(
     uid: metadata.uid!,
   })
   const namespace = object.metadata.namespace!
-  for (const { name, host: hostName } of made) {
+  for (const { name, host: hostName } of generated) {
     const found = await find(host, hostObject.metadata.namespace!, hostName)
     if (found === undefined) continue
     const secret =

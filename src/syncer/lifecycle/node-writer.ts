@@ -26,26 +26,28 @@ export class NodeWriter {
   async sync(session: Session, name: string, needed = this.#isInUse(session, name)): Promise<void> {
     const { client } = session.tenant
     const host = this.#host.nodes.get('', name)
-    const view = session.nodes.get(name)
+    const mirrored = session.nodes.get(name)
     // Leave a Node that the tenant created alone, even if it has a host node's name.
-    if (view !== undefined && !isMirroredNode(view)) return
-    const shown =
+    if (mirrored !== undefined && !isMirroredNode(mirrored)) return
+    const isVisible =
       host !== undefined &&
-      (needed || (session.seesAllNodes && isOpenToTenant(host, session)) || (view !== undefined && isCustomized(view)))
-    if (!shown) {
-      if (view !== undefined)
+      (needed ||
+        (session.seesAllNodes && isOpenToTenant(host, session)) ||
+        (mirrored !== undefined && isCustomized(mirrored)))
+    if (!isVisible) {
+      if (mirrored !== undefined)
         await client
-          .delete(resources.nodes, name, { preconditions: { uid: view.metadata.uid! } })
+          .delete(resources.nodes, name, { preconditions: { uid: mirrored.metadata.uid! } })
           .catch((error: unknown) => {
             if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
           })
       return
     }
     const desired = buildMirroredNode(host, session)
-    const there = view ?? (await this.#create(session, desired))
-    if (there === undefined) return
+    const current = mirrored ?? (await this.#create(session, desired))
+    if (current === undefined) return
     try {
-      await this.#update(session, desired, there)
+      await this.#update(session, desired, current)
     } catch (error) {
       if (!isReason(error, 'Conflict')) throw error
       // The cache was stale. Retry once with the latest version.
@@ -53,23 +55,23 @@ export class NodeWriter {
     }
   }
 
-  async #update({ tenant: { client } }: Session, host: KubeObject, view: KubeObject): Promise<void> {
+  async #update({ tenant: { client } }: Session, host: KubeObject, mirrored: KubeObject): Promise<void> {
     const name = host.metadata.name!
-    const desired = mergeDeclaredResources(host, view, this.#host.resources())
-    const status = buildNodeStatusPatch(desired, view)
+    const desired = mergeDeclaredResources(host, mirrored, this.#host.resources())
+    const status = buildNodeStatusPatch(desired, mirrored)
     // Write the status before the annotations. Otherwise a resource that the host removed would look tenant-declared.
-    const there =
+    const current =
       status === undefined
-        ? view
+        ? mirrored
         : await client.patch(
             resources.nodes,
             name,
-            { type: 'merge', body: { metadata: { uid: view.metadata.uid }, status } },
+            { type: 'merge', body: { metadata: { uid: mirrored.metadata.uid }, status } },
             { subresource: 'status' },
           )
-    const change = buildNodePatch(desired, there)
+    const change = buildNodePatch(desired, current)
     if (change !== undefined) {
-      const { uid, resourceVersion } = there.metadata
+      const { uid, resourceVersion } = current.metadata
       // Taints are an atomic list that includes the tenant's, so the patch must not overwrite a newer version.
       const metadata = {
         ...(change['metadata'] as object),

@@ -10,7 +10,7 @@ suite('EndpointAddressPolicy', () => {
   let host: HostCluster
   let addresses: EndpointAddressPolicy
   let now = 0
-  let asked = 0
+  let lookups = 0
 
   before(async () => {
     host = await createCluster({ nodes: 0, controllers: 'none' })
@@ -51,7 +51,7 @@ suite('EndpointAddressPolicy', () => {
     const nodes = client.informer(resources.nodes)
     await Promise.all([pods.ready(), nodes.ready()])
     addresses = new EndpointAddressPolicy({
-      client: { list: (...args) => (asked++, client.list(...args)) },
+      client: { list: (...args) => (lookups++, client.list(...args)) },
       nodes,
       pods,
       ranges: () => ['10.96.0.0/16', 'fd00::/112'],
@@ -61,14 +61,14 @@ suite('EndpointAddressPolicy', () => {
   })
   after(() => host[Symbol.asyncDispose]())
 
-  const refusal = async (address: string): Promise<string | undefined> => {
+  const validate = async (address: string): Promise<string | undefined> => {
     await addresses.lookUp('me', [address])
     return addresses.validate('me', address)
   }
 
   test("allows the tenant's own pods and external addresses", async () => {
     for (const address of ['10.244.1.7', 'fd01::7', 'fd01:0:0::7', '192.0.2.10', '2001:db8::1', '10.50.0.10'])
-      assert.equal(await refusal(address), undefined, address)
+      assert.equal(await validate(address), undefined, address)
   })
 
   test("rejects the host's nodes and Services, and other tenants' pods", async () => {
@@ -91,17 +91,17 @@ suite('EndpointAddressPolicy', () => {
       'db.example': /not an IP address/,
     }
     for (const [address, why] of Object.entries(rejected))
-      assert.match((await refusal(address)) ?? 'none', why, address)
+      assert.match((await validate(address)) ?? 'none', why, address)
   })
 
   test('caches the lookup of an address until it expires', async () => {
-    await refusal('192.0.2.77')
-    const before = asked
-    await refusal('192.0.2.77')
-    assert.equal(asked, before)
+    await validate('192.0.2.77')
+    const before = lookups
+    await validate('192.0.2.77')
+    assert.equal(lookups, before)
     now += 3_600_000
-    await refusal('192.0.2.77')
-    assert.ok(asked > before)
+    await validate('192.0.2.77')
+    assert.ok(lookups > before)
   })
 
   test('limits the number of external addresses per tenant', async () => {

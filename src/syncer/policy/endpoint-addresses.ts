@@ -117,11 +117,11 @@ export class EndpointAddressPolicy {
     const address = formatAddress(bytes)
     if (defaultEgressPolicy.classify(address) === 'no')
       return 'it is a loopback, link-local, multicast or metadata address'
-    const machines = (this.#nodeAddresses ??= new NodeAddresses(this.#options.nodes.list()))
-    if (machines.has(address)) return HOST_MACHINE_MESSAGE
-    const there = pods.byIndex(BY_ADDRESS, address)
-    if (there.length > 0) return there.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : FOREIGN_POD_MESSAGE
-    if (machines.podNetwork.contains(bytes))
+    const nodeAddresses = (this.#nodeAddresses ??= new NodeAddresses(this.#options.nodes.list()))
+    if (nodeAddresses.has(address)) return HOST_MACHINE_MESSAGE
+    const owners = pods.byIndex(BY_ADDRESS, address)
+    if (owners.length > 0) return owners.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : FOREIGN_POD_MESSAGE
+    if (nodeAddresses.podNetwork.contains(bytes))
       return 'it is in the pod network of the host cluster and is not one of your pods'
     if (new CidrSet(ranges()).contains(bytes)) return 'it is in the Service CIDR of the host cluster'
     if (this.#outside.contains(bytes)) return undefined

@@ -26,9 +26,9 @@ type Samples = Readonly<Record<string, readonly [unknown, unknown] | Readonly<Re
 /** Tests that every field is in one column and, with `translate`, that every `copied` field changes the host object. */
 export function fieldsSuite({ fields, type, translate, samples = {} }: FieldsSuite): void {
   test(`each field of ${shortName(type)} is in exactly one column of the field table`, () => {
-    const seen = new Set<string>()
-    const problems = [...problemsOf(fields, type, seen)]
-    for (const name of Object.keys(fields)) if (!seen.has(name)) problems.push(`${name}: nothing copied leads there`)
+    const visited = new Set<string>()
+    const problems = [...problemsOf(fields, type, visited)]
+    for (const name of Object.keys(fields)) if (!visited.has(name)) problems.push(`${name}: nothing copied leads there`)
     assert.deepEqual(problems, [])
   })
 
@@ -36,7 +36,7 @@ export function fieldsSuite({ fields, type, translate, samples = {} }: FieldsSui
   test(`each copied field of ${shortName(type)} reaches the host`, () => {
     const lost: string[] = []
     for (const { path, make } of leaves(fields, type, samples)) {
-      const [whole, less] = [translate(make(true)), translate(make(false))].map((made) => JSON.stringify(made))
+      const [whole, less] = [translate(make(true)), translate(make(false))].map((result) => JSON.stringify(result))
       if (whole === less) lost.push(`${path}: ${whole}`)
     }
     assert.deepEqual(lost, [])
@@ -49,10 +49,10 @@ function columnsOf({ copied, hostAssigned, served, allowedByRules, rejected = {}
   )
 }
 
-function* problemsOf(fields: Fields, type: string, seen: Set<string>): Generator<string> {
+function* problemsOf(fields: Fields, type: string, visited: Set<string>): Generator<string> {
   const name = shortName(type)
-  if (seen.has(name)) return
-  seen.add(name)
+  if (visited.has(name)) return
+  visited.add(name)
   const columns = fields[name]
   if (columns === undefined) return yield `${name}: no columns`
   const listed = columnsOf(columns).filter((field) => field !== '')
@@ -62,11 +62,11 @@ function* problemsOf(fields: Fields, type: string, seen: Set<string>): Generator
     if (times !== 1) yield `${name}.${field.name}: in ${times} columns`
   }
   for (const field of listed) if (!known.some((one) => one.name === field)) yield `${name}.${field}: no such field`
-  for (const field of known) if (leads(columns, field)) yield* problemsOf(fields, field.type!, seen)
+  for (const field of known) if (hasNestedTable(columns, field)) yield* problemsOf(fields, field.type!, visited)
 }
 
 /** Whether the field's own type must be in the table as well. */
-function leads({ copied = '' }: Columns, { name, kind, type }: FieldInfo): boolean {
+function hasNestedTable({ copied = '' }: Columns, { name, kind, type }: FieldInfo): boolean {
   const known = kind === 'object' && typeTable.type(type!).special === undefined && shortName(type!) !== 'ObjectMeta'
   return known && copied.split(' ').includes(name)
 }
@@ -84,8 +84,8 @@ function* leaves(fields: Fields, type: string, samples: Samples, above: readonly
   const all = typeTable.type(type).fields
   for (const field of all) {
     if (!copied.split(' ').includes(field.name)) continue
-    const { [field.name]: needed, ...beside } = least(type, samples)
-    if (leads(columns, field)) {
+    const { [field.name]: needed, ...beside } = buildMinimal(type, samples)
+    if (hasNestedTable(columns, field)) {
       // A recursive type adds no new fields.
       if (above.includes(field.type!)) continue
       for (const { path, make } of leaves(fields, field.type!, samples, [...above, type]))
@@ -106,13 +106,13 @@ function* leaves(fields: Fields, type: string, samples: Samples, above: readonly
 }
 
 /** Adds the required fields to a value. */
-function least(type: string, samples: Samples): Record<string, unknown> {
+function buildMinimal(type: string, samples: Samples): Record<string, unknown> {
   const name = shortName(type)
   const out: Record<string, unknown> = {}
   for (const field of typeTable.type(type).fields) {
     if (!field.required) continue
     const inner = field.kind === 'object' && typeTable.type(field.type!).special === undefined
-    out[field.name] = inner ? wrap(field, least(field.type!, samples)) : valueOf(name, field, samples, 0)
+    out[field.name] = inner ? wrap(field, buildMinimal(field.type!, samples)) : valueOf(name, field, samples, 0)
   }
   return Object.assign(out, samples[`${name}+`])
 }

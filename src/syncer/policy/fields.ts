@@ -60,8 +60,8 @@ export function shortName(type: string): string {
 }
 
 function buildPlan(fields: Fields, type: string, known: Map<string, Plan>): Plan {
-  const there = known.get(type)
-  if (there !== undefined) return there
+  const cached = known.get(type)
+  if (cached !== undefined) return cached
   const { rejected = {}, copied = '' } = fields[shortName(type)] ?? {}
   const plan: Plan = { rejected: Object.entries(rejected), inner: [] }
   known.set(type, plan)

@@ -47,8 +47,8 @@ suite('network isolation', () => {
   const ports = [{ name: 'web', protocol: 'TCP', port: 8080 }]
   const pod = (labels: Record<string, string>): ModelPod => ({ namespace: 'shop', labels, ip: '10.244.0.9', ports })
 
-  interface Story {
-    readonly way?: 'to' | 'from'
+  interface Scenario {
+    readonly direction?: 'to' | 'from'
     readonly port?: number
     /** The tenant's NetworkPolicies. */
     readonly own?: readonly PolicySpec[]
@@ -60,7 +60,7 @@ suite('network isolation', () => {
   const passes = (
     networkIsolation: NetworkIsolation,
     address: string,
-    { way = 'to', port = 443, own = [], lost = false }: Story = {},
+    { direction = 'to', port = 443, own = [], lost = false }: Scenario = {},
   ): boolean => {
     const view = tenantView({
       isolation: { networkPolicy: networkIsolation },
@@ -78,10 +78,10 @@ suite('network isolation', () => {
         'spec'
       ] as PolicySpec,
     }))
-    const policed = own.length > 0 || lost ? 'both' : 'none'
-    const me = pod({ 'tenantry.dev/cluster-uid': view.tenant.uid, 'tenantry.dev/policies': policed })
-    const there = { ip: address }
-    const ends = way === 'to' ? { from: me, to: there } : { from: there, to: me }
+    const directions = own.length > 0 || lost ? 'both' : 'none'
+    const me = pod({ 'tenantry.dev/cluster-uid': view.tenant.uid, 'tenantry.dev/policies': directions })
+    const peer = { ip: address }
+    const ends = direction === 'to' ? { from: me, to: peer } : { from: peer, to: me }
     const connection: Connection = { ...ends, protocol: 'TCP', port }
     return allows({ namespaces: { shop: {} }, policies }, connection)
   }
@@ -114,8 +114,8 @@ suite('network isolation', () => {
 
   test('allows ingress from outside and from nodes, but not from other tenants', () => {
     for (const address of ['198.51.100.7', '192.168.1.1', '192.0.2.11', '10.244.7.1', '10.244.7.0'])
-      assert.equal(passes({}, address, { way: 'from' }), true, address)
-    assert.equal(passes({}, '10.244.7.2', { way: 'from' }), false)
+      assert.equal(passes({}, address, { direction: 'from' }), true, address)
+    assert.equal(passes({}, '10.244.7.2', { direction: 'from' }), false)
   })
 
   test('lets the host administrator disable public egress or allow a private range', () => {
@@ -129,7 +129,7 @@ suite('network isolation', () => {
     assert.equal(passes(database, '10.20.0.5', { port: 5432 }), true)
     assert.equal(passes(database, '10.20.0.5', { port: 22 }), false)
     const monitor = { ingress: [{ from: [{ ipBlock: { cidr: '10.244.9.9/32' } }] }] }
-    assert.equal(passes(monitor, '10.244.9.9', { way: 'from' }), true)
+    assert.equal(passes(monitor, '10.244.9.9', { direction: 'from' }), true)
   })
 
   test('lets no tenant policy widen the allowed traffic', () => {
@@ -150,7 +150,7 @@ suite('network isolation', () => {
 
   test('allows nothing for a policy that is not synced', () => {
     assert.equal(passes({}, '198.51.100.7', { lost: true }), false)
-    assert.equal(passes({}, '10.244.7.2', { way: 'from', lost: true }), false)
+    assert.equal(passes({}, '10.244.7.2', { direction: 'from', lost: true }), false)
   })
 
   test('intersects a tenant policy with the isolation rules', () => {

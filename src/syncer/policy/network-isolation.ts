@@ -60,8 +60,8 @@ const HOST_DNS: AllowedTraffic = {
 /** Returns the allowed ingress: everything except other tenants' pods. */
 export function getAllowedIngress({ ingress = [] }: NetworkIsolation, host: HostAddresses): readonly AllowedTraffic[] {
   const outside = ALL_CIDRS.map((cidr) => subtractRanges(cidr, host.pods)).filter((block) => block !== undefined)
-  const machines = host.nodes.map((cidr) => ({ ipBlock: { cidr } }))
-  const peers = [HOST_PODS, ...outside.map((ipBlock) => ({ ipBlock })), ...machines]
+  const nodePeers = host.nodes.map((cidr) => ({ ipBlock: { cidr } }))
+  const peers = [HOST_PODS, ...outside.map((ipBlock) => ({ ipBlock })), ...nodePeers]
   return [{ peers }, ...ingress.map(({ from, ports }) => toAllowedTraffic(from, ports))]
 }
 

@@ -26,9 +26,9 @@ const certificate = (spec: object): KubeObject => ({
 })
 const view = tenantView({ mode: 'single', rules: { customResources } })
 const { placement } = view.tenant
-const copied = (spec: object): KubeObject['spec'] => {
-  const answer = certificates.toHost(certificate(spec), view)
-  return 'object' in answer ? answer.object['spec'] : answer
+const translateSpec = (spec: object): KubeObject['spec'] => {
+  const translation = certificates.toHost(certificate(spec), view)
+  return 'object' in translation ? translation.object['spec'] : translation
 }
 
 test('toHost translates the references in the rule and copies all other fields', () => {
@@ -39,7 +39,7 @@ test('toHost translates the references in the rule and copies all other fields',
     issuerRef: { name: 'own', kind: 'Issuer' },
     keys: [{ ref: { name: 'k1' } }, { ref: { name: 'k2', namespace: 'other' } }, { other: 1 }],
   }
-  assert.deepEqual(copied(spec), {
+  assert.deepEqual(translateSpec(spec), {
     hosts: ['a'],
     secretName: placement.generatedName('shop', 'tls'),
     service: placement.name('shop', 'web'),
@@ -67,14 +67,14 @@ test('toHost rejects a cluster-scoped object whose reference lacks a namespace',
 
 test('toHost allows references to host objects only if the rule shares them', () => {
   const issuerRef = (name: string, kind = 'ClusterIssuer') => ({ issuerRef: { name, kind } })
-  assert.deepEqual(copied(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
-  assert.deepEqual(copied(issuerRef('corporate')), {
+  assert.deepEqual(translateSpec(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
+  assert.deepEqual(translateSpec(issuerRef('corporate')), {
     absent:
       'spec.issuerRef.name corporate is not a ClusterIssuer that the host administrator shares: refer to a shared object, or to a kind that is synced',
   })
   const key = (name: string, namespace: string) => ({ keys: [{ ref: { name, namespace } }] })
-  assert.deepEqual(copied(key('root', 'platform')), key('root', 'platform'))
-  assert.notDeepEqual(copied(key('letsencrypt', 'another-tenant')), key('letsencrypt', 'another-tenant'))
+  assert.deepEqual(translateSpec(key('root', 'platform')), key('root', 'platform'))
+  assert.notDeepEqual(translateSpec(key('letsencrypt', 'another-tenant')), key('letsencrypt', 'another-tenant'))
 })
 
 test('a rule can offer a kind to selected virtual clusters only', () => {

@@ -46,7 +46,7 @@ export function createCustomDescriptor(definition: string, rule: CustomRule): De
   const [resource, group] = [definition.slice(0, dot), definition.slice(dot + 1)]
   const isShared = ({ holder, namespace, name }: Reference): boolean =>
     matches(shared, holder['namespace'] === undefined ? name : `${namespace}/${name}`)
-  const madeBy = (object: KubeObject, { tenant }: TenantView): GeneratedSecret[] =>
+  const listGeneratedSecrets = (object: KubeObject, { tenant }: TenantView): GeneratedSecret[] =>
     findReferences(object, makes).map(({ namespace, name }) => ({
       name,
       host: tenant.placement.generatedName(namespace, name),
@@ -121,10 +121,10 @@ export function createCustomDescriptor(definition: string, rule: CustomRule): De
     },
 
     toTenant(object, host, view) {
-      const made = madeBy(object, view)
+      const generated = listGeneratedSecrets(object, view)
       const renamed = mapStrings(host['status'], (text) => translateMessage(text, host, object, view.tenant))
       const status = translateGenerations(renamed, host, object) as object | undefined
-      const due = made.filter((one) => !view.hasCopy(object.metadata.namespace!, one, host))
+      const due = generated.filter((one) => !view.hasCopy(object.metadata.namespace!, one, host))
       return {
         ...(status !== undefined && !equalJson(status, object['status']) && { status }),
         ...(due.length > 0 && { generatedSecrets: due }),

@@ -18,8 +18,8 @@ fieldsSuite({
   fields: ENDPOINT_SLICE_FIELDS,
   type: 'io.k8s.api.discovery.v1.EndpointSlice',
   translate(more) {
-    const made = endpointSlices.toHost(slice({ endpoints: undefined, ...more }), tenantView())
-    return 'object' in made ? made.object : made
+    const translation = endpointSlices.toHost(slice({ endpoints: undefined, ...more }), tenantView())
+    return 'object' in translation ? translation.object : translation
   },
 })
 
@@ -43,9 +43,9 @@ test('endpoints with forbidden addresses are dropped, with one warning per reaso
   const at = (...addresses: string[]) => ({ addresses })
   const endpoints = [at('192.0.2.1'), at('192.0.2.66'), at('192.0.2.2', '192.0.2.67'), at('192.0.2.3')]
   const view = tenantView({ rejected: ['192.0.2.66', '192.0.2.67'] })
-  const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; warnings: string[] }
-  assert.deepEqual(made.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
-  assert.deepEqual(made.warnings, [
+  const translation = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; warnings: string[] }
+  assert.deepEqual(translation.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
+  assert.deepEqual(translation.warnings, [
     'endpoints[1] (192.0.2.66) is not synced to the host: it is rejected; 1 more for the same reason',
   ])
 })

@@ -26,10 +26,10 @@ for (const file of readdirSync(folder)) {
   const fresh: string[] = []
   for (const one of cases) {
     const [, head, input, golden] = CASE.exec(one) ?? assert.fail(`${file}: not a case: ${one.slice(0, 60)}`)
-    const answer = translate(head!, input!)
-    fresh.push(`${head!}-- tenant --\n${input!}-- host --\n${answer}\n`)
+    const translation = translate(head!, input!)
+    fresh.push(`${head!}-- tenant --\n${input!}-- host --\n${translation}\n`)
     test(`${file}: ${head!.slice(2, head!.indexOf('\n'))}`, () => {
-      if (!update) assert.equal(answer, golden!.trimEnd() + '\n')
+      if (!update) assert.equal(translation, golden!.trimEnd() + '\n')
     })
   }
   if (update) writeFileSync(path, fresh.join('').trimEnd() + '\n')
@@ -41,19 +41,19 @@ function translate(head: string, input: string): string {
   const object = load(input) as KubeObject
   const before = JSON.stringify(object)
   const descriptor: Descriptor = descriptors[object.kind as SyncedKind]
-  const answer = descriptor.toHost(object, view)
+  const translation = descriptor.toHost(object, view)
   assert.equal(JSON.stringify(object), before, 'a translation changes nothing in the tenant’s object')
-  if ('rejected' in answer) return `rejected: ${answer.rejected}\n`
-  if ('absent' in answer) return `absent: ${answer.absent}\n`
+  if ('rejected' in translation) return `rejected: ${translation.rejected}\n`
+  if ('absent' in translation) return `absent: ${translation.absent}\n`
   const { object: host, droppedKeys: missed } = applyMetadata(
     descriptor,
-    answer.object,
+    translation.object,
     object,
     view,
-    answer.annotations,
+    translation.annotations,
   )
   for (const note of ['applied', 'parts']) host.metadata.annotations![`tenantry.dev/${note}`] = '(hash)'
-  const warnings = [...(answer.warnings ?? []), ...missed.map((key) => `annotation ${key}`)].map(
+  const warnings = [...(translation.warnings ?? []), ...missed.map((key) => `annotation ${key}`)].map(
     (one) => `warning: ${one}\n`,
   )
   return warnings.join('') + dump(JSON.parse(JSON.stringify(host)), { lineWidth: 160, noRefs: true, sortKeys: true })

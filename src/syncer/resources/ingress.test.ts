@@ -9,8 +9,11 @@ fieldsSuite({
   type: 'io.k8s.api.networking.v1.IngressSpec',
   translate(spec) {
     const metadata = { name: 'web', namespace: 'shop', uid: 'i' }
-    const made = ingresses.toHost({ kind: 'Ingress', metadata, spec: { ingressClassName: 'public', ...spec } }, view)
-    return 'object' in made ? made.object['spec'] : made
+    const translation = ingresses.toHost(
+      { kind: 'Ingress', metadata, spec: { ingressClassName: 'public', ...spec } },
+      view,
+    )
+    return 'object' in translation ? translation.object['spec'] : translation
   },
   samples: { 'IngressBackend+': { service: { name: 'one', port: { number: 80 } } } },
 })

@@ -24,8 +24,11 @@ fieldsSuite({
   translate(spec) {
     const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: 'one' } } })
     const metadata = { name: 'p', namespace: 'shop', uid: 'u' }
-    const made = networkPolicies.toHost({ kind: 'NetworkPolicy', metadata, spec } as KubeObject as NetworkPolicy, view)
-    return 'object' in made ? made.object['spec'] : made
+    const translation = networkPolicies.toHost(
+      { kind: 'NetworkPolicy', metadata, spec } as KubeObject as NetworkPolicy,
+      view,
+    )
+    return 'object' in translation ? translation.object['spec'] : translation
   },
   samples: {
     'LabelSelectorRequirement.operator': ['In', 'NotIn'],
@@ -43,7 +46,7 @@ function dice(seed: number) {
   }
   const upTo = (n: number): number => Math.floor(next() * n)
   const one = <T>(of: readonly T[]): T => of[upTo(of.length)]!
-  const some = <T>(most: number, make: () => T): T[] => Array.from({ length: upTo(most + 1) }, make)
+  const some = <T>(most: number, generate: () => T): T[] => Array.from({ length: upTo(most + 1) }, generate)
   return { upTo, one, some, chance: (p: number) => next() < p }
 }
 type Dice = ReturnType<typeof dice>
@@ -115,16 +118,18 @@ const ports = [{ name: 'web', protocol: 'TCP', port: 8080 }]
 function onHost(pod: ModelPod, index: number, view: TenantView): ModelPod {
   const metadata = { name: `p-${index}`, namespace: pod.namespace, uid: `u-${index}`, labels: pod.labels }
   const source = tenantPod({}, { metadata })
-  const made = pods.toHost(source, view) as { object: KubeObject }
-  const { object } = applyMetadata(pods, made.object, source, view)
+  const translation = pods.toHost(source, view) as { object: KubeObject }
+  const { object } = applyMetadata(pods, translation.object, source, view)
   return { ...pod, namespace: object.metadata.namespace!, labels: object.metadata.labels! }
 }
 
 /** The isolation policies of a namespace. */
 function isolationPoliciesOn(namespace: string, view: TenantView): ModelCluster['policies'] {
   return (Object.keys(ISOLATION_POLICIES) as (keyof typeof ISOLATION_POLICIES)[]).map((name) => {
-    const made = networkPolicies.toHost(createIsolationPolicy(namespace, name, 'u'), view) as { object: KubeObject }
-    return { namespace: made.object.metadata.namespace!, spec: made.object['spec'] }
+    const translation = networkPolicies.toHost(createIsolationPolicy(namespace, name, 'u'), view) as {
+      object: KubeObject
+    }
+    return { namespace: translation.object.metadata.namespace!, spec: translation.object['spec'] }
   })
 }
 
@@ -171,12 +176,12 @@ for (const mode of ['namespaces', 'single'] as const) {
             if (d.chance(0.7)) namespaces[name]['team'] = d.one(VALUES)
             if (d.chance(0.3)) namespaces[name]['stage'] = d.one(VALUES)
           }
-          const inhabited = NAMESPACES.slice(0, 3)
-          const own = Array.from({ length: 6 }, (_, i): ModelPod => ({ namespace: d.one(inhabited), labels: randomLabels(d), ip: `10.1.0.${i + 1}`, ports })) // prettier-ignore
+          const populated = NAMESPACES.slice(0, 3)
+          const own = Array.from({ length: 6 }, (_, i): ModelPod => ({ namespace: d.one(populated), labels: randomLabels(d), ip: `10.1.0.${i + 1}`, ports })) // prettier-ignore
           const tenant: ModelCluster = {
             namespaces,
             policies: Array.from({ length: 3 }, () => ({
-              namespace: d.one(inhabited),
+              namespace: d.one(populated),
               spec: randomSpec(d, networkIsolation === undefined ? BLOCKS : WHOLE_BLOCKS),
             })),
           }
@@ -193,10 +198,10 @@ for (const mode of ['namespaces', 'single'] as const) {
             others: { [METADATA_NAME]: 'others' },
           }
           for (const name of mode === 'single' ? [] : NAMESPACES) {
-            const there = view.tenant.placement.namespace(name)
-            hostNamespaces[there] = { [METADATA_NAME]: there, [labels.cluster]: view.tenant.uid }
+            const hostNamespace = view.tenant.placement.namespace(name)
+            hostNamespaces[hostNamespace] = { [METADATA_NAME]: hostNamespace, [labels.cluster]: view.tenant.uid }
           }
-          const copied: ModelCluster = {
+          const hostCluster: ModelCluster = {
             namespaces: hostNamespaces,
             policies: tenant.policies.map(({ namespace, spec }) => ({
               namespace: view.tenant.placement.namespace(namespace),
@@ -204,22 +209,22 @@ for (const mode of ['namespaces', 'single'] as const) {
             })),
           }
           const isolation =
-            networkIsolation === undefined ? [] : inhabited.flatMap((namespace) => isolationPoliciesOn(namespace, view))
-          const host: ModelCluster = { ...copied, policies: [...copied.policies, ...isolation] }
-          const strangers = new Set<object>()
+            networkIsolation === undefined ? [] : populated.flatMap((namespace) => isolationPoliciesOn(namespace, view))
+          const host: ModelCluster = { ...hostCluster, policies: [...hostCluster.policies, ...isolation] }
+          const foreignPods = new Set<object>()
           // Foreign pods with the tenant's labels, in the same and in other namespaces. The tenant sees only their
           // addresses.
           const foreign = own.map((pod, i): ModelPod => {
             const labelled = d.chance(0.5) ? onHost(pod, i, other).labels : pod.labels
-            const made = {
+            const translation = {
               namespace: d.one(Object.keys(hostNamespaces)),
               labels: labelled,
               ip: `10.1.1.${i + 1}`,
               ports,
             }
             // A pod that has the tenant's label counts as the tenant's pod.
-            if (labels.cluster in labelled) strangers.add(made)
-            return made
+            if (labels.cluster in labelled) foreignPods.add(translation)
+            return translation
           })
           const outside: ExternalPeer = { ip: '198.51.100.7' }
           const pairs: readonly (readonly [ModelPod | ExternalPeer, ModelPod | ExternalPeer])[] = [
@@ -234,7 +239,7 @@ for (const mode of ['namespaces', 'single'] as const) {
               for (const protocol of PROTOCOLS)
                 for (const port of PORTS) {
                   const isolated =
-                    networkIsolation !== undefined && (strangers.has(hostFrom) || hostTo.ip.startsWith('10.1.1.'))
+                    networkIsolation !== undefined && (foreignPods.has(hostFrom) || hostTo.ip.startsWith('10.1.1.'))
                   const wanted = !isolated && allows(tenant, { from, to, protocol, port })
                   // A named port belongs to the receiving pod. An external address has no named ports.
                   const receiver = 'labels' in to ? hostTo : { ...hostTo, ports: [] }
@@ -259,7 +264,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     })
 
     /** Whether a pod with one egress rule reaches a server at its real address. */
-    const reaches = (role: 'api' | 'dns', rule: object, namespace = 'shop'): boolean => {
+    const isAllowed = (role: 'api' | 'dns', rule: object, namespace = 'shop'): boolean => {
       const namespaces = { shop: {}, 'kube-system': { [METADATA_NAME]: 'kube-system' } }
       const view = tenantView({ mode, servers, namespaces })
       const spec = translate({ podSelector: {}, policyTypes: ['Egress'], egress: [rule] }, view, namespace)
@@ -281,8 +286,8 @@ for (const mode of ['namespaces', 'single'] as const) {
         { to: [{ namespaceSelector: {} }], ...toPort(53, 'UDP') },
         { to: [{ ipBlock: { cidr: '10.96.0.21/32' } }], ...toPort(53, 'UDP') },
       ])
-        assert.equal(reaches('dns', rule), true, JSON.stringify(rule))
-      assert.equal(reaches('dns', { to: [dnsPods] }, 'kube-system'), true)
+        assert.equal(isAllowed('dns', rule), true, JSON.stringify(rule))
+      assert.equal(isAllowed('dns', { to: [dnsPods] }, 'kube-system'), true)
       for (const rule of [
         toPort(53, 'TCP'),
         toPort(443),
@@ -290,7 +295,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         { to: [{ ...kubeSystem, podSelector: { matchLabels: { app: 'x' } } }], ...toPort(53, 'UDP') },
         { to: [{ ipBlock: { cidr: '10.96.0.0/16', except: ['10.96.0.21/32'] } }], ...toPort(53, 'UDP') },
       ])
-        assert.equal(reaches('dns', rule), false, JSON.stringify(rule))
+        assert.equal(isAllowed('dns', rule), false, JSON.stringify(rule))
     })
 
     test("rules that allow the API server also allow the virtual cluster's API server", () => {
@@ -300,13 +305,13 @@ for (const mode of ['namespaces', 'single'] as const) {
         { to: [{ ipBlock: { cidr: '10.96.0.20/32' } }], ...toPort(443) },
         { to: [{ ipBlock: { cidr: '10.9.0.2/32' } }], ...toPort(40_001) },
       ])
-        assert.equal(reaches('api', rule), true, JSON.stringify(rule))
+        assert.equal(isAllowed('api', rule), true, JSON.stringify(rule))
       for (const rule of [
         toPort(80),
         { to: [kubeSystem] },
         { to: [{ ipBlock: { cidr: '10.1.0.0/16' } }], ...toPort(443) },
       ])
-        assert.equal(reaches('api', rule), false, JSON.stringify(rule))
+        assert.equal(isAllowed('api', rule), false, JSON.stringify(rule))
     })
 
     test('a selector that matches too many namespaces is dropped with a warning', () => {
@@ -315,9 +320,12 @@ for (const mode of ['namespaces', 'single'] as const) {
       const from = [{ namespaceSelector: { matchLabels: { team: 'a' } } }]
       const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ from }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop', uid: 'u' }, spec } // prettier-ignore
-      const made = networkPolicies.toHost(policy as NetworkPolicy, view) as { object: KubeObject; warnings: string[] }
-      assert.equal(made.object['spec'].ingress, undefined)
-      assert.match(made.warnings.join(), /more than 5000 namespaces/)
+      const translation = networkPolicies.toHost(policy as NetworkPolicy, view) as {
+        object: KubeObject
+        warnings: string[]
+      }
+      assert.equal(translation.object['spec'].ingress, undefined)
+      assert.match(translation.warnings.join(), /more than 5000 namespaces/)
     })
   })
 }

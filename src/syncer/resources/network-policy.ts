@@ -198,10 +198,10 @@ class PeerTranslator {
     this.#namespace = namespace
     const { networkPolicy: isolation } = view.isolation
     if (isolation === undefined) return
-    const named = view.servers.some(({ role }) => role === 'dns')
+    const hasDnsServer = view.servers.some(({ role }) => role === 'dns')
     this.#openings = {
       from: getAllowedIngress(isolation, view.hostAddresses),
-      to: getAllowedEgress(isolation, view.hostAddresses, named),
+      to: getAllowedEgress(isolation, view.hostAddresses, hasDnsServer),
     }
   }
 
@@ -256,11 +256,11 @@ class PeerTranslator {
       return undefined
     }
     if (single) {
-      const here = { key: NAMESPACE_LABEL, operator: 'In', values: names }
-      return { podSelector: { ...pods, matchExpressions: [...(pods.matchExpressions ?? []), here] } }
+      const byLabel = { key: NAMESPACE_LABEL, operator: 'In', values: names }
+      return { podSelector: { ...pods, matchExpressions: [...(pods.matchExpressions ?? []), byLabel] } }
     }
-    const there = { key: NAMESPACE_NAME_LABEL, operator: 'In', values: names.map((name) => placement.namespace(name)) }
-    return { podSelector: pods, namespaceSelector: { matchExpressions: [there] } }
+    const byName = { key: NAMESPACE_NAME_LABEL, operator: 'In', values: names.map((name) => placement.namespace(name)) }
+    return { podSelector: pods, namespaceSelector: { matchExpressions: [byName] } }
   }
 }
 

@@ -6,14 +6,14 @@ import { RESOURCE_CLAIM_FIELDS, resourceClaims } from './resource-claim.ts'
 
 const view = tenantView({ classes: { gpu: 'host', other: 'own' } })
 const metadata = { name: 'one', namespace: 'shop', uid: 'c' }
-const made = (spec: object) => resourceClaims.toHost({ kind: 'ResourceClaim', metadata, spec }, view)
+const translateSpec = (spec: object) => resourceClaims.toHost({ kind: 'ResourceClaim', metadata, spec }, view)
 
 fieldsSuite({
   fields: RESOURCE_CLAIM_FIELDS,
   type: 'io.k8s.api.resource.v1.ResourceClaimSpec',
   translate(spec) {
-    const answer = made(spec)
-    return 'object' in answer ? answer.object['spec'] : answer
+    const translation = translateSpec(spec)
+    return 'object' in translation ? translation.object['spec'] : translation
   },
   samples: {
     'ExactDeviceRequest+': { deviceClassName: 'gpu' },
@@ -22,7 +22,7 @@ fieldsSuite({
 })
 
 test('toHost rejects a DeviceClass that is not offered, in any alternative', () => {
-  const asking = (deviceClassName: string) => ({
+  const requestClass = (deviceClassName: string) => ({
     devices: {
       requests: [
         {
@@ -35,8 +35,8 @@ test('toHost rejects a DeviceClass that is not offered, in any alternative', () 
       ],
     },
   })
-  assert.ok('object' in made(asking('gpu')))
-  assert.deepEqual(made(asking('other')), {
+  assert.ok('object' in translateSpec(requestClass('gpu')))
+  assert.deepEqual(translateSpec(requestClass('other')), {
     absent:
       'spec.devices.requests[0].firstAvailable[1].deviceClassName is "other", which the host does not offer; offered: gpu',
   })

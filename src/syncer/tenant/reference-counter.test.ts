@@ -10,11 +10,11 @@ test('ReferenceCounter agrees with a naive count', () => {
   fc.assert(
     fc.property(fc.array(step), (steps) => {
       const usage = new ReferenceCounter()
-      const twin = new Map<string, readonly string[]>()
-      const used = () => new Set([...twin.values()].flat())
+      const model = new Map<string, readonly string[]>()
+      const used = () => new Set([...model.values()].flat())
       for (const [user, now] of steps) {
         const before = used()
-        twin.set(user, now)
+        model.set(user, now)
         const after = used()
         const changed = usage.set(user, new Set(now))
         assert.deepEqual([...changed].sort(), things.filter((t) => before.has(t) !== after.has(t)).sort())

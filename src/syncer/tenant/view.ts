@@ -139,12 +139,12 @@ export class CachedTenantView implements TenantView {
     return Object.keys(this.get(kind, namespace, name)?.data ?? {})
   }
 
-  hasCopy(namespace: string, made: GeneratedSecret, { metadata }: KubeObject): boolean {
-    const recorded = this.get('Secret', namespace, made.name)?.metadata.annotations
+  hasCopy(namespace: string, generated: GeneratedSecret, { metadata }: KubeObject): boolean {
+    const recorded = this.get('Secret', namespace, generated.name)?.metadata.annotations
     if (recorded?.[annotations.revision] !== metadata.resourceVersion) return false
     // A copy in the legacy format has no labels.
     if (recorded?.[COPIED_KEYS_ANNOTATION] === undefined) return false
-    const source = this.#host.secretVersion(metadata.namespace!, made.host)
+    const source = this.#host.secretVersion(metadata.namespace!, generated.host)
     return source === undefined || recorded?.[SOURCE_VERSION_ANNOTATION] === source
   }
 

@@ -17,21 +17,21 @@ async function load(
   l: ConcurrencyLimiter,
   clock: { now: number },
   responses: number,
-  takes: (beside: number) => number,
+  getLatency: (inFlight: number) => number,
 ) {
   const running: { readonly ends: number; readonly took: number }[] = []
   const limits: number[] = []
-  let asked = 0
-  const ask = () => {
-    asked++
+  let waiting = 0
+  const acquire = () => {
+    waiting++
     void l.acquire().then(() => {
-      asked--
-      const took = takes(l.inFlight)
+      waiting--
+      const took = getLatency(l.inFlight)
       running.push({ ends: clock.now + took, took })
     })
   }
   while (limits.length < responses) {
-    while (asked < 4) ask()
+    while (waiting < 4) acquire()
     await settled()
     if (l.inFlight < l.limit) continue
     running.sort((a, b) => a.ends - b.ends)
@@ -80,10 +80,10 @@ test('ConcurrencyLimiter restores the limit when latency does not depend on conc
   const before = l.limit
   const limits = await load(l, clock, 1000, () => 600)
   // Looked at once, with half as many.
-  const least = Math.min(...limits)
-  assert.equal(least, Math.floor(before / 2))
-  assert.ok(limits.indexOf(least) < before + 10)
-  assert.ok(limits.lastIndexOf(least) < 3 * before, String(limits.lastIndexOf(least)))
+  const lowest = Math.min(...limits)
+  assert.equal(lowest, Math.floor(before / 2))
+  assert.ok(limits.indexOf(lowest) < before + 10)
+  assert.ok(limits.lastIndexOf(lowest) < 3 * before, String(limits.lastIndexOf(lowest)))
   assert.ok(l.limit > before)
   // From the first write on they are the usual.
   const other = limiter()
@@ -94,7 +94,7 @@ test('ConcurrencyLimiter lowers the limit when latency grows with concurrency', 
   const { clock, limiter: l } = limiter()
   await load(l, clock, 200, () => 5)
   // 40 a second, whatever is asked.
-  const limits = (await load(l, clock, 5000, (beside) => beside * 25)).slice(500)
+  const limits = (await load(l, clock, 5000, (inFlight) => inFlight * 25)).slice(500)
   assert.ok(Math.max(...limits) < 60, String(Math.max(...limits)))
   assert.ok(Math.min(...limits) >= 8, String(Math.min(...limits)))
 })
@@ -126,15 +126,15 @@ test('ConcurrencyLimiter raises the limit by one per round of successes, and wak
 
 test('ConcurrencyLimiter parks surplus workers until the limit grows or it is closed', async () => {
   const { limiter: l } = limiter({ initial: 2, max: 64 })
-  const seated: number[] = []
-  for (let i = 0; i < 40; i++) void l.admitWorker(i).then(() => seated.push(i))
+  const admitted: number[] = []
+  for (let i = 0; i < 40; i++) void l.admitWorker(i).then(() => admitted.push(i))
   await settled()
-  const first = seated.length
+  const first = admitted.length
   assert.ok(first > 2 && first < 40, String(first))
   for (let i = 0; i < 2; i++) l.release(1, false, 'x')
   await settled()
-  assert.equal(seated.length, first + 1)
+  assert.equal(admitted.length, first + 1)
   l.close()
   await settled()
-  assert.equal(seated.length, 40)
+  assert.equal(admitted.length, 40)
 })

@@ -5,17 +5,17 @@ import { tenantPod } from '../fixture.ts'
 import { isProcessedByScheduler, PendingPodLimit } from './pending-pods.ts'
 
 test('PendingPodLimit parks keys beyond the limit, and releases them in order', () => {
-  const window = new PendingPodLimit(2)
+  const pending = new PendingPodLimit(2)
   assert.deepEqual(
-    ['a', 'b', 'c', 'd', 'a'].map((key) => window.enter(key)),
+    ['a', 'b', 'c', 'd', 'a'].map((key) => pending.enter(key)),
     [true, true, false, false, true],
   )
-  assert.equal(window.leave('b'), 'c')
-  assert.equal(window.enter('c'), true)
-  assert.equal(window.leave('nobody'), undefined)
-  assert.equal(window.leave('d'), undefined, 'a parked key that goes frees nothing')
-  assert.equal(window.leave('a'), undefined)
-  assert.deepEqual([window.open, window.parked], [['c'], 0])
+  assert.equal(pending.leave('b'), 'c')
+  assert.equal(pending.enter('c'), true)
+  assert.equal(pending.leave('nobody'), undefined)
+  assert.equal(pending.leave('d'), undefined, 'a parked key that goes frees nothing')
+  assert.equal(pending.leave('a'), undefined)
+  assert.deepEqual([pending.open, pending.parked], [['c'], 0])
 })
 
 test('PendingPodLimit never exceeds the limit or loses a key', () => {
@@ -24,10 +24,10 @@ test('PendingPodLimit never exceeds the limit or loses a key', () => {
       fc.integer({ min: 1, max: 4 }),
       fc.array(fc.tuple(fc.boolean(), fc.nat(9)), { maxLength: 200 }),
       (limit, steps) => {
-        const window = new PendingPodLimit(limit)
+        const pending = new PendingPodLimit(limit)
         const wanting = new Set<string>()
         const enter = (key: string) => {
-          if (window.enter(key)) wanting.delete(key)
+          if (pending.enter(key)) wanting.delete(key)
           else wanting.add(key)
         }
         for (const [coming, n] of steps) {
@@ -35,12 +35,12 @@ test('PendingPodLimit never exceeds the limit or loses a key', () => {
           if (coming) enter(key)
           else {
             wanting.delete(key)
-            const next = window.leave(key)
+            const next = pending.leave(key)
             if (next !== undefined) enter(next)
           }
-          assert.ok(window.open.length <= limit)
-          assert.equal(window.parked, wanting.size)
-          assert.ok(wanting.size === 0 || window.open.length === limit, 'somebody waits although there is room')
+          assert.ok(pending.open.length <= limit)
+          assert.equal(pending.parked, wanting.size)
+          assert.ok(wanting.size === 0 || pending.open.length === limit, 'somebody waits although there is room')
         }
       },
     ),

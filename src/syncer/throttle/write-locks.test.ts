@@ -4,7 +4,7 @@ import { WriteLocks } from './write-locks.ts'
 
 test('WriteLocks holds a key during its requests and until the caches have caught up', () => {
   let now = 0
-  let behind = true
+  let isCacheStale = true
   const locks = new WriteLocks(() => now)
   assert.equal(locks.getDelay('a'), 0)
   locks.acquire('a', 'one')
@@ -15,11 +15,11 @@ test('WriteLocks holds a key during its requests and until the caches have caugh
   )
   locks.release('a', 'one')
   assert.equal(locks.getDelay('a'), Infinity)
-  locks.release('a', 'one', () => behind)
+  locks.release('a', 'one', () => isCacheStale)
   assert.ok(locks.getDelay('a') > 0 && locks.getDelay('a') < 1000)
-  behind = false
+  isCacheStale = false
   assert.equal(locks.getDelay('a'), 0)
-  behind = true
+  isCacheStale = true
   assert.equal(locks.getDelay('a'), 0, 'it is forgotten')
 })
 
@@ -35,15 +35,15 @@ test('WriteLocks gives up on a change that the caches never show', () => {
 
 test('WriteLocks checks the caches a few more times after the process was suspended', () => {
   let now = 0
-  let behind: boolean
+  let isCacheStale: boolean
   const locks = new WriteLocks(() => now)
   for (const comes of [true, false]) {
-    behind = true
+    isCacheStale = true
     locks.acquire('a', 'one')
-    locks.release('a', 'one', () => behind)
+    locks.release('a', 'one', () => isCacheStale)
     now += 60_000
     for (let i = 0; i < 10; i++) assert.ok(locks.getDelay('a') > 0)
-    behind = !comes
+    isCacheStale = !comes
     for (let i = 0; i < 10; i++) locks.getDelay('a')
     assert.equal(locks.getDelay('a'), 0)
   }

@@ -10,7 +10,7 @@ interface Lock {
   /** The object's uid for each request in flight. */
   readonly uids: string[]
   /** Whether the caches still show the state before the request. */
-  behind: () => boolean
+  isCacheStale: () => boolean
   /** The end of the wait for the caches, in monotonic milliseconds. */
   until: number
   /** The number of cache checks since the last request ended. */
@@ -37,19 +37,19 @@ export class WriteLocks {
   /** Locks a key for a request that writes the object with this uid. */
   acquire(key: string, uid: string): void {
     const lock = this.#locks.get(key)
-    if (lock === undefined) this.#locks.set(key, { uids: [uid], behind: NEVER, until: 0, checks: 0 })
+    if (lock === undefined) this.#locks.set(key, { uids: [uid], isCacheStale: NEVER, until: 0, checks: 0 })
     else lock.uids.push(uid)
   }
 
   /**
-   * Ends a request. The key stays locked while `behind` returns true. A request that changed nothing passes none, and
+   * Ends a request. The key stays locked while `isCacheStale` returns true. A request that changed nothing passes none, and
    * leaves the wait for an earlier request in place.
    */
-  release(key: string, uid: string, behind?: () => boolean): void {
+  release(key: string, uid: string, isCacheStale?: () => boolean): void {
     const lock = this.#locks.get(key)!
     lock.uids.splice(lock.uids.indexOf(uid), 1)
-    if (behind === undefined) return
-    lock.behind = behind
+    if (isCacheStale === undefined) return
+    lock.isCacheStale = isCacheStale
     lock.until = this.#steady() + CACHE_WAIT_MS
     lock.checks = 0
   }
@@ -66,7 +66,7 @@ export class WriteLocks {
     if (lock.uids.length > 0) return Infinity
     const waits = lock.until > this.#steady() || lock.checks < MIN_CACHE_CHECKS
     lock.checks++
-    if (waits && lock.behind()) return CACHE_CHECK_INTERVAL_MS
+    if (waits && lock.isCacheStale()) return CACHE_CHECK_INTERVAL_MS
     this.#locks.delete(key)
     return 0
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { findDroppedFields } from './dropped-fields.ts'
 
 test('findDroppedFields reports exactly the fields that the host dropped', () => {
-  const asked = {
+  const requested = {
     hostUsers: false,
     resources: { limits: { cpu: '1' } },
     nodeSelector: {},
@@ -14,10 +14,10 @@ test('findDroppedFields reports exactly the fields that the host dropped', () =>
     tolerations: [{ key: 'of-the-host' }, { key: 'a', value: 'x' }],
     containers: [{ name: 'sidecar' }, { name: 'main', image: 'mirror/i', lifecycle: {} }],
   }
-  assert.deepEqual(findDroppedFields(asked, got, 'spec'), [
+  assert.deepEqual(findDroppedFields(requested, got, 'spec'), [
     'spec.hostUsers',
     'spec.resources',
     'spec.containers[main].lifecycle.stopSignal',
   ])
-  assert.deepEqual(findDroppedFields(asked, structuredClone(asked), 'spec'), [])
+  assert.deepEqual(findDroppedFields(requested, structuredClone(requested), 'spec'), [])
 })

@@ -16,7 +16,7 @@ const host = (more: StringMap = {}): KubeObject => ({
   metadata: { name: 'node-1' },
   status: { capacity: { cpu: '4', ...more }, allocatable: { cpu: '3', ...more } },
 })
-const seen = (more: StringMap = {}): KubeObject => buildMirroredNode(host(more), rules)
+const mirror = (more: StringMap = {}): KubeObject => buildMirroredNode(host(more), rules)
 /** Applies a tenant's edit to a mirrored node. */
 const declared = (view: KubeObject, capacity: StringMap, annotations: StringMap = {}): KubeObject => ({
   ...view,
@@ -25,24 +25,24 @@ const declared = (view: KubeObject, capacity: StringMap, annotations: StringMap 
 })
 
 test('declared resources persist and are allocatable, and host resources are unchanged', () => {
-  const view = declared(seen(), { 'example.com/seat': '5', cpu: '1000' })
+  const view = declared(mirror(), { 'example.com/seat': '5', cpu: '1000' })
   assert.deepEqual(listDeclaredResources(view), ['example.com/seat'])
   assert.equal(isCustomized(view), true)
-  const desired = mergeDeclaredResources(seen(), view, NONE)
+  const desired = mergeDeclaredResources(mirror(), view, NONE)
   assert.deepEqual(structuredClone(buildNodeStatusPatch(desired, view)), {
     capacity: { cpu: '4' },
     allocatable: { 'example.com/seat': '5' },
   })
-  const noted = { metadata: { annotations: { 'tenantry.dev/own-resources': 'example.com/seat' } } }
-  assert.deepEqual(buildNodePatch(desired, view), noted)
+  const annotated = { metadata: { annotations: { 'tenantry.dev/own-resources': 'example.com/seat' } } }
+  assert.deepEqual(buildNodePatch(desired, view), annotated)
 })
 
 test('a resource that the tenant removes is no longer declared', () => {
-  const noted = { 'tenantry.dev/own-resources': 'example.com/seat' }
-  const before = mergeDeclaredResources(seen(), declared(seen(), { 'example.com/seat': '5' }), NONE)
+  const annotated = { 'tenantry.dev/own-resources': 'example.com/seat' }
+  const before = mergeDeclaredResources(mirror(), declared(mirror(), { 'example.com/seat': '5' }), NONE)
   const { 'example.com/seat': _, ...capacity } = before.status!.capacity!
-  const view = declared({ ...before, status: { ...before['status'], capacity } }, {}, noted)
-  const desired = mergeDeclaredResources(seen(), view, NONE)
+  const view = declared({ ...before, status: { ...before['status'], capacity } }, {}, annotated)
+  const desired = mergeDeclaredResources(mirror(), view, NONE)
   assert.deepEqual(structuredClone(buildNodeStatusPatch(desired, view)), { allocatable: { 'example.com/seat': null } })
   assert.deepEqual(buildNodePatch(desired, view), { metadata: { annotations: { 'tenantry.dev/own-resources': null } } })
 })
@@ -50,11 +50,11 @@ test('a resource that the tenant removes is no longer declared', () => {
 test('current and former host resources never count as tenant-declared', () => {
   const gpu = { 'example.com/gpu': '2' }
   assert.deepEqual(listExtendedResources(host(gpu)), ['example.com/gpu'])
-  assert.deepEqual(listDeclaredResources(declared(seen(gpu), { 'example.com/gpu': '9' })), [])
-  assert.deepEqual(structuredClone(buildNodeStatusPatch(seen(), seen(gpu))), {
+  assert.deepEqual(listDeclaredResources(declared(mirror(gpu), { 'example.com/gpu': '9' })), [])
+  assert.deepEqual(structuredClone(buildNodeStatusPatch(mirror(), mirror(gpu))), {
     capacity: { 'example.com/gpu': null },
     allocatable: { 'example.com/gpu': null },
   })
-  const elsewhere = mergeDeclaredResources(seen(), declared(seen(), gpu), new Set(['example.com/gpu']))
-  assert.deepEqual(elsewhere, seen(), 'another node of the host has it')
+  const onOtherNode = mergeDeclaredResources(mirror(), declared(mirror(), gpu), new Set(['example.com/gpu']))
+  assert.deepEqual(onOtherNode, mirror(), 'another node of the host has it')
 })

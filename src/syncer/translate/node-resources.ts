@@ -17,19 +17,23 @@ export function listExtendedResources({ status }: NodeObject): string[] {
 }
 
 /** Returns the names of the resources that the tenant declared on a mirrored node. */
-export function listDeclaredResources(view: NodeObject): string[] {
-  const names = listExtendedResources(view)
+export function listDeclaredResources(mirrored: NodeObject): string[] {
+  const names = listExtendedResources(mirrored)
   if (names.length === 0) return names
-  const given = new Set(view.metadata.annotations?.[HOST_RESOURCES_ANNOTATION]?.split(','))
-  return names.filter((name) => !given.has(name))
+  const fromHost = new Set(mirrored.metadata.annotations?.[HOST_RESOURCES_ANNOTATION]?.split(','))
+  return names.filter((name) => !fromHost.has(name))
 }
 
 /** Merges the tenant's declared resources into the desired state of a mirrored node. */
-export function mergeDeclaredResources(desired: NodeObject, view: NodeObject, hosts: ReadonlySet<string>): NodeObject {
-  const names = listDeclaredResources(view).filter((name) => !hosts.has(name))
+export function mergeDeclaredResources(
+  desired: NodeObject,
+  mirrored: NodeObject,
+  hosts: ReadonlySet<string>,
+): NodeObject {
+  const names = listDeclaredResources(mirrored).filter((name) => !hosts.has(name))
   if (names.length === 0) return desired
   const { capacity, allocatable, ...status } = desired.status!
-  const own: StringMap = Object.fromEntries(names.map((name) => [name, view.status!.capacity![name]!]))
+  const own: StringMap = Object.fromEntries(names.map((name) => [name, mirrored.status!.capacity![name]!]))
   return {
     ...desired,
     metadata: {

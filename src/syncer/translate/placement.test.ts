@@ -4,13 +4,13 @@ import fc from 'fast-check'
 import { placement } from './placement.ts'
 
 const label = fc.stringMatching(/^[a-z0-9]([-ax0-9]{0,60}[a-z0-9])?$/).filter((s) => s.length <= 63)
-const tricky = fc.oneof(
+const ambiguous = fc.oneof(
   label,
   fc.array(fc.constantFrom('a', 'x', 'b', '-x-'), { minLength: 1, maxLength: 6 }).map((p) => `a${p.join('')}a`),
 )
 const subdomain = fc.oneof(
-  tricky,
-  fc.tuple(tricky, tricky).map((p) => p.join('.')),
+  ambiguous,
+  fc.tuple(ambiguous, ambiguous).map((p) => p.join('.')),
   label.map((l) => l.repeat(4).slice(0, 253)),
 )
 
@@ -24,7 +24,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   test(`${mode}: two tenant objects never share a host name`, () => {
     const places = clusters.map((c) => placement({ mode, ...c }))
     fc.assert(
-      fc.property(fc.nat(2), tricky, subdomain, fc.nat(2), tricky, subdomain, (c1, ns1, n1, c2, ns2, n2) => {
+      fc.property(fc.nat(2), ambiguous, subdomain, fc.nat(2), ambiguous, subdomain, (c1, ns1, n1, c2, ns2, n2) => {
         fc.pre(c1 !== c2 || ns1 !== ns2 || n1 !== n2)
         const one = `${places[c1]!.namespace(ns1)}/${places[c1]!.name(ns1, n1)}`
         const two = `${places[c2]!.namespace(ns2)}/${places[c2]!.name(ns2, n2)}`
@@ -37,7 +37,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   test(`${mode}: names are valid on the host`, () => {
     const place = placement({ mode, ...clusters[0]! })
     fc.assert(
-      fc.property(tricky, subdomain, (ns, name) => {
+      fc.property(ambiguous, subdomain, (ns, name) => {
         assert.match(place.namespace(ns), /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/)
         const host = place.name(ns, name)
         assert.match(host, /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
@@ -70,7 +70,7 @@ for (const mode of ['namespaces', 'single'] as const)
   test(`${mode}: a sealed name is unique to one object of one tenant`, () => {
     const places = clusters.map((c) => placement({ mode, ...c }))
     fc.assert(
-      fc.property(fc.nat(2), tricky, subdomain, fc.nat(2), tricky, subdomain, (c1, ns1, n1, c2, ns2, n2) => {
+      fc.property(fc.nat(2), ambiguous, subdomain, fc.nat(2), ambiguous, subdomain, (c1, ns1, n1, c2, ns2, n2) => {
         const [one, two] = [places[c1]!.sealedName(ns1, n1), places[c2]!.sealedName(ns2, n2)]
         assert.match(one, /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?-[0-9a-f]{10}$/)
         assert.ok(one.length <= 253 && places[c1]!.sealedName(ns1, n1, 63).length <= 63)

@@ -10,8 +10,8 @@ import { releasePendingSlot } from '../lifecycle/pod/pending-slots.ts'
 const { tenant } = tenantView()
 
 function session(limit = 1): Session {
-  const made: Pick<Session, 'tenant' | 'pendingPods'> = { tenant, pendingPods: new PendingPodLimit(limit) }
-  return made as Session
+  const session: Pick<Session, 'tenant' | 'pendingPods'> = { tenant, pendingPods: new PendingPodLimit(limit) }
+  return session as Session
 }
 
 test('Queues holds a key once per direction, however often it is added', () => {
@@ -46,8 +46,8 @@ test('Queues uses the same key for delayed and immediate work', async () => {
 test('releasePendingSlot queues the next parked pod of the tenant', async () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()
-  one.window.enter('n/first')
-  one.window.enter('n/second')
+  one.pendingPods.enter('n/first')
+  one.pendingPods.enter('n/second')
   releasePendingSlot(queues, one, 'n/nobody')
   assert.equal(queues.of('down').length(), 0)
   releasePendingSlot(queues, one, 'n/first')

@@ -15,13 +15,13 @@ export const ownerReferenceOf = (object: KubeObject): OwnerReference | undefined
 /** Returns the highest owner that exists, or undefined when the object has none. */
 export async function findTopOwner(client: Client, object: KubeObject): Promise<KubeObject | undefined> {
   let top = object
-  const seen = new Set([object.metadata.uid])
-  while (seen.size <= MAX_DEPTH) {
+  const visited = new Set([object.metadata.uid])
+  while (visited.size <= MAX_DEPTH) {
     const reference = ownerReferenceOf(top)
-    if (reference === undefined || seen.has(reference.uid)) break
+    if (reference === undefined || visited.has(reference.uid)) break
     const owner = await getOwner(client, reference, top.metadata.namespace)
     if (owner?.metadata.uid !== reference.uid) break
-    seen.add(reference.uid)
+    visited.add(reference.uid)
     top = { ...owner, apiVersion: reference.apiVersion, kind: reference.kind }
   }
   return top === object ? undefined : top

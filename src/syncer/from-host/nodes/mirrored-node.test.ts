@@ -87,13 +87,13 @@ test('isOpenToTenant excludes reserved nodes and those outside the node selector
 })
 
 /** Returns a mirrored node after the syncer's patch. */
-function shown(desired: KubeObject, labels: object = {}, spec: object = {}): KubeObject {
+function buildStoredNode(desired: KubeObject, labels: object = {}, spec: object = {}): KubeObject {
   return { ...desired, metadata: { ...desired.metadata, labels: { ...desired.metadata.labels, ...labels } }, spec }
 }
 
 test("tenant labels and taints survive a sync and are recognised as the tenant's", () => {
   const first = buildMirroredNode(host({}, { taints: [taint('gpu')] }), view)
-  const now = shown(
+  const now = buildStoredNode(
     first,
     { disk: 'ssd' },
     { taints: [taint('gpu'), taint('mine'), taint('node.kubernetes.io/not-ready')] },
@@ -101,7 +101,11 @@ test("tenant labels and taints survive a sync and are recognised as the tenant's
   assert.deepEqual(getTenantLabels(now), { disk: 'ssd' })
   assert.deepEqual(getTenantTaints(now), [taint('mine')])
   assert.deepEqual(
-    [isCustomized(now), isCustomized(shown(first)), isCustomized(shown(first, {}, { unschedulable: true }))],
+    [
+      isCustomized(now),
+      isCustomized(buildStoredNode(first)),
+      isCustomized(buildStoredNode(first, {}, { unschedulable: true })),
+    ],
     [true, false, true],
   )
 
@@ -114,13 +118,13 @@ test("tenant labels and taints survive a sync and are recognised as the tenant's
     },
     spec: { taints: [taint('mine')] },
   })
-  assert.deepEqual(buildNodePatch(buildMirroredNode(host(), view), shown(next)), {
+  assert.deepEqual(buildNodePatch(buildMirroredNode(host(), view), buildStoredNode(next)), {
     metadata: {
       labels: { pool: 'gpu', zone: null },
       annotations: { 'tenantry.dev/host-labels': 'kubernetes.io/hostname,pool' },
     },
   })
-  assert.equal(buildNodePatch(first, shown(first, {}, first['spec'] as object)), undefined)
+  assert.equal(buildNodePatch(first, buildStoredNode(first, {}, first['spec'] as object)), undefined)
 })
 
 test('labels mirrored by release 0.1.0 do not count as tenant labels', () => {

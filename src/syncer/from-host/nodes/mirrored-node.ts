@@ -95,47 +95,50 @@ export function getTenantLabels({ metadata }: NodeObject): StringMap {
   const listed = metadata.annotations?.[HOST_LABELS_ANNOTATION]
   // Release 0.1.0 did not record the host's labels. The next sync adds the annotation.
   if (listed === undefined) return out
-  const given = new Set(listed.split(','))
-  for (const [key, value] of Object.entries(metadata.labels ?? {})) if (!given.has(key)) out[key] = value
+  const fromHost = new Set(listed.split(','))
+  for (const [key, value] of Object.entries(metadata.labels ?? {})) if (!fromHost.has(key)) out[key] = value
   return out
 }
 
 /** Returns the taints that the tenant added to a mirrored node. */
-export function getTenantTaints(view: NodeObject): readonly Taint[] {
-  const taints: readonly Taint[] = view.spec?.taints ?? []
-  return taints.filter((taint) => taint.key !== NOT_READY_TAINT && !isHostTaint({ metadata: view.metadata }, taint))
+export function getTenantTaints(mirrored: NodeObject): readonly Taint[] {
+  const taints: readonly Taint[] = mirrored.spec?.taints ?? []
+  return taints.filter((taint) => taint.key !== NOT_READY_TAINT && !isHostTaint({ metadata: mirrored.metadata }, taint))
 }
 
 /** Whether the tenant has customised a mirrored node. Such a node is kept for as long as the host node exists. */
-export function isCustomized(view: NodeObject): boolean {
+export function isCustomized(mirrored: NodeObject): boolean {
   return (
-    view.spec?.unschedulable === true ||
-    getTenantTaints(view).length > 0 ||
-    Object.keys(getTenantLabels(view)).length > 0 ||
-    listDeclaredResources(view).length > 0
+    mirrored.spec?.unschedulable === true ||
+    getTenantTaints(mirrored).length > 0 ||
+    Object.keys(getTenantLabels(mirrored)).length > 0 ||
+    listDeclaredResources(mirrored).length > 0
   )
 }
 
 /** Returns the merge patch for a mirrored node's metadata and spec, or undefined if they are up to date. */
-export function buildNodePatch(desired: NodeObject, view: NodeObject): Record<string, unknown> | undefined {
+export function buildNodePatch(desired: NodeObject, mirrored: NodeObject): Record<string, unknown> | undefined {
   const labels: Record<string, string | null> = {}
   for (const [key, value] of Object.entries(desired.metadata.labels ?? {}))
-    if (view.metadata.labels?.[key] !== value) labels[key] = value
-  const own = getTenantLabels(view)
-  for (const key of Object.keys(view.metadata.labels ?? {}))
+    if (mirrored.metadata.labels?.[key] !== value) labels[key] = value
+  const own = getTenantLabels(mirrored)
+  for (const key of Object.keys(mirrored.metadata.labels ?? {}))
     if (!Object.hasOwn(own, key) && !Object.hasOwn(desired.metadata.labels!, key)) labels[key] = null
-  const notes: Record<string, string | null> = {}
+  const annotationChanges: Record<string, string | null> = {}
   for (const key of [HOST_LABELS_ANNOTATION, HOST_TAINTS_ANNOTATION, HOST_RESOURCES_ANNOTATION, OWN_RESOURCES]) {
-    const [now, wanted] = [view.metadata.annotations?.[key], desired.metadata.annotations![key]]
-    if (now !== wanted) notes[key] = wanted ?? null
+    const [now, wanted] = [mirrored.metadata.annotations?.[key], desired.metadata.annotations![key]]
+    if (now !== wanted) annotationChanges[key] = wanted ?? null
   }
-  const given: readonly Taint[] = desired.spec?.taints ?? []
-  const taints = [...given, ...getTenantTaints(view).filter((own) => !given.some((taint) => isSameTaint(taint, own)))]
+  const fromHost: readonly Taint[] = desired.spec?.taints ?? []
+  const taints = [
+    ...fromHost,
+    ...getTenantTaints(mirrored).filter((own) => !fromHost.some((taint) => isSameTaint(taint, own))),
+  ]
   const metadata = {
     ...(Object.keys(labels).length > 0 && { labels }),
-    ...(Object.keys(notes).length > 0 && { annotations: notes }),
+    ...(Object.keys(annotationChanges).length > 0 && { annotations: annotationChanges }),
   }
-  const spec = !equalJson(taints, view.spec?.taints ?? []) && { taints: taints.length > 0 ? taints : null }
+  const spec = !equalJson(taints, mirrored.spec?.taints ?? []) && { taints: taints.length > 0 ? taints : null }
   if (Object.keys(metadata).length === 0 && !spec) return undefined
   return { metadata, ...(spec && { spec }) }
 }
@@ -155,8 +158,8 @@ function buildNodeStatus(host: NodeObject): Partial<NodeStatus> {
 }
 
 /** Returns the merge patch for a mirrored node's status, or undefined if only heartbeat times differ. */
-export function buildNodeStatusPatch(desired: NodeObject, view: NodeObject): unknown {
-  const [wanted, now] = [desired.status!, pick(desired.status!, view.status)]
+export function buildNodeStatusPatch(desired: NodeObject, mirrored: NodeObject): unknown {
+  const [wanted, now] = [desired.status!, pick(desired.status!, mirrored.status)]
   return equalJson(withoutHeartbeats(wanted), withoutHeartbeats(now)) ? undefined : mergeDiff(now, wanted)
 }
 

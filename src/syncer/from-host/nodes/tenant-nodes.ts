@@ -88,10 +88,10 @@ export class TenantNodes implements LabelledNodes {
 
   nodes(): readonly Node[] {
     return this.#host.list().map((host) => {
-      const view = this.#informer.get('', host.metadata.name!)
+      const mirrored = this.#informer.get('', host.metadata.name!)
       const labels = {
         ...host.metadata.labels,
-        ...(view !== undefined && isMirroredNode(view) && getTenantLabels(view)),
+        ...(mirrored !== undefined && isMirroredNode(mirrored) && getTenantLabels(mirrored)),
       }
       return { ...host, metadata: { ...host.metadata, labels } } as Node
     })

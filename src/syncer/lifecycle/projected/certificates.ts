@@ -87,12 +87,12 @@ export class Certificates {
     const { tenant, certificates } = session
     const namespace = tenant.placement.namespace(use.namespace)
     const name = certificateSecretName(tenant.uid, use)
-    const there = this.#host.informers.Secret.get(namespace, name)
+    const existing = this.#host.informers.Secret.get(namespace, name)
     if (!certificates.wanted(use)) {
-      if (there !== undefined) await this.#host.delete(resources.secrets, there)
+      if (existing !== undefined) await this.#host.delete(resources.secrets, existing)
       return
     }
-    if (there !== undefined && !this.#isStale(there)) return
+    if (existing !== undefined && !this.#isStale(existing)) return
     const pod = session.get('Pod', use.namespace, use.pod.name)
     const pending = certificates.pending(use)
     if (pod === undefined || findCertificateSource(pod, use) === undefined) return
@@ -119,9 +119,9 @@ export class Certificates {
       Object.entries(text).map(([part, value]) => [part, Buffer.from(value).toString('base64')]),
     )
     const renew = { [RENEW_ANNOTATION]: String(Date.parse(status.beginRefreshAt!)) }
-    if (there !== undefined) {
-      const metadata = { uid: there.metadata.uid, annotations: renew }
-      await this.#host.patch(resources.secrets, there, 'merge', { metadata, data })
+    if (existing !== undefined) {
+      const metadata = { uid: existing.metadata.uid, annotations: renew }
+      await this.#host.patch(resources.secrets, existing, 'merge', { metadata, data })
     } else {
       await ensureNamespace(use.namespace)
       if (session.stopped) return
@@ -162,10 +162,10 @@ export class Certificates {
     const { nodeName, serviceAccountName = 'default' } = pod.spec
     const node = nodeName === undefined ? undefined : session.nodes.get(nodeName)
     if (node === undefined) return
-    const asked = findCertificateSource(pod, use)!
+    const source = findCertificateSource(pod, use)!
     const account = await client.get(resources.serviceaccounts, serviceAccountName, { namespace: use.namespace })
-    const key = await newKey(asked.keyType)
-    const made = await client.create(
+    const key = await newKey(source.keyType)
+    const created = await client.create(
       resources.podcertificaterequests,
       {
         apiVersion: 'certificates.k8s.io/v1',
@@ -175,23 +175,23 @@ export class Certificates {
           ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: use.pod.name, uid: use.pod.uid }],
         },
         spec: {
-          signerName: asked.signerName,
+          signerName: source.signerName,
           podName: use.pod.name,
           podUID: use.pod.uid,
           serviceAccountName,
           serviceAccountUID: account.metadata.uid,
           nodeName,
           nodeUID: node.metadata.uid,
-          ...(asked.maxExpirationSeconds !== undefined && { maxExpirationSeconds: asked.maxExpirationSeconds }),
-          ...(asked.userAnnotations !== undefined && { unverifiedUserAnnotations: asked.userAnnotations }),
+          ...(source.maxExpirationSeconds !== undefined && { maxExpirationSeconds: source.maxExpirationSeconds }),
+          ...(source.userAnnotations !== undefined && { unverifiedUserAnnotations: source.userAnnotations }),
           stubPKCS10Request: stubRequest(key).toString('base64'),
         },
       },
       { namespace: use.namespace },
     )
     const text = key.export({ type: 'pkcs8', format: 'pem' }) as string
-    session.certificates.setPending(use, { name: made.metadata.name!, key: text, since: this.#clock.steady() })
+    session.certificates.setPending(use, { name: created.metadata.name!, key: text, since: this.#clock.steady() })
     // Starts the watch, so that changes to the request are observed.
-    await session.certificates.find(use.namespace, made.metadata.name!)
+    await session.certificates.find(use.namespace, created.metadata.name!)
   }
 }

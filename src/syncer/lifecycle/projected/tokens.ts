@@ -94,14 +94,18 @@ export class Tokens {
     const { tenant } = session
     const namespace = tenant.placement.namespace(use.namespace)
     const name = tokenSecretName(tenant.uid, use)
-    const there = this.#host.informers.Secret.get(namespace, name)
+    const existing = this.#host.informers.Secret.get(namespace, name)
     if (!session.isTokenUsed(use) && !isReferredByLegacyPod(this.#host.informers, 'Secret', namespace, name)) {
-      if (there !== undefined) await this.#host.delete(resources.secrets, there)
+      if (existing !== undefined) await this.#host.delete(resources.secrets, existing)
       return
     }
     const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
     const node = (pod?.['spec'].nodeName as string | undefined) ?? ''
-    if (there !== undefined && !this.#isStale(there) && (there.metadata.annotations?.[NODE_ANNOTATION] ?? '') === node)
+    if (
+      existing !== undefined &&
+      !this.#isStale(existing) &&
+      (existing.metadata.annotations?.[NODE_ANNOTATION] ?? '') === node
+    )
       return
     const issued = await this.#issue(session, use, pod)
     if (issued === undefined) return
@@ -111,9 +115,9 @@ export class Tokens {
       ...(node !== '' && { [NODE_ANNOTATION]: node }),
     }
     const { data } = issued
-    if (there !== undefined) {
-      await this.#host.patch(resources.secrets, there, 'merge', {
-        metadata: { uid: there.metadata.uid, annotations: marks },
+    if (existing !== undefined) {
+      await this.#host.patch(resources.secrets, existing, 'merge', {
+        metadata: { uid: existing.metadata.uid, annotations: marks },
         data,
       })
       return

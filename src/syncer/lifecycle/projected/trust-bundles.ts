@@ -37,16 +37,19 @@ export class TrustBundles {
     const namespace = tenant.placement.namespace(use.namespace)
     const name = trustMapName(tenant.uid, use)
     const text = bundles.wanted(use) ? await bundles.select(use) : undefined
-    const there = this.#host.informers.ConfigMap.get(namespace, name)
+    const existing = this.#host.informers.ConfigMap.get(namespace, name)
     if (text === undefined) {
       // Pods that need the bundle wait, as they do for any missing ConfigMap.
-      if (there !== undefined) await this.#host.delete(resources.configmaps, there)
+      if (existing !== undefined) await this.#host.delete(resources.configmaps, existing)
       return
     }
     const data = { [TRUST_KEY]: text }
-    if (there !== undefined) {
-      if (matchesValue(there.data?.[TRUST_KEY], text)) return
-      await this.#host.patch(resources.configmaps, there, 'merge', { metadata: { uid: there.metadata.uid }, data })
+    if (existing !== undefined) {
+      if (matchesValue(existing.data?.[TRUST_KEY], text)) return
+      await this.#host.patch(resources.configmaps, existing, 'merge', {
+        metadata: { uid: existing.metadata.uid },
+        data,
+      })
       return
     }
     await ensureNamespace(use.namespace)

@@ -57,13 +57,13 @@ export class ServiceWriter {
   async create(session: Session, service: KubeObject, pending: HasPendingRequest): Promise<HostWrite> {
     const { object, warnings } = this.#translate(session, service)
     let attempted = false
-    const made = await this.#writeWithRetry(session, service, object, pending, async () => {
+    const created = await this.#writeWithRetry(session, service, object, pending, async () => {
       // The response to an earlier attempt may have been lost.
       const existing = attempted ? await this.#getHostService(object, service) : undefined
       attempted = true
       return existing ?? this.#create(session, service, object)
     })
-    return this.#describeCreation(made, warnings)
+    return this.#describeCreation(created, warnings)
   }
 
   /** Applies an update to the host Service. @throws StatusError with the tenant's names */

@@ -84,33 +84,33 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
   const parents: { own: ParentRef; host: ParentRef }[] = []
   let shared = false
   for (const [i, own] of (route.spec!.parentRefs ?? []).entries()) {
-    const { group = GATEWAY_API_GROUP, kind = 'Gateway', namespace: there = namespace, name, ...place } = own
+    const { group = GATEWAY_API_GROUP, kind = 'Gateway', namespace: parentNamespace = namespace, name, ...place } = own
     const path = `spec.parentRefs[${i}]`
     if (group !== GATEWAY_API_GROUP || kind !== 'Gateway') {
       walk.errors.push(`${path} is a ${kind}: only a Gateway can be the parent of a synced route`)
       continue
     }
-    const gateway: Gateway | undefined = view.gateway(there, name)
+    const gateway: Gateway | undefined = view.gateway(parentNamespace, name)
     if (gateway === undefined) {
-      if (!matches(view.rules.gateways, `${there}/${name}`)) {
+      if (!matches(view.rules.gateways, `${parentNamespace}/${name}`)) {
         const offered = view.rules.gateways.join(', ') || 'none'
-        walk.warnings.push(`${path}: there is no Gateway ${there}/${name}, and the host offers none of that name; offered: ${offered}`) // prettier-ignore
+        walk.warnings.push(`${path}: there is no Gateway ${parentNamespace}/${name}, and the host offers none of that name; offered: ${offered}`) // prettier-ignore
         continue
       }
       shared = true
-      parents.push({ own, host: { group, kind, namespace: there, name, ...place } })
+      parents.push({ own, host: { group, kind, namespace: parentNamespace, name, ...place } })
       continue
     }
     if (getGatewayClassOwner(gateway, view) === 'own') continue
-    const host = view.hostName('Gateway', there, name)
+    const host = view.hostName('Gateway', parentNamespace, name)
     // The route is reconciled again when the Gateway is on the host.
     if (host === undefined) continue
     const open = listAcceptingListeners(gateway, namespace, view)
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
-    if (sections.length === 0) walk.warnings.push(`${path}: no listener of Gateway ${there}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
+    if (sections.length === 0) walk.warnings.push(`${path}: no listener of Gateway ${parentNamespace}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
     const all = open.length === (gateway.spec!.listeners ?? []).length
     const otherNamespace = placement.mode === 'namespaces' &&
-      there !== namespace && { namespace: placement.namespace(there) }
+      parentNamespace !== namespace && { namespace: placement.namespace(parentNamespace) }
     const target = { group, kind, ...otherNamespace, name: host }
     if (all) parents.push({ own, host: { ...target, ...place } })
     else for (const sectionName of sections) parents.push({ own, host: { ...target, ...place, sectionName } })
@@ -186,10 +186,12 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
       const hostParents = (host['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
       const before = (route['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
       const { parents } = resolveParents(route, view)
-      const there = host.metadata.namespace!
+      const parentNamespace = host.metadata.namespace!
       const found: Parent[] = []
       for (const one of hostParents) {
-        const own = parents.find((parent) => keyOf(parent.host, there) === keyOf(one.parentRef, there))?.own
+        const own = parents.find(
+          (parent) => keyOf(parent.host, parentNamespace) === keyOf(one.parentRef, parentNamespace),
+        )?.own
         if (own === undefined || found.some((known) => known.parentRef === own)) continue
         found.push({
           ...one,

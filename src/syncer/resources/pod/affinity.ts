@@ -54,7 +54,7 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
     // A term without a selector matches no pod. Adding a selector would change that.
     if (term.labelSelector === undefined) continue
     const { 'vcluster.loft.sh/namespace': _, ...own } = placement.labels(namespace)
-    const here = {
+    const byLabel = {
       key: 'vcluster.loft.sh/namespace',
       operator: 'In',
       values: names?.length === 0 ? [NO_NAMESPACE] : names!,
@@ -62,7 +62,7 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
     term.labelSelector = {
       ...term.labelSelector,
       matchLabels: { ...term.labelSelector.matchLabels, ...own },
-      matchExpressions: [...(term.labelSelector.matchExpressions ?? []), ...(names === undefined ? [] : [here])],
+      matchExpressions: [...(term.labelSelector.matchExpressions ?? []), ...(names === undefined ? [] : [byLabel])],
     }
   }
   for (const spread of spec.topologySpreadConstraints ?? []) {
@@ -103,14 +103,14 @@ function expandLabelKeys(
   delete term.matchLabelKeys
   delete term.mismatchLabelKeys
   if (term.labelSelector === undefined) return
-  const there = term.labelSelector.matchExpressions ?? []
+  const existing = term.labelSelector.matchExpressions ?? []
   const keys = (list: readonly string[], operator: string): LabelSelectorRequirement[] =>
     list
       .filter((key) => Object.hasOwn(own, key))
       .map((key) => ({ key, operator, values: [own[key]!] }))
-      .filter((one) => !there.some((other) => equalJson(one, other)))
+      .filter((one) => !existing.some((other) => equalJson(one, other)))
   const added = [...keys(matchLabelKeys, 'In'), ...keys(mismatchLabelKeys, 'NotIn')]
-  if (added.length > 0) term.labelSelector = { ...term.labelSelector, matchExpressions: [...there, ...added] }
+  if (added.length > 0) term.labelSelector = { ...term.labelSelector, matchExpressions: [...existing, ...added] }
 }
 
 /** Returns all required and preferred terms of pod affinity and anti-affinity. */

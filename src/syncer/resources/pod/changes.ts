@@ -143,8 +143,8 @@ function appendMissing<T>(list: readonly T[], more: readonly T[] = []): T[] {
  */
 export function diffPodSubresources(desired: PodSpec, host: PodSpec, touched: IsPartChanged): SubresourceChange[] {
   const out: SubresourceChange[] = []
-  const there = new Set((host.ephemeralContainers ?? []).map(({ name }) => name))
-  const more = (desired.ephemeralContainers ?? []).filter(({ name }) => !there.has(name))
+  const existing = new Set((host.ephemeralContainers ?? []).map(({ name }) => name))
+  const more = (desired.ephemeralContainers ?? []).filter(({ name }) => !existing.has(name))
   if (more.length > 0) out.push({ name: 'ephemeralcontainers', body: { spec: { ephemeralContainers: more } } })
 
   const spec: Record<string, unknown> = {}

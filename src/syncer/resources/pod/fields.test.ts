@@ -12,8 +12,8 @@ fieldsSuite({
   translate(spec) {
     const pod = tenantPod(spec)
     pod.metadata.labels = { sample: 'sample' }
-    const made = pods.toHost(pod, view, { ...pod, spec: { ...pod['spec'], nodeName: 'node-0' } })
-    return 'object' in made ? made.object['spec'] : made
+    const translation = pods.toHost(pod, view, { ...pod, spec: { ...pod['spec'], nodeName: 'node-0' } })
+    return 'object' in translation ? translation.object['spec'] : translation
   },
   samples: {
     'SeccompProfile.type': ['Localhost', 'RuntimeDefault'],

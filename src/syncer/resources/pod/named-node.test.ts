@@ -9,24 +9,24 @@ const NAMED = { nodeName: 'node-1' }
 const trusted: ViewOptions = { isolation: { podSecurity: 'privileged' } }
 
 /** Returns the host pod's `nodeName`, or false if the host scheduler places the pod. */
-function straight(options: ViewOptions, spec: object = {}): unknown {
-  const answer = pods.toHost(tenantPod({ ...NAMED, ...spec }), tenantView(options))
-  assert.ok('object' in answer, JSON.stringify(answer))
-  const { nodeName, affinity } = answer.object['spec']
+function getHostNodeName(options: ViewOptions, spec: object = {}): unknown {
+  const translation = pods.toHost(tenantPod({ ...NAMED, ...spec }), tenantView(options))
+  assert.ok('object' in translation, JSON.stringify(translation))
+  const { nodeName, affinity } = translation.object['spec']
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms ?? []
   assert.equal(terms.length, nodeName === undefined ? 1 : 0)
   return nodeName ?? false
 }
 
 test('toHost keeps nodeName at the privileged level', () => {
-  assert.equal(straight(trusted), 'node-1')
-  assert.equal(straight({}), false)
+  assert.equal(getHostNodeName(trusted), 'node-1')
+  assert.equal(getHostNodeName({}), false)
 })
 
 test('toHost uses the host scheduler for pods with claims or a custom scheduler', () => {
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]
-  assert.equal(straight(trusted, { volumes }), false)
-  assert.equal(straight(trusted, { schedulerName: 'bin-packer' }), false)
+  assert.equal(getHostNodeName(trusted, { volumes }), false)
+  assert.equal(getHostNodeName(trusted, { schedulerName: 'bin-packer' }), false)
 })
 
 test('toHost uses the host scheduler when the controller keeps failed pods', () => {
@@ -40,9 +40,9 @@ test('toHost uses the host scheduler when the controller keeps failed pods', () 
 })
 
 test('toHost does not let nodeName bypass reserved taints', () => {
-  assert.equal(straight({ ...trusted, taints: ['node-role.kubernetes.io/control-plane'] }), false)
-  assert.equal(straight({ ...trusted, taints: ['tenantry.dev/virtual-cluster'] }), false)
-  assert.equal(straight({ ...trusted, taints: ['gpu'] }), 'node-1')
+  assert.equal(getHostNodeName({ ...trusted, taints: ['node-role.kubernetes.io/control-plane'] }), false)
+  assert.equal(getHostNodeName({ ...trusted, taints: ['tenantry.dev/virtual-cluster'] }), false)
+  assert.equal(getHostNodeName({ ...trusted, taints: ['gpu'] }), 'node-1')
 })
 
 test('toHost applies the isolation node selector and tolerations to a named node', () => {

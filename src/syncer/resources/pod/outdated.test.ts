@@ -13,28 +13,31 @@ const pod = (spec: object) =>
 
 test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const pods = new OutdatedPods()
-  const look = (isolation: Partial<IsolationPolicy>, host: object = pod({})) =>
+  const check = (isolation: Partial<IsolationPolicy>, host: object = pod({})) =>
     pods.check(
       pod({ hostNetwork: true }),
       host as ReturnType<typeof pod>,
       { podSecurity: 'privileged', ...isolation },
       defaultRules,
     )
-  assert.equal(look({}), undefined)
-  assert.match(look({ podSecurity: 'baseline' })!, /^the pod keeps running, but would be rejected today: .*hostNetwork/)
-  assert.equal(look({ podSecurity: 'baseline' }), undefined)
+  assert.equal(check({}), undefined)
+  assert.match(
+    check({ podSecurity: 'baseline' })!,
+    /^the pod keeps running, but would be rejected today: .*hostNetwork/,
+  )
+  assert.equal(check({ podSecurity: 'baseline' }), undefined)
   assert.equal(pods.size, 1)
-  assert.equal(look({ podSecurity: 'baseline' }, { ...pod({}), status: { phase: 'Succeeded' } }), undefined)
+  assert.equal(check({ podSecurity: 'baseline' }, { ...pod({}), status: { phase: 'Succeeded' } }), undefined)
   assert.equal(pods.size, 0)
-  assert.match(look({ runtimeClass: 'gvisor' })!, /do not use the runtime class gvisor/)
-  assert.equal(look({ runtimeClass: 'gvisor' }, pod({ runtimeClassName: 'gvisor' })), undefined)
-  assert.match(look({ nodeSelector: { pool: 'a' } })!, /nodes with the label pool=a/)
+  assert.match(check({ runtimeClass: 'gvisor' })!, /do not use the runtime class gvisor/)
+  assert.equal(check({ runtimeClass: 'gvisor' }, pod({ runtimeClassName: 'gvisor' })), undefined)
+  assert.match(check({ nodeSelector: { pool: 'a' } })!, /nodes with the label pool=a/)
   pods.forget(pod({}))
   assert.equal(pods.size, 0)
   const named = pod({ runtimeClassName: 'mine' })
-  const there = pod({ runtimeClassName: 'kata' })
+  const hostPod = pod({ runtimeClassName: 'kata' })
   const offering = (...runtimeClasses: string[]) =>
-    pods.check(named, there, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
+    pods.check(named, hostPod, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
   assert.equal(offering('kata'), undefined)
   assert.match(
     offering('gvisor')!,

@@ -44,8 +44,8 @@ function findOutdatedReason(pod: Pod, host: Pod, isolation: IsolationPolicy, rul
   const exceeded = isolation.limits === undefined ? [] : podProblems(pod, isolation.limits)
   if (exceeded.length > 0) return `spec.isolation.limits: ${exceeded.join('; ')}`
   const { runtimeClassName, nodeSelector = {} } = host.spec
-  const asked = pod.spec.runtimeClassName !== undefined && runtimeClassName !== undefined
-  if (asked && !matches(rules.runtimeClasses, runtimeClassName))
+  const namesClass = pod.spec.runtimeClassName !== undefined && runtimeClassName !== undefined
+  if (namesClass && !matches(rules.runtimeClasses, runtimeClassName))
     return `its runtime class on the host is ${runtimeClassName}, which the host administrator does not allow`
   if (isolation.runtimeClass !== undefined && runtimeClassName === undefined)
     return `its containers do not use the runtime class ${isolation.runtimeClass}`

@@ -6,12 +6,12 @@ import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 const SEAT = 'example.com/seat'
 const view = tenantView({ ownResources: [SEAT] })
-const asked = { cpu: '1', 'example.com/gpu': '1', [SEAT]: '2' }
-const spec = { containers: [{ name: 'c', image: 'i', resources: { requests: asked, limits: { [SEAT]: '2' } } }] }
-const note = { 'tenantry.dev/own-resources': SEAT }
+const requests = { cpu: '1', 'example.com/gpu': '1', [SEAT]: '2' }
+const spec = { containers: [{ name: 'c', image: 'i', resources: { requests, limits: { [SEAT]: '2' } } }] }
+const marker = { 'tenantry.dev/own-resources': SEAT }
 
 /** Builds a pod that the virtual cluster's scheduler has bound. */
-const placed = (annotations: object = note): Pod => {
+const placed = (annotations: object = marker): Pod => {
   const pod = tenantPod({ ...spec, nodeName: 'node-1' })
   const conditions = [{ type: 'PodScheduled', status: 'True' }]
   return { ...pod, metadata: { ...pod.metadata, annotations }, status: { phase: 'Pending', conditions } } as Pod

@@ -21,9 +21,9 @@ export function dropOwnResources(spec: PodSpec, pod: Pod, { ownResources }: Tena
         const amounts = resources?.[field]
         const extended = Object.keys(amounts ?? {}).filter((name) => isExtended(name))
         if (extended.length === 0) continue
-        const there = (host?.spec[list] ?? []).find((one) => one.name === container)
+        const hostContainer = (host?.spec[list] ?? []).find((one) => one.name === container)
         for (const name of extended)
-          if (there === undefined ? own.has(name) : there.resources?.[field]?.[name] === undefined)
+          if (hostContainer === undefined ? own.has(name) : hostContainer.resources?.[field]?.[name] === undefined)
             delete amounts![name]
         if (Object.keys(amounts!).length === 0) delete resources[field]
       }

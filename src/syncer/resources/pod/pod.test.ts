@@ -10,11 +10,11 @@ const condition = (type: string, status: string, more: object = {}) => ({ type, 
 
 /** Builds a host pod with this spec and status. */
 function hostPod(spec: object = {}, status: object = {}, metadata: object = {}): Pod {
-  const made = pods.toHost(tenantPod(), view) as { object: Pod }
+  const translation = pods.toHost(tenantPod(), view) as { object: Pod }
   return {
-    ...made.object,
-    metadata: { ...made.object.metadata, ...metadata },
-    spec: { ...made.object['spec'], ...spec },
+    ...translation.object,
+    metadata: { ...translation.object.metadata, ...metadata },
+    spec: { ...translation.object['spec'], ...spec },
     status,
   }
 }
@@ -76,8 +76,8 @@ test('toTenant writes no status when the host only scheduled the pod', () => {
   const pod = tenantPod({}, { status: { phase: 'Pending', qosClass: 'Burstable' } })
   const up = (status: object) => pods.toTenant!(pod, hostPod({ nodeName: 'node-1' }, status), view)
   assert.deepEqual(up({ phase: 'Pending', conditions: [scheduled] }), { bind: 'node-1' })
-  const doomed = [scheduled, condition('DisruptionTarget', 'True')]
-  assert.ok(up({ phase: 'Pending', conditions: doomed }).status)
+  const disrupted = [scheduled, condition('DisruptionTarget', 'True')]
+  assert.ok(up({ phase: 'Pending', conditions: disrupted }).status)
   assert.ok(up({ phase: 'Pending', conditions: [scheduled], startTime: '2030-01-01T00:00:02Z' }).status)
 })
 
@@ -85,13 +85,13 @@ test('toTenant translates observedGeneration', () => {
   const host = hostPod({}, { observedGeneration: 3, conditions: [condition('Ready', 'True', { observedGeneration: 3 })] }, { generation: 3 }) // prettier-ignore
   const pod = tenantPod({}, { status: { phase: 'Pending', observedGeneration: 1 } })
   pod.metadata.generation = 8
-  const seen = (generation: number) => {
+  const getGenerations = (generation: number) => {
     host.metadata.generation = generation
     const { observedGeneration, conditions } = pods.toTenant!(pod, host, view).status as KubeObject
     return [observedGeneration, conditions[0].observedGeneration]
   }
-  assert.deepEqual(seen(3), [8, 8])
-  assert.deepEqual(seen(4), [1, 1], 'the kubelet is behind')
+  assert.deepEqual(getGenerations(3), [8, 8])
+  assert.deepEqual(getGenerations(4), [1, 1], 'the kubelet is behind')
 })
 
 const gated = { readinessGates: [{ conditionType: 'example.com/a' }, { conditionType: 'Ready' }] }

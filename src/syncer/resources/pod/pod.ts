@@ -165,11 +165,11 @@ export const pods: Descriptor<Pod> = {
   buildStatusPatch(pod, host) {
     const gates = getReadinessGates(pod)
     if (gates.size === 0) return undefined
-    const there = host.status?.conditions ?? []
+    const hostConditions = host.status?.conditions ?? []
     const conditions = (pod.status?.conditions ?? [])
       .filter((c) => gates.has(c.type))
       .filter((c) => {
-        const now = there.find((h) => h.type === c.type)
+        const now = hostConditions.find((h) => h.type === c.type)
         return now === undefined || CONDITION_FIELDS.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
       })
     if (conditions.length === 0) return undefined

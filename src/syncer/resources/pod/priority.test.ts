@@ -6,13 +6,13 @@ import { pods } from './pod.ts'
 import { hostPriority } from './priority.ts'
 import type { HostPriorityClass } from '../../types.ts'
 
-const calm = (name: string, value: number): HostPriorityClass => ({ name, value, preempts: false })
+const nonPreempting = (name: string, value: number): HostPriorityClass => ({ name, value, preempts: false })
 const offered = [
-  calm('silver', 1000),
-  calm('gold', 5000),
-  calm('batch', -100),
-  calm('night', 0),
-  calm('also-gold', 5000),
+  nonPreempting('silver', 1000),
+  nonPreempting('gold', 5000),
+  nonPreempting('batch', -100),
+  nonPreempting('night', 0),
+  nonPreempting('also-gold', 5000),
 ]
 
 test('hostPriority picks the highest class that is not above the pod', () => {
@@ -30,7 +30,7 @@ test('hostPriority preserves the order of random priorities', () => {
   let seed = 5
   const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
   for (let round = 0; round < 2000; round++) {
-    const classes = Array.from({ length: next(5) }, (_, i) => calm(`c${i}`, next(40) - 20))
+    const classes = Array.from({ length: next(5) }, (_, i) => nonPreempting(`c${i}`, next(40) - 20))
     const [low, high] = [next(50) - 25, next(50) - 25].toSorted((a, b) => a - b)
     const value = (priority: number) => hostPriority({ priority }, classes)?.value ?? 0
     // A pod below all classes gets no class, which means priority 0.
@@ -40,17 +40,20 @@ test('hostPriority preserves the order of random priorities', () => {
 })
 
 test('hostPriority picks a non-preempting class for preemptionPolicy Never', () => {
-  const classes = [{ ...calm('loud', 50), preempts: true }, calm('calm', 10)]
+  const classes = [{ ...nonPreempting('loud', 50), preempts: true }, nonPreempting('calm', 10)]
   assert.equal(hostPriority({ priority: 60 }, classes)?.name, 'loud')
   assert.equal(hostPriority({ priority: 60, preemptionPolicy: 'Never' }, classes)?.name, 'calm')
 })
 
 test('toHost sets the host priority class, or warns that none fits', () => {
   const pod = tenantPod({ priorityClassName: 'urgent', priority: 7000, preemptionPolicy: 'PreemptLowerPriority' })
-  const copied = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; warnings: string[] }
-  const { priorityClassName, priority, preemptionPolicy } = copied.object['spec']
+  const translation = pods.toHost(pod, tenantView({ priorities: offered })) as {
+    object: KubeObject
+    warnings: string[]
+  }
+  const { priorityClassName, priority, preemptionPolicy } = translation.object['spec']
   assert.deepEqual([priorityClassName, priority, preemptionPolicy], ['also-gold', undefined, undefined])
-  assert.deepEqual(copied.warnings, [])
+  assert.deepEqual(translation.warnings, [])
   const left = pods.toHost(pod, tenantView()) as { object: KubeObject; warnings: string[] }
   assert.equal(left.object['spec'].priorityClassName, undefined)
   assert.deepEqual(left.warnings, [

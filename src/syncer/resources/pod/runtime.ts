@@ -30,8 +30,8 @@ export function checkRuntimeClass(pod: Pod, view: RuntimeClassLookup): string | 
   const name = pod.spec.runtimeClassName
   if (name === undefined || resolveRuntimeClass(pod, view) !== undefined) return undefined
   const handler = getHandler(view, name)
-  const asked = handler === undefined ? '' : ` with the handler ${handler}`
+  const detail = handler === undefined ? '' : ` with the handler ${handler}`
   const offered = view.runtimes().map((one) => `${one.name} (${one.handler})`)
   const all = offered.length === 0 ? 'none is allowed' : `allowed: ${offered.join(', ')}`
-  return `spec.runtimeClassName is ${name}${asked}, which the host administrator does not allow; ${all}`
+  return `spec.runtimeClassName is ${name}${detail}, which the host administrator does not allow; ${all}`
 }

@@ -22,11 +22,11 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
   spec.enableServiceLinks = linked && view.tenant.placement.mode === 'namespaces'
   const variables = buildApiVariables(view.tenant.api)
   const left: string[] = []
-  let room = MAX_SERVICE_VARIABLE_CHARS
+  let remainingChars = MAX_SERVICE_VARIABLE_CHARS
   for (const service of linked ? view.linkedServices(namespace) : []) {
     const more = buildServiceVariables(service)
-    room -= more.reduce((sum, { name, value }) => sum + name.length + value.length, 0)
-    if (room < 0) left.push(service.name)
+    remainingChars -= more.reduce((sum, { name, value }) => sum + name.length + value.length, 0)
+    if (remainingChars < 0) left.push(service.name)
     else variables.push(...more)
   }
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {

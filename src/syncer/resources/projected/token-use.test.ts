@@ -18,8 +18,8 @@ function podWith(account: string | undefined, ...tokens: object[]): Pod {
 }
 
 function projected(pod: Pod): { name: string; items: { key: string; path: string }[] }[] {
-  const made = pods.toHost(pod, view) as { object: KubeObject }
-  return made.object['spec'].volumes[0].projected.sources.map((source: KubeObject) => source['secret'])
+  const translation = pods.toHost(pod, view) as { object: KubeObject }
+  return translation.object['spec'].volumes[0].projected.sources.map((source: KubeObject) => source['secret'])
 }
 
 test('pods of the default account share a token, and an empty audience equals none', () => {

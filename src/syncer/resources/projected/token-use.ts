@@ -73,10 +73,10 @@ export function tokenUses(pod: Pod): TokenUse[] {
 export function listPodTokens(pod: Pod): PodToken[] {
   const out: PodToken[] = []
   for (const source of listTokenSources(pod)) {
-    const asked = getTokenRequest(source)
+    const request = getTokenRequest(source)
     if (getTokenUse(pod, source).pod === undefined) continue
-    if (out.some(({ audience, seconds }) => audience === asked.audience && seconds === asked.seconds)) continue
-    out.push({ key: out.length === 0 ? FIRST_TOKEN_KEY : `${FIRST_TOKEN_KEY}-${out.length + 1}`, ...asked })
+    if (out.some(({ audience, seconds }) => audience === request.audience && seconds === request.seconds)) continue
+    out.push({ key: out.length === 0 ? FIRST_TOKEN_KEY : `${FIRST_TOKEN_KEY}-${out.length + 1}`, ...request })
   }
   return out
 }

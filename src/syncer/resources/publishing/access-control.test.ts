@@ -178,8 +178,8 @@ test('a load balancer gets the source ranges of its annotation, unless the field
 test('a load balancer is not created without the source ranges or the class that the host rejects', () => {
   const spec = { type: 'LoadBalancer', loadBalancerSourceRanges: [OFFICE], loadBalancerClass: 'example.com/internal' }
   for (const field of ['spec.LoadBalancerSourceRanges', 'spec.loadBalancerClass']) {
-    const refusal = errors.invalid({ group: '', kind: 'Service' }, 'web', [invalid(field, 0, 'rejected')])
-    assert.equal(services.omitRejected!({ spec }, refusal), undefined, field)
+    const rejection = errors.invalid({ group: '', kind: 'Service' }, 'web', [invalid(field, 0, 'rejected')])
+    assert.equal(services.omitRejected!({ spec }, rejection), undefined, field)
   }
 })
 

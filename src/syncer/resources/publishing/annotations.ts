@@ -78,9 +78,9 @@ const isRoutingKind = (kind: string): boolean =>
 /** Whether a route that the host has lacks a restriction of the desired one, so that it must go if the host rejects the update. */
 export function lacksRestriction(desired: KubeObject, host: KubeObject): boolean {
   if (!isRoutingKind(desired.kind ?? '')) return false
-  const there = host.metadata.annotations ?? {}
+  const hostAnnotations = host.metadata.annotations ?? {}
   return Object.entries(desired.metadata.annotations ?? {}).some(
-    ([key, value]) => restrictsAccess(key, value) && !restrictsAccess(key, there[key] ?? ''),
+    ([key, value]) => restrictsAccess(key, value) && !restrictsAccess(key, hostAnnotations[key] ?? ''),
   )
 }
 

@@ -137,19 +137,19 @@ export function claimHosts(
   host: KubeObject | undefined,
 ): ClaimedHosts | { readonly absent: string } {
   const annotations: StringMap = view.rules.exclusiveHosts ? { [HOLDS_NAMES_ANNOTATION]: 'true' } : {}
-  const refusal = view.checkHostnames(object, host)
-  if (refusal === undefined) return { object, annotations, warnings: [] }
+  const rejection = view.checkHostnames(object, host)
+  if (rejection === undefined) return { object, annotations, warnings: [] }
   const narrowed = host && keepHosts(object, new Set(hostsOf(host)))
-  if (narrowed === undefined || view.checkHostnames(narrowed, host) !== undefined) return { absent: refusal }
+  if (narrowed === undefined || view.checkHostnames(narrowed, host) !== undefined) return { absent: rejection }
   for (const key of ALIAS_KEYS) {
     const value = narrowed.metadata.annotations?.[key]
     if (value !== undefined) annotations[key] = value
   }
   // The annotation changes the host object even when nothing else does, and only a change is reported to the tenant.
-  annotations[`${DOMAIN}/withheld-host-names`] = refusal
+  annotations[`${DOMAIN}/withheld-host-names`] = rejection
   return {
     object: narrowed,
     annotations,
-    warnings: [`${refusal}; until then the host serves only the names that it had`],
+    warnings: [`${rejection}; until then the host serves only the names that it had`],
   }
 }

@@ -29,7 +29,12 @@ function after(tenant: object, host: object): KubeObject['spec'] {
   return change && (applyMergePatch(service(host), change.body) as KubeObject)['spec']
 }
 
-const given = { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'], ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' }
+const hostAssigned = {
+  clusterIP: '10.0.0.1',
+  clusterIPs: ['10.0.0.1'],
+  ipFamilies: ['IPv4'],
+  ipFamilyPolicy: 'SingleStack',
+}
 const port = (port_: number, nodePort?: number) => ({
   port: port_,
   protocol: 'TCP',
@@ -37,7 +42,7 @@ const port = (port_: number, nodePort?: number) => ({
 })
 
 test('change ignores the addresses, node ports and defaults that the host sets', () => {
-  const host = { ...given, type: 'NodePort', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port(80, 30080)] } // prettier-ignore
+  const host = { ...hostAssigned, type: 'NodePort', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port(80, 30080)] } // prettier-ignore
   assert.equal(after({ type: 'NodePort', ports: [port(80, 31111)] }, host), undefined)
 })
 
@@ -45,8 +50,8 @@ fieldsSuite({
   fields: SERVICE_FIELDS,
   type: 'io.k8s.api.core.v1.ServiceSpec',
   translate(spec) {
-    const made = services.toHost(service(spec), view)
-    return 'object' in made ? made.object['spec'] : made
+    const translation = services.toHost(service(spec), view)
+    return 'object' in translation ? translation.object['spec'] : translation
   },
   // Other types have no external traffic policy.
   samples: { 'ServiceSpec+': { type: 'LoadBalancer' }, 'ServiceSpec.type': ['NodePort', 'LoadBalancer'] },
@@ -59,28 +64,28 @@ test('toHost warns about a rejected field and syncs the other fields', () => {
     externalIPs: ['10.0.0.1'],
     selector: { app: 'web' },
   }
-  const made = services.toHost(service(spec), view) as { object: KubeObject; warnings: string[] }
-  assert.deepEqual(made.object['spec'], { type: 'ClusterIP', selector: hostSelector })
-  assert.match(made.warnings.join(), /^spec\.externalIPs is not synced to the host/)
+  const translation = services.toHost(service(spec), view) as { object: KubeObject; warnings: string[] }
+  assert.deepEqual(translation.object['spec'], { type: 'ClusterIP', selector: hostSelector })
+  assert.match(translation.warnings.join(), /^spec\.externalIPs is not synced to the host/)
   assert.equal('warnings' in services.toHost(service({ ...spec, externalIPs: [] }), view), false)
 })
 
 test('an optional field that the host rejects is dropped, and the others are kept', () => {
-  const refusal = (...list: [field: string, why: string][]) =>
+  const buildRejection = (...list: [field: string, why: string][]) =>
     errors.invalid(
       { group: '', kind: 'Service' },
       'web',
       list.map(([field, why]) => invalid(field, 0, why)),
     )
   const spec = { clusterIP: '10.9.9.9', clusterIPs: ['10.9.9.9'], type: 'NodePort', ports: [port(80, 31111)], trafficDistribution: 'New' } // prettier-ignore
-  const lesser = (...list: [field: string, why: string][]) => services.omitRejected!({ spec }, refusal(...list))
+  const reduce = (...list: [field: string, why: string][]) => services.omitRejected!({ spec }, buildRejection(...list))
   const { clusterIP: _ip, clusterIPs: _ips, ...rest } = spec
-  assert.deepEqual(lesser(['spec.clusterIPs', 'taken'])?.body, { spec: rest })
+  assert.deepEqual(reduce(['spec.clusterIPs', 'taken'])?.body, { spec: rest })
   const { trafficDistribution: _distribution, ...known } = rest
-  assert.deepEqual(lesser(['spec.clusterIPs', 'taken'], ['spec.trafficDistribution', 'unknown'])?.body, { spec: known })
-  assert.deepEqual(lesser(['spec.ports[0].nodePort', 'taken'])?.body, { spec: { ...spec, ports: [port(80)] } })
+  assert.deepEqual(reduce(['spec.clusterIPs', 'taken'], ['spec.trafficDistribution', 'unknown'])?.body, { spec: known })
+  assert.deepEqual(reduce(['spec.ports[0].nodePort', 'taken'])?.body, { spec: { ...spec, ports: [port(80)] } })
   for (const field of ['spec.ports[0].port', 'spec.selector', 'metadata.name', 'spec.loadBalancerClass'])
-    assert.equal(lesser([field, 'wrong']), undefined, field)
+    assert.equal(reduce([field, 'wrong']), undefined, field)
   const health = errors.internal(
     'failed to allocate requested HealthCheck NodePort 31000: provided port is already allocated',
   )
@@ -88,7 +93,7 @@ test('an optional field that the host rejects is dropped, and the others are kep
 })
 
 test('change requests the node port of a new port and keeps those of existing ports', () => {
-  const host = { ...given, type: 'NodePort', ports: [port(80, 30080)] }
+  const host = { ...hostAssigned, type: 'NodePort', ports: [port(80, 30080)] }
   assert.deepEqual(after({ type: 'NodePort', ports: [port(443, 31111), port(80, 31112)] }, host).ports, [
     port(443, 31111),
     port(80, 30080),
@@ -96,14 +101,14 @@ test('change requests the node port of a new port and keeps those of existing po
 })
 
 test('diffRequestedSpec applies the requested node ports, IP families and addresses', () => {
-  const host = { ...given, type: 'NodePort', selector: hostSelector, ports: [port(80, 30080)] }
-  const asked = {
+  const host = { ...hostAssigned, type: 'NodePort', selector: hostSelector, ports: [port(80, 30080)] }
+  const requested = {
     type: 'NodePort',
     ipFamilyPolicy: 'PreferDualStack',
     selector: { app: 'web' },
     ports: [port(80, 31111)],
   }
-  const { object } = services.toHost(service(asked), view) as { object: Service }
+  const { object } = services.toHost(service(requested), view) as { object: Service }
   assert.deepEqual(diffRequestedSpec(object, service(host)), {
     ipFamilyPolicy: 'PreferDualStack',
     ports: [port(80, 31111)],
@@ -114,8 +119,8 @@ test('diffRequestedSpec applies the requested node ports, IP families and addres
 })
 
 test('change removes node ports when the type no longer has them', () => {
-  const host = { ...given, type: 'NodePort', ports: [port(80, 30080)] }
-  assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), { ...given, type: 'ClusterIP', ports: [port(80)] }) // prettier-ignore
+  const host = { ...hostAssigned, type: 'NodePort', ports: [port(80, 30080)] }
+  assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), { ...hostAssigned, type: 'ClusterIP', ports: [port(80)] }) // prettier-ignore
 })
 
 test('change removes the fields and selector keys that the tenant removed', () => {
@@ -139,31 +144,31 @@ test('change removes the fields and selector keys that the tenant removed', () =
 test('change keeps a missing or empty selector from selecting pods', () => {
   for (const selector of [undefined, {}]) {
     const single = tenantView({ mode: 'single' })
-    const made = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
-    assert.equal(made.object['spec'].selector, undefined)
-    const change = services.buildPatch(made.object, service({ type: 'ClusterIP', selector: { app: 'web' } }))
+    const translation = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
+    assert.equal(translation.object['spec'].selector, undefined)
+    const change = services.buildPatch(translation.object, service({ type: 'ClusterIP', selector: { app: 'web' } }))
     assert.deepEqual(change, { type: 'merge', body: { spec: { selector: null } } })
   }
 })
 
 test('toTenant copies addresses, IP families and node ports', () => {
-  const host = service({ ...given, type: 'NodePort', ports: [port(80, 30080), port(81, 30081)] }, { status: {} })
+  const host = service({ ...hostAssigned, type: 'NodePort', ports: [port(80, 30080), port(81, 30081)] }, { status: {} })
   const tenant = service({ type: 'NodePort', clusterIP: '10.9.9.9', ports: [port(81), port(80, 30080)] })
   assert.deepEqual(services.toTenant!(tenant, host, view), {
-    patch: { spec: { ...given, ports: [port(81, 30081), port(80, 30080)] } },
+    patch: { spec: { ...hostAssigned, ports: [port(81, 30081), port(80, 30080)] } },
   })
 })
 
 test('toTenant copies nothing while the types differ, for ExternalName, or when up to date', () => {
   const status = { loadBalancer: {} }
   const upward = (tenant: object, host: object) => services.toTenant!(service(tenant, { status }), service(host, { status }), view) // prettier-ignore
-  assert.deepEqual(upward({ type: 'ClusterIP' }, { ...given, type: 'NodePort' }), {})
+  assert.deepEqual(upward({ type: 'ClusterIP' }, { ...hostAssigned, type: 'NodePort' }), {})
   assert.deepEqual(upward({ type: 'ExternalName' }, { type: 'ExternalName' }), {})
-  assert.deepEqual(upward({ ...given, type: 'ClusterIP' }, { ...given, type: 'ClusterIP' }), {})
+  assert.deepEqual(upward({ ...hostAssigned, type: 'ClusterIP' }, { ...hostAssigned, type: 'ClusterIP' }), {})
 })
 
 test('values that toTenant copies cause no write to the host', () => {
-  const host = service({ ...given, type: 'NodePort', ports: [port(80, 30080)] })
+  const host = service({ ...hostAssigned, type: 'NodePort', ports: [port(80, 30080)] })
   const { patch } = services.toTenant!(service({ type: 'NodePort', ports: [port(80)] }), host, view)
   const now = applyMergePatch(service({ type: 'NodePort', ports: [port(80)] }), patch!) as KubeObject
   assert.equal(after(now['spec'], host['spec']), undefined)

@@ -9,11 +9,11 @@ fieldsSuite({
   type: 'io.k8s.api.core.v1.PersistentVolumeClaimSpec',
   translate(spec) {
     const metadata = { name: 'data', namespace: 'shop', uid: 'c' }
-    const made = claims.toHost(
+    const translation = claims.toHost(
       { kind: 'PersistentVolumeClaim', metadata, spec: { storageClassName: 'fast', ...spec } },
       view,
     )
-    return 'object' in made ? made.object['spec'] : made
+    return 'object' in translation ? translation.object['spec'] : translation
   },
   samples: {
     'TypedLocalObjectReference+': { kind: 'PersistentVolumeClaim', name: 'one' },

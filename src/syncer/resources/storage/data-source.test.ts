@@ -9,11 +9,11 @@ const SNAPSHOT = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', 
 const BOOK = { apiGroup: 'library.example', kind: 'Book', name: 'atlas' }
 
 /** The data source that the host gets for a claim in `default`, or the reason why the claim is not synced. */
-function copied(dataSourceRef: object, options: ViewOptions = {}): unknown {
+function translateSource(dataSourceRef: object, options: ViewOptions = {}): unknown {
   const view = tenantView({ classes: { fast: 'host' }, ...options })
   const metadata = { name: 'data', namespace: 'default', uid: 'c' }
-  const made = claims.toHost({ kind: 'PersistentVolumeClaim', metadata, spec: { storageClassName: 'fast', dataSourceRef } }, view) // prettier-ignore
-  return 'object' in made ? made.object['spec'].dataSourceRef : Object.values(made)[0]
+  const translation = claims.toHost({ kind: 'PersistentVolumeClaim', metadata, spec: { storageClassName: 'fast', dataSourceRef } }, view) // prettier-ignore
+  return 'object' in translation ? translation.object['spec'].dataSourceRef : Object.values(translation)[0]
 }
 const offering = (rule: object): ViewOptions => ({
   rules: { customResources: { 'books.library.example': { kind: 'Book', version: 'v1', ...rule } } },
@@ -21,17 +21,20 @@ const offering = (rule: object): ViewOptions => ({
 
 test('the source of a volume populator is translated to its host name', () => {
   const { placement } = tenantView().tenant
-  assert.deepEqual(copied(BOOK, offering({})), { ...BOOK, name: placement.name('default', 'atlas') })
+  assert.deepEqual(translateSource(BOOK, offering({})), { ...BOOK, name: placement.name('default', 'atlas') })
   for (const options of [{}, offering({ virtualClusters: ['other/*'] }), offering({ scope: 'Cluster' })])
-    assert.match(copied(BOOK, options) as string, /^spec\.dataSourceRef is a Book, which the host does not support/)
+    assert.match(
+      translateSource(BOOK, options) as string,
+      /^spec\.dataSourceRef is a Book, which the host does not support/,
+    )
   const other = { ...BOOK, apiGroup: 'example' }
-  assert.match(copied(other, offering({})) as string, /is a Book/)
+  assert.match(translateSource(other, offering({})) as string, /is a Book/)
 })
 
 test("dataSourceRef may name the claim's own namespace", () => {
   const { placement } = tenantView().tenant
   const name = placement.sealedName('default', 'monday')
-  assert.deepEqual(copied({ ...SNAPSHOT, namespace: 'default' }), { ...SNAPSHOT, name })
+  assert.deepEqual(translateSource({ ...SNAPSHOT, namespace: 'default' }), { ...SNAPSHOT, name })
 })
 
 test('dataSourceRef may name another namespace only in placement single and with a ReferenceGrant', () => {
@@ -47,16 +50,16 @@ test('dataSourceRef may name another namespace only in placement single and with
   })
   const apart =
     /^spec\.dataSourceRef\.namespace is shop, but the host supports data sources only in .* create the claim in shop$/
-  assert.match(copied(source, { rules, grants: [grant({})] }) as string, apart)
-  assert.match(copied(source, { mode: 'single' }) as string, apart)
+  assert.match(translateSource(source, { rules, grants: [grant({})] }) as string, apart)
+  assert.match(translateSource(source, { mode: 'single' }) as string, apart)
   const { placement } = tenantView({ mode: 'single' }).tenant
-  assert.deepEqual(copied(source, { mode: 'single', rules, grants: [grant({})] }), {
+  assert.deepEqual(translateSource(source, { mode: 'single', rules, grants: [grant({})] }), {
     ...SNAPSHOT,
     name: placement.sealedName('shop', 'monday'),
   })
   for (const grants of [[], [grant({ name: 'tuesday' })], [grant({ group: '' })]])
     assert.match(
-      copied(source, { mode: 'single', rules, grants }) as string,
+      translateSource(source, { mode: 'single', rules, grants }) as string,
       /no ReferenceGrant allows a PersistentVolumeClaim in default to refer to VolumeSnapshot monday: create one in shop$/,
     )
 })
