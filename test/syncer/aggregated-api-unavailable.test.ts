@@ -26,7 +26,7 @@ function createScenario({ host, tenant, place }: Chain) {
     },
     /** Creates a tenant namespace with a pod in it. */
     async create(namespace: string): Promise<void> {
-      await eventually(`${namespace} is made`, () =>
+      await eventually(`${namespace} is created`, () =>
         tenant.client.create(resources.namespaces, { metadata: { name: namespace } }),
       )
       await eventually('its account', () => tenant.client.get(resources.serviceaccounts, 'default', { namespace }))
@@ -52,7 +52,7 @@ function createScenario({ host, tenant, place }: Chain) {
   }
 }
 
-test('a namespace stays while it could not end, and its virtual cluster ends all the same', async () => {
+test('a host namespace stays while a host API is unavailable, and does not block the deletion of its virtual cluster', async () => {
   await using chain = await startChain('namespaces')
   const { outage, create, runs, remove, getHostNamespace } = createScenario(chain)
   await create('shop')
@@ -78,9 +78,9 @@ test("waiting for a namespace's deletion is reported, and syncing resumes afterw
   await runs('shop')
   await outage()
   await remove('shop')
-  await eventually('the host cannot end it', async () => (await getHostNamespace('shop'))?.deletionTimestamp)
+  await eventually('the host namespace is stuck terminating', async () => (await getHostNamespace('shop'))?.deletionTimestamp)
   await create('shop')
-  await eventually('the tenant is told', async () => {
+  await eventually('the tenant gets an event', async () => {
     const { items } = await chain.tenant.client.list(resources.events, { namespace: 'shop' })
     return items.some((event) => (event['message'] as string).startsWith('the host has not finished removing'))
   })

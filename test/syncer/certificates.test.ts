@@ -25,7 +25,7 @@ suite('certificates of pods', () => {
   }
 
   const requestFor = (pod: KubeObject, but: readonly string[] = []): Promise<KubeObject> =>
-    eventually('it is asked for', async () => {
+    eventually('the certificate is requested', async () => {
       const { items } = await chain.tenant.client.list(known.podcertificaterequests, at)
       return items.find(({ metadata, spec }) => spec.podUID === pod.metadata.uid && !but.includes(metadata.name!))
     })
@@ -107,7 +107,7 @@ suite('certificates of pods', () => {
     const { name, namespace } = secret.metadata as { name: string; namespace: string }
     await chain.host.client.patch(resources.secrets, name, { type: 'merge', body: stale }, { namespace })
     let polls = 0
-    const second = await eventually('another one is asked for', async () => {
+    const second = await eventually('a new certificate is requested', async () => {
       // A node change triggers a reconcile of its pods.
       const body = { metadata: { labels: { look: String(polls++) } } }
       await chain.tenant.client.patch(resources.nodes, nodeName, { type: 'merge', body })
@@ -145,7 +145,7 @@ suite('certificates of pods', () => {
   test('the pod gets the reason why no certificate was issued', async () => {
     const request = await requestFor(await podWith('denied', { credentialBundlePath: 'all.pem' }))
     await respond(request, 'Denied', {})
-    const event = await eventually('it is told', async () =>
+    const event = await eventually('the event is recorded', async () =>
       (await chain.events('denied')).find((line) => line.startsWith('NotSynced')),
     )
     assert.equal(

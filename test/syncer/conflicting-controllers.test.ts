@@ -29,7 +29,7 @@ const has = (whole: unknown, part: unknown): boolean =>
     ? Object.entries(part).every(([key, value]) => has((whole as Record<string, unknown> | undefined)?.[key], value))
     : (whole ?? null) === part
 
-suite('a controller of the host insists', () => {
+suite('a host controller that reverts the syncer’s writes', () => {
   for (const mode of ['namespaces', 'single'] as const)
     test(`placement ${mode}`, async () => {
       await using chain = await startChain(mode)

@@ -57,7 +57,7 @@ const secret = (name: string, key: string): KubeObject => ({
 })
 
 for (const placement of ['namespaces', 'single'] as const)
-  test(`a program of the host works on them for a tenant, placement ${placement}`, async () => {
+  test(`custom resources are synced to a host controller, and its status and Secrets come back, placement ${placement}`, async () => {
     await using host = await createCluster({ nodes: 1, rules })
     await host.client.create(resources.customresourcedefinitions, definition)
     await using tenant = await createVirtualCluster({ host, name: 'acme', placement })
@@ -107,14 +107,14 @@ for (const placement of ['namespaces', 'single'] as const)
       type: 'Normal',
     }
     await host.client.create(resources.events, event as unknown as KubeObject, where)
-    const copy = await eventually('the tenant has the made Secret', () => read(client, 'web-tls', at))
+    const copy = await eventually('the tenant has the generated Secret', () => read(client, 'web-tls', at))
     assert.equal(copy['data'].key, secret('', 'first')['data'].key)
-    const withStatus = await eventually('and the status', async () => {
+    const withStatus = await eventually('the status is copied', async () => {
       const now = await client.get(CERTIFICATES, 'web', at)
       return now['status']?.ready === true && now['status']
     })
     assert.deepEqual([withStatus.secretName, withStatus.message], ['web-tls', 'default/web has web-tls'])
-    await eventually('and the event', async () => {
+    await eventually('the event is copied', async () => {
       const { items } = await client.list(resources.events, at)
       return items.some((one) => one['reason'] === 'Issued' && one['involvedObject'].name === 'web')
     })
@@ -173,7 +173,7 @@ for (const placement of ['namespaces', 'single'] as const)
     assert.ok(await read(client, 'own-key', at))
   })
 
-test('kinds without namespaces: each tenant has its own, and what names them finds them', async () => {
+test('cluster-scoped custom resources are separate per tenant, and references to them are translated', async () => {
   const stores: Resource = { ...CERTIFICATES, resource: 'clusterstores', kind: 'ClusterStore', namespaced: false }
   const { spec } = definition
   const names = { kind: 'ClusterStore', plural: 'clusterstores', singular: 'clusterstore' }
@@ -213,7 +213,7 @@ test('kinds without namespaces: each tenant has its own, and what names them fin
         ({ metadata }) => metadata.annotations?.['tenantry.dev/cluster']?.endsWith(`/${placement}`) === true,
       )
     await client.create(resources.secrets, secret('token', placement), at)
-    const created = await eventually('and in the virtual cluster', () =>
+    const created = await eventually('the virtual cluster serves the kind', () =>
       client.create(stores, store({ name: 'token', ...at })).catch(() => undefined),
     )
     const hostObject = await eventually('it is on the host', own)
@@ -240,7 +240,7 @@ test('kinds without namespaces: each tenant has its own, and what names them fin
     const metadata = { name: `checked-${placement}` }
     const event = { apiVersion: 'v1', kind: 'Event', metadata, involvedObject, reason: 'Checked', type: 'Normal' }
     await host.client.create(resources.events, event as unknown as KubeObject, at)
-    await eventually('and the event', async () =>
+    await eventually('the event is copied', async () =>
       (await client.list(resources.events, at)).items.some(
         ({ reason, involvedObject: of }) => reason === 'Checked' && of.uid === created.metadata.uid,
       ),
@@ -248,7 +248,7 @@ test('kinds without namespaces: each tenant has its own, and what names them fin
 
     const named = { ...certificate, apiVersion: 'certs.example.com/v1', spec: { store: { kind: 'ClusterStore', name: 'vault' } } } // prettier-ignore
     await eventually('certificates are served, too', () => client.create(CERTIFICATES, named, at))
-    await eventually('who names it finds it', async () => {
+    await eventually('the reference is translated', async () => {
       const { items } = await host.client.list(CERTIFICATES)
       return items.some(({ spec: { store: named } }) => named.name === hostObject.metadata.name)
     })

@@ -14,7 +14,7 @@ import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 import { Gateway } from '../support/gateway.ts'
 
-suite('a host that tells late', () => {
+suite('a host whose watch events are delayed', () => {
   const ends = new AsyncDisposableStack()
   let chain: Chain
   let gateway: Gateway
@@ -55,7 +55,7 @@ suite('a host that tells late', () => {
     })
   })
 
-  test('a token names the node that its pod got meanwhile', async () => {
+  test('a token names the node that its pod was bound to in the meantime', async () => {
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'builder' } }
     await chain.tenant.client.create(resources.serviceaccounts, account, at)
     const { spec } = await chain.run('bound', { serviceAccountName: 'builder' })
@@ -81,7 +81,7 @@ suite('a host that tells late', () => {
       (await client.list(known.podcertificaterequests, at)).items.filter(
         (one) => one['spec'].podUID === pod.metadata.uid,
       )
-    const request = await eventually('it is asked for', async () => (await requests())[0])
+    const request = await eventually('the certificate is requested', async () => (await requests())[0])
     const now = Math.floor(Date.now() / 1000) * 1000
     const [notBefore, beginRefreshAt, notAfter] = [0, 0.5, 1].map((hours) => now + hours * 3_600_000) as [number, number, number] // prettier-ignore
     const text = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`

@@ -24,7 +24,7 @@ const claimed = (by: object) => ({
   containers: [{ name: 'c', image: 'registry.example/c:1', resources: { claims: [{ name: 'gpu' }] } }],
 })
 
-test('devices go to pods of tenants, one after another', { skip: skipWithout(programs, 'Kubernetes') }, async () => {
+test('a ResourceClaim allocates a host device to one tenant pod at a time', { skip: skipWithout(programs, 'Kubernetes') }, async () => {
   using cli = new Tenantry()
   await using plane = await startControlPlane({ programs: programs! })
   const kubeconfig = join(cli.home, 'host')
@@ -84,7 +84,7 @@ test('devices go to pods of tenants, one after another', { skip: skipWithout(pro
     const first = await pod('first', 'Running')
     const [{ name, resourceClaimName }] = first['status'].resourceClaimStatuses
     assert.equal(name, 'gpu')
-    const own = await eventually('it is told', async () => {
+    const own = await eventually('the event is recorded', async () => {
       const now = await tenant.get(resourceclaims, resourceClaimName as string, at)
       return now['status']?.reservedFor?.length === 1 && now
     })

@@ -8,7 +8,7 @@ import { at, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
 for (const mode of ['namespaces', 'single'] as const) {
-  suite(`disruption, placement ${mode}`, () => {
+  suite(`PodDisruptionBudgets, placement ${mode}`, () => {
     let chain: Chain
     before(async () => (chain = await startChain(mode)))
     after(() => chain[Symbol.asyncDispose]())
@@ -67,7 +67,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       }
     }
 
-    test('percentages and maxUnavailable are of the tenant’s replicas', async () => {
+    test('percentages and maxUnavailable refer to the tenant’s replicas', async () => {
       await deployment('web', 5)
       await budget('half', { minAvailable: '50%', selector: { matchLabels: { app: 'web' } } })
       await allows('half', 5, 2)
@@ -80,14 +80,14 @@ for (const mode of ['namespaces', 'single'] as const) {
       await allows('half', 2, 1)
     })
 
-    test('evictions on the host are denied as in the tenant, and come with a new pod where they are allowed', async () => {
+    test('the host denies evictions that the tenant’s budget denies, and an evicted pod is replaced', async () => {
       await deployment('ring', 2)
       await budget('ring', { minAvailable: 1, selector: { matchLabels: { app: 'ring' } } })
       await allows('ring', 2, 1)
       const pods = (await chain.tenant.client.list(resources.pods, { ...at, labelSelector: 'app=ring' })).items
       const hostPods = await Promise.all(pods.map((pod) => chain.getHostObject(resources.pods, pod.metadata.name!)))
       assert.equal(await evict(chain.host.client, hostPods[0]!), true)
-      await eventually('another one came for it', async () => {
+      await eventually('a replacement exists', async () => {
         const { items } = await chain.tenant.client.list(resources.pods, { ...at, labelSelector: 'app=ring' })
         return items.length === 2 && items.every((pod) => pod.metadata.uid !== pods[0]!.metadata.uid)
       })
@@ -98,7 +98,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       assert.equal(await evict(chain.tenant.client, pods[1]!), false)
     })
 
-    test('an empty selector means the tenant’s pods alone; a budget of no pods is not on the host', async () => {
+    test('an empty selector matches only the tenant’s pods, and a budget without pods is not synced', async () => {
       await budget('idle', { minAvailable: 1, selector: { matchLabels: { app: 'nobody' } } })
       await budget('all', { minAvailable: 0, selector: {} })
       const { spec } = await chain.getHostObject(resources.poddisruptionbudgets, 'all')

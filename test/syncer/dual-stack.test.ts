@@ -19,7 +19,7 @@ import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
 const at = { namespace: 'default' }
 const programs = findControlPlane()
 
-suite('a host with both families', { skip: skipWithout(programs, 'the control plane') }, () => {
+suite('a dual-stack host', { skip: skipWithout(programs, 'the control plane') }, () => {
   const ends = new AsyncDisposableStack()
   let host: Client
   const tenants: Record<string, Client> = {}
@@ -35,7 +35,7 @@ suite('a host with both families', { skip: skipWithout(programs, 'the control pl
     await manager.start()
     for (const placement of ['namespaces', 'single']) {
       const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: placement }, spec: { placement } } // prettier-ignore
-      const { metadata } = await eventually('it is made', () => host.create(resources.virtualclusters, object, at))
+      const { metadata } = await eventually('the creation succeeds', () => host.create(resources.virtualclusters, object, at))
       const running = async (): Promise<boolean> => (await host.get(resources.virtualclusters, placement, at))['status']?.phase === 'Running' // prettier-ignore
       await eventually('it runs', running, 120_000)
       tenants[placement] = manager.controlPlane(metadata.uid!)!.admin
@@ -68,7 +68,7 @@ suite('a host with both families', { skip: skipWithout(programs, 'the control pl
       }
     })
 
-    test(`the second family comes and goes, placement ${placement}`, async () => {
+    test(`a Service gains and loses its second IP family, placement ${placement}`, async () => {
       const change = async (spec: object) =>
         (await tenants[placement]!.patch(resources.services, 'plain', { type: 'merge', body: { spec } }, at))['spec']
       const both = await change({ ipFamilyPolicy: 'PreferDualStack' })

@@ -59,7 +59,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         .join()
     }
     const waitForEndpoints = (name: string, addresses: string) =>
-      eventually(`${name} leads to ${addresses || 'nothing'}`, async () => (await getHostEndpoints(name)) === addresses)
+      eventually(`${name} routes to ${addresses || 'nothing'}`, async () => (await getHostEndpoints(name)) === addresses)
     const waitForEvent = (about: string, what: RegExp) =>
       eventually(`an event about ${about}`, async () => {
         const { items } = await tenant.client.list(resources.events, at)
@@ -72,7 +72,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       return eventually(`${name} has an address`, async () => (await of.client.get(resources.pods, name, at))['status'].podIP) // prettier-ignore
     }
 
-    test('an EndpointSlice, before and after its Service, changed and removed', async () => {
+    test('an EndpointSlice is synced before or after its Service exists, updated and deleted', async () => {
       await tenant.client.create(resources.endpointslices, slice('legacy-1', 'legacy', OUTSIDE), at)
       await tenant.client.create(resources.services, service('legacy'), at)
       await waitForEndpoints('legacy', OUTSIDE)
@@ -85,7 +85,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await waitForEndpoints('legacy', '192.0.2.12')
     })
 
-    test('Endpoints', async () => {
+    test('an Endpoints object routes the host Service to its addresses', async () => {
       await tenant.client.create(resources.services, service('old'), at)
       const subsets = [{ addresses: [{ ip: OUTSIDE }], ports: [{ port: 5432 }] }]
       await tenant.client.create(resources.endpoints, { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'old' }, subsets }, at) // prettier-ignore
@@ -94,7 +94,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await waitForEndpoints('old', '')
     })
 
-    test('a pod of one’s own as long as it is there, never one of another tenant', async () => {
+    test('an endpoint may name the tenant’s own pod while it exists, and never another tenant’s pod', async () => {
       const mine = await podAddress(tenant, 'mine')
       const foreignAddress = await podAddress(other, 'theirs')
       await tenant.client.create(resources.services, service('mixed'), at)
@@ -105,7 +105,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await waitForEndpoints('mixed', OUTSIDE)
     })
 
-    test('outside the ranges that the host administrator allows', async () => {
+    test('an endpoint outside the ranges that the host administrator allows is not synced', async () => {
       await tenant.client.create(resources.services, service('far'), at)
       await tenant.client.create(resources.endpointslices, slice('far-1', 'far', '203.0.113.5'), at)
       await waitForEvent('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore

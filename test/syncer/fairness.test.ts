@@ -47,7 +47,7 @@ function changed(client: Client, calls: Partial<Client>): Client {
 const createError = () =>
   new StatusError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', reason: 'InternalError', message: 'trouble', code: 500 }) // prettier-ignore
 
-suite('tenants beside each other', () => {
+suite('fairness between tenants', () => {
   let host: HostCluster
   let greedy: TestVirtualCluster
   let small: TestVirtualCluster
@@ -127,7 +127,7 @@ suite('tenants beside each other', () => {
     })
   })
 
-  test('up: the same', async () => {
+  test('status sync: a busy tenant does not delay another', async () => {
     const order: string[] = []
     const go = Promise.withResolvers<void>()
     const delayPatches = (cluster: TestVirtualCluster) => (client: Client) =>
@@ -156,7 +156,7 @@ suite('tenants beside each other', () => {
         await syncer.add(await asTenant(small, delayPatches(small)))
         await syncer.add(await asTenant(greedy, delayPatches(greedy)))
         await Promise.all((await onHost(greedy)).map((one) => mark(one)))
-        await eventually('the greedy one is on its way', () => order.length > 20)
+        await eventually('the busy tenant’s sync is in flight', () => order.length > 20)
         for (const one of await onHost(small)) await mark(one)
       } finally {
         go.resolve()
@@ -200,7 +200,7 @@ suite('tenants beside each other', () => {
     })
   })
 
-  test('a status that cannot be written keeps no spec from the host', async () => {
+  test('a failing status write does not block the sync of the spec', async () => {
     const failing = (client: Client) =>
       changed(client, {
         patch: async (resource, name, patch, query) => {
@@ -220,7 +220,7 @@ suite('tenants beside each other', () => {
     })
   })
 
-  test('a spec that cannot be written keeps no status from the tenant', async () => {
+  test('a failing spec write does not block the sync of the status', async () => {
     const reject = () => Promise.reject(createError())
     await run(changed(host.client, { create: reject, patch: reject }), async (syncer) => {
       await syncer.add(await asTenant(small), true)

@@ -43,7 +43,7 @@ const fromHost = [
   { resource: 'clusterissuers.certs.example.com', kind: 'ClusterIssuer', version: 'v1', virtualCluster: '*/acme' },
 ]
 
-test('they follow the host, and a tenant changes nothing of them', async () => {
+test('fromHost objects follow the host, and a tenant cannot change them', async () => {
   await using host = await createCluster({ nodes: 1, rules: { fromHost } })
   const platform = { namespace: 'platform' }
   const config = (name: string, text: string, labels: Record<string, string> = {}): KubeObject => ({
@@ -78,7 +78,7 @@ test('they follow the host, and a tenant changes nothing of them', async () => {
 
   await is('first')
   assert.equal(await text('private'), undefined)
-  await eventually('the issuer is shown', async () => {
+  await eventually('the issuer is mirrored', async () => {
     const { items } = await client.list(ISSUERS).catch(() => ({ items: [] as KubeObject[] }))
     return items[0]?.['spec'].a === 1
   })
@@ -105,7 +105,7 @@ test('they follow the host, and a tenant changes nothing of them', async () => {
   await is(undefined)
 })
 
-test('the storage objects that tenant schedulers need', async () => {
+test('fromHost mirrors the storage objects that tenant schedulers need', async () => {
   const of = (resource: string, kind: string, namespaced = false): Resource => ({
     ...resources.storageclasses,
     resource,
@@ -138,7 +138,7 @@ test('the storage objects that tenant schedulers need', async () => {
   }
   await using tenant = await createVirtualCluster({ host, name: 'acme' })
   for (const [resource, body] of all)
-    await eventually(`${resource.kind} is shown`, async () => {
+    await eventually(`${resource.kind} is mirrored`, async () => {
       const [one] = (await tenant.client.list(resource)).items
       return one !== undefined && includes(one, body)
     })

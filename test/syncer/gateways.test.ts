@@ -31,7 +31,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       tenant = await createVirtualCluster({ host, name: 'acme', placement })
       for (const kind of ['Gateway', 'HTTPRoute', 'TLSRoute', 'ReferenceGrant'] as const)
         await eventually(`the tenant has ${kind}`, () => tenant.client.list(of(kind)))
-      await eventually('and the class', () => tenant.client.get(of('GatewayClass'), 'shared'))
+      await eventually('the class appears', () => tenant.client.get(of('GatewayClass'), 'shared'))
     })
     after(async () => {
       await tenant[Symbol.asyncDispose]()
@@ -54,7 +54,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     const report = (resource: Resource, { metadata }: KubeObject, status: object) =>
       host.client.patch(resource, metadata.name!, { type: 'merge', body: { status } }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
 
-    test('a Gateway with its certificate, and its address back', async () => {
+    test('a Gateway is synced with its certificate, and gets the host’s address', async () => {
       await tenant.client.create(
         resources.secrets,
         { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'cert' } },
@@ -78,7 +78,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.deepEqual([status.addresses[0].value, status.conditions[0].message], ['192.0.2.7', 'default/door is up'])
     })
 
-    test("a route to it gets translated Service names and its parent's status", async () => {
+    test("a route to a Gateway gets translated Service names and its parent's status", async () => {
       const web = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
       await tenant.client.create(resources.services, web, at)
       const mirror = { type: 'RequestMirror', requestMirror: { backendRef: { name: 'web', port: 80 } } }
@@ -98,14 +98,14 @@ for (const placement of ['namespaces', 'single'] as const) {
         { parentRef: hostObject['spec'].parentRefs[0], controllerName: 'example.com/one', conditions: [accepted] },
       ]
       await report(of('HTTPRoute'), hostObject, { parents })
-      const status = await eventually('what the parent says', async () => {
+      const status = await eventually('the parent’s status is copied', async () => {
         const now = (await tenant.client.get(of('HTTPRoute'), 'shop', at))['status'] as KubeObject['status']
         return now?.parents?.length === 1 && now
       })
       assert.deepEqual(status.parents[0].parentRef, { name: 'door' })
     })
 
-    test('from another namespace: listeners that allow it, Services that a grant names', async () => {
+    test('a route in another namespace needs a listener that allows it, and a ReferenceGrant for its Services', async () => {
       await tenant.client.create(resources.namespaces, {
         apiVersion: 'v1',
         kind: 'Namespace',
@@ -124,7 +124,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.notEqual(before['spec'].rules[0].backendRefs[0].name, service.metadata.name)
       const from = [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'team' }]
       await create('ReferenceGrant', 'let', { from, to: [{ group: '', kind: 'Service', name: 'web' }] })
-      await eventually('it leads there', async () => {
+      await eventually('traffic is routed to the address', async () => {
         const now = await find(of('HTTPRoute'), 'guest')
         return now!['spec'].rules[0].backendRefs[0].name === service.metadata.name
       })
@@ -135,7 +135,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       }
     })
 
-    test('Gateways of the host, where they are offered', async () => {
+    test('a route attaches to a host Gateway only if the host rules offer it', async () => {
       const route = { hostnames: ['public.example'], rules: [{ backendRefs: [{ name: 'web', port: 443 }] }] }
       await create('TLSRoute', 'public', { parentRefs: [{ name: 'public', namespace: 'infra' }], ...route })
       const hostObject = await waitForHostObject(of('TLSRoute'), 'public')
@@ -154,7 +154,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal(await find(of('HTTPRoute'), 'thief'), undefined)
     })
 
-    test('what would mean something else on the host keeps a route from it', async () => {
+    test('a route that would refer to host objects is not synced', async () => {
       const filter = { type: 'ExtensionRef', extensionRef: { group: 'example.com', kind: 'Auth', name: 'login' } }
       await create('HTTPRoute', 'guarded', { parentRefs: [{ name: 'door' }], rules: [{ filters: [filter] }] })
       await waitForEvent(
@@ -166,7 +166,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal((await find(of('HTTPRoute'), 'guarded')) ?? (await find(of('HTTPRoute'), 'later')), undefined)
     })
 
-    test('a class of the tenant’s own is its controller’s matter', async () => {
+    test('a Gateway of the tenant’s own class is left to the tenant’s controller', async () => {
       await tenant.client.create(
         of('GatewayClass'),
         object('GatewayClass', 'mine', { controllerName: 'example.com/mine' }),

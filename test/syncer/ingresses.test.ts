@@ -54,7 +54,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
       })
 
-    test('offered classes are there, the default one too', async () => {
+    test('offered IngressClasses are mirrored, including the default', async () => {
       const names = async (): Promise<string> =>
         (await tenant.client.list(resources.ingressclasses)).items.map(({ metadata }) => metadata.name!).join()
       await eventually('the class', async () => (await names()) === 'web')
@@ -64,7 +64,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await eventually('it is gone again', async () => (await names()) === 'web')
     })
 
-    test('names are the host’s, and the load balancer’s address comes back', async () => {
+    test('an Ingress gets host names for its references, and the load balancer’s address comes back', async () => {
       await tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }, at) // prettier-ignore
       const annotations = { 'nginx.ingress.kubernetes.io/auth-secret': 'users' }
       const tls = [{ hosts: ['shop.example'], secretName: 'cert' }]
@@ -110,7 +110,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await eventually('it is free', () => findHostObject('thief', resources.ingresses, other))
     })
 
-    test('classes that are not the host’s, or not offered', async () => {
+    test('an Ingress of the tenant’s own class, or of a class that is not offered, is not synced', async () => {
       await tenant.client.create(
         resources.ingresses,
         ingress('inner', 'inner.test', { ingressClassName: 'internal' }),

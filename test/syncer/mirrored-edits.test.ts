@@ -33,7 +33,7 @@ before(async () => {
   volume = (await new VolumeUser(client, host.client).bind(claimOf('data'))).volume
   await eventually('the node is mirrored', async () => (await client.get(nodes, node))['status'].capacity !== undefined)
   await eventually('the ConfigMap is mirrored', () => client.get(configmaps, 'shared', at))
-  await eventually('the quota is shown', () => client.get(resources.resourcequotas, 'tenantry', at))
+  await eventually('the quota is mirrored', () => client.get(resources.resourcequotas, 'tenantry', at))
 })
 after(async () => {
   await client.close()

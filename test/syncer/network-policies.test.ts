@@ -25,7 +25,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       return items[0]
     }
 
-    test('a policy follows the namespaces that it names, and its own end', async () => {
+    test('a NetworkPolicy follows the namespaces that it selects, and is deleted with the tenant’s', async () => {
       const from = [{ namespaceSelector: { matchLabels: { team: 'web' } } }]
       const spec = { podSelector: {}, ingress: [{ from }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'web' }, spec }
@@ -45,7 +45,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await eventually('it is gone', async () => (await findHostObject()) === undefined)
     })
 
-    test('a rule for DNS follows the name server', async () => {
+    test('a rule for DNS follows the address of the DNS server', async () => {
       const spec = { podSelector: {}, policyTypes: ['Egress'], egress: [{ ports: [{ port: 53, protocol: 'UDP' }] }] }
       const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'dns' }, spec }
       await tenant.client.create(resources.networkpolicies, policy, at)
@@ -64,7 +64,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         ports: [{ name: 'dns', protocol: 'UDP', port: 40_053 }],
       }
       await host.client.create(resources.endpointslices, slice, { namespace })
-      const second = await eventually('it leads there', async () => {
+      const second = await eventually('traffic is routed to the address', async () => {
         const rules = (await findHostObject())!['spec'].egress
         return rules.length === 2 && rules[1]
       })

@@ -24,7 +24,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       )
     const runs = (name: string) => chain.pod(name, 'runs', (pod) => pod['status'].phase === 'Running')
 
-    test('a DaemonSet runs on every node that takes it', async () => {
+    test('a DaemonSet runs on every node that accepts its pods', async () => {
       await node('host', 'node-3', { spec: { taints: [{ key: 'infra', effect: 'NoSchedule' }] } })
       const labels = { app: 'agent' }
       const template = { metadata: { labels }, spec: { containers: [{ name: 'a', image: 'registry.example/a:1' }] } }
@@ -50,7 +50,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       // It stays: without it the tenant does not see nodes for long that have none of its pods.
     })
 
-    test('labels of the tenant’s own choose nodes, also for pods that wait', async () => {
+    test('node labels that the tenant adds select nodes, also for pending pods', async () => {
       const spec = { nodeSelector: { disk: 'ssd' } }
       await chain.tenant.client.create(resources.pods, podOf('fast', spec), at)
       await waits('fast')
@@ -59,7 +59,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await node('tenant', 'node-2', { metadata: { labels: { disk: null } } })
     })
 
-    test('a cordon lasts, and ends when the tenant ends it', async () => {
+    test('a cordon persists until the tenant removes it', async () => {
       for (const name of ['node-1', 'node-2', 'node-3']) await node('tenant', name, { spec: { unschedulable: true } })
       await chain.tenant.client.create(resources.pods, podOf('later'), at)
       await waits('later')

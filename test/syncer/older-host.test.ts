@@ -18,7 +18,7 @@ const at = { namespace: 'default' }
 
 /** Returns the warnings about pod fields that the host dropped. */
 async function waitForWarning(tenant: Client, name: string): Promise<string> {
-  const { message } = await eventually('an event says so', async () => {
+  const { message } = await eventually('the event is recorded', async () => {
     const { items } = await tenant.list(resources.events, at)
     return items.find(
       ({ reason, message: text, involvedObject }) =>

@@ -9,7 +9,7 @@ import { eventually } from '../support/eventually.ts'
 
 const SEAT = 'example.com/seat'
 
-suite('resources of the tenant’s own', () => {
+suite('tenant-declared extended resources', () => {
   let chain: Chain
   /** The node that the tenant sees. */
   let node: string
@@ -66,7 +66,7 @@ suite('resources of the tenant’s own', () => {
     assert.equal((await chain.host.client.get(resources.nodes, node))['status'].capacity[SEAT], undefined)
   })
 
-  test('several at once share what there is', async () => {
+  test('concurrent pods share the declared capacity', async () => {
     await Promise.all(['one', 'two', 'three'].map((name) => create(buildPod(name, 1, { priorityClassName: 'low' }))))
     const left = await eventually('one runs, two wait', async () => {
       const { items } = await chain.tenant.client.list(resources.pods, at)
@@ -100,14 +100,14 @@ suite('resources of the tenant’s own', () => {
     for (const { metadata } of left) await remove(metadata.name!)
   })
 
-  test('an important pod takes the place of another one of the virtual cluster', async () => {
+  test('a pod of higher priority preempts another pod of the virtual cluster', async () => {
     await create(buildPod('important', 1, { priorityClassName: 'high' }))
     await runs('important')
     const { items } = await chain.tenant.client.list(resources.pods, at)
     assert.deepEqual(items.map(({ metadata }) => metadata.name!).sort(), ['early', 'important', 'plain'])
   })
 
-  test('a quota counts them', async () => {
+  test('a ResourceQuota counts tenant-declared resources', async () => {
     await chain.tenant.client.create(
       workloads.resourcequotas,
       {
@@ -137,7 +137,7 @@ suite('resources of the tenant’s own', () => {
     assert.equal((await runs('early')).metadata.deletionTimestamp, undefined)
   })
 
-  test('where the host has one of that name, its own counts', async () => {
+  test('a host resource of the same name takes precedence', async () => {
     await capacity('tenant', node, { [SEAT]: '5' })
     await runs('late')
     const other = node === 'node-1' ? 'node-2' : 'node-1'

@@ -17,7 +17,7 @@ const volume = (name: string, spec: object): KubeObject => ({
   spec: { ...modes, capacity: size, ...spec },
 })
 
-test('claims get them in the virtual cluster, pods have inline what is behind them', async () => {
+test('tenant-created volumes bind in the virtual cluster, and host pods mount their sources inline', async () => {
   await using host = await createCluster({ nodes: 1, rules: { volumes: ['nfs'] } })
   await using tenant = await createVirtualCluster({ host, name: 'acme' })
   const { client } = tenant

@@ -33,7 +33,7 @@ const quotas: Resource = {
 }
 
 for (const mode of ['namespaces', 'single'] as const) {
-  suite(`whose is what, placement ${mode}`, () => {
+  suite(`ownership of host objects, placement ${mode}`, () => {
     let host: HostCluster
     let tenant: TestVirtualCluster
     let place: Placement
@@ -135,7 +135,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       }
     })
 
-    test('a host pod runs as nobody, and has an owner whom nobody deletes by accident', async () => {
+    test('a host pod has a ServiceAccount without permissions, and its namespace as the owner', async () => {
       const { spec, metadata } = await findHostObject(resources.pods, 'first')
       const account = await host.client.get(resources.serviceaccounts, spec.serviceAccountName as string, hostAt)
       assert.equal(account['automountServiceAccountToken'], false)
@@ -149,7 +149,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         const shop = { namespace: 'shop' }
         const inHostNamespace = { namespace: place.namespace('shop') }
         const create = async (): Promise<void> => {
-          await eventually('the namespace is made', () =>
+          await eventually('the namespace is created', () =>
             tenant.client.create(resources.namespaces, object('Namespace', 'shop', {})),
           )
           await eventually('its account', () => tenant.client.get(resources.serviceaccounts, 'default', shop))
@@ -177,7 +177,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         const second = await host.client.get(resources.namespaces, inHostNamespace.namespace)
         assert.equal(second.metadata.uid, first.metadata.uid)
         await tenant.client.create(resources.pods, pod('two'), shop)
-        await eventually('the quota is told', async () => {
+        await eventually('the exceeded quota is reported', async () => {
           const { items } = await tenant.client.list(resources.events, shop)
           return items.some((e) => /exceeded quota: most/.test(e['message'] as string))
         })
@@ -191,7 +191,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         })
       })
 
-    test('no selector of the host’s own objects catches a tenant’s pod', { skip: mode === 'namespaces' }, async () => {
+    test('no selector of the host’s own objects matches a tenant’s pod', { skip: mode === 'namespaces' }, async () => {
       const labels = { app: 'billing', 'app.kubernetes.io/name': 'billing' }
       await run('impostor', {}, { labels })
       for (const [i, selector] of [{ app: 'billing' }, { 'app.kubernetes.io/name': 'billing' }].entries())
@@ -212,7 +212,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       assert.deepEqual([await addresses('own-0'), await addresses('own-1')], [0, 0])
     })
 
-    test('what the host decides stays, and costs no fight', async () => {
+    test('values that the host sets are kept, without repeated writes', async () => {
       await tenant.client.create(resources.configmaps, object('ConfigMap', 'sentinel', { data: { by: 'tenant' } }), at)
       const volumes = [{ name: 'sentinel', configMap: { name: 'sentinel' } }]
       const { metadata } = await run('quiet', { volumes }, { labels: { app: 'quiet', tier: 'a' } })

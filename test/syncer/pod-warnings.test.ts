@@ -67,7 +67,7 @@ suite('warnings about pods', () => {
       /^ReplicaSet web-\S+ cannot create 1 pod: .*exceeded quota/.test((await holds()).join()),
     )
     await scale(2)
-    await eventually('nothing holds it up', async () => (await holds()).length === 0)
+    await eventually('no blocker is left', async () => (await holds()).length === 0)
   })
 
   test('a gated pod that gains a conflicting node selector stays gated, with a warning', async () => {

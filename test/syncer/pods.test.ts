@@ -31,7 +31,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         return is(now['spec']) && now
       })
 
-    test('debug containers get into pods that run, unless they request forbidden settings', async () => {
+    test('ephemeral containers are added to running pods, unless they request forbidden settings', async () => {
       await chain.run('api')
       const debug = (name: string, more: object = {}) =>
         patch('api', { spec: { ephemeralContainers: [{ name, image: 'busybox', ...more }] } }, 'ephemeralcontainers')
@@ -50,7 +50,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       ])
     })
 
-    test('a pod whose place is taken has another one, and stays there', async () => {
+    test('a pod whose host name is taken gets the fallback name and keeps it', async () => {
       const name = chain.place.name('default', 'taken')
       await chain.host.client.create(resources.pods, podOf(name), chain.hostAt)
       const { metadata } = await chain.run('taken')
@@ -66,14 +66,14 @@ for (const mode of ['namespaces', 'single'] as const) {
       assert.equal((await chain.pod('taken', 'is there', () => true)).metadata.uid, metadata.uid)
     })
 
-    test('a debug container that came before the pod was on the host', async () => {
+    test('an ephemeral container that was added before the pod reached the host is synced', async () => {
       const gated = podOf('early', { schedulingGates: [{ name: 'example.com/later' }] })
       await chain.tenant.client.create(resources.pods, gated, at)
       await patch('early', { spec: { ephemeralContainers: [{ name: 'd', image: 'busybox' }] } }, 'ephemeralcontainers')
       await waitForHostObject('early', 'has it', ({ ephemeralContainers: all = [] }) => all.length === 1)
     })
 
-    test('a pod with a scheduler of the tenant’s own waits for it, and goes where that puts it', async () => {
+    test('a pod with a tenant’s scheduler waits for its binding, and runs on that node', async () => {
       await chain.tenant.client.create(resources.pods, podOf('packed', { schedulerName: 'bin-packer' }), at)
       const other = await chain.run('other')
       assert.ok(
@@ -97,7 +97,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       )
     })
 
-    test('a resize is done in place; what the host has decided itself is not undone', async () => {
+    test('a resize is applied in place, and keeps the values that the host has set', async () => {
       const node = await chain.host.client.create(resources.nodes, {
         apiVersion: 'v1',
         kind: 'Node',
@@ -132,7 +132,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       const running = merge({ status: { phase: 'Running', containerStatuses: states } })
       await chain.host.client.patch(resources.pods, metadata.name!, running, { ...where, subresource: 'status' })
       await chain.pod('sized', 'runs', (pod) => pod['status'].phase === 'Running')
-      await eventually('the tenant knows how much room there is', async () => {
+      await eventually('the tenant sees the capacity', async () => {
         const { status: tenantStatus } = await chain.tenant.client.get(resources.nodes, node.metadata.name!)
         return tenantStatus?.allocatable?.cpu === capacity.cpu
       })

@@ -14,7 +14,7 @@ const priorityClass = (name: string, value: number, preemptionPolicy = 'Never'):
   preemptionPolicy,
 })
 
-test('pods keep their order on the host, and evict nobody', async () => {
+test('host pods keep the order of their priorities, and preempt no pod', async () => {
   await using host = await createCluster({ nodes: 1, rules: { priorityClasses: ['tenants-*'] } })
   for (const one of [
     priorityClass('tenants-low', 100),

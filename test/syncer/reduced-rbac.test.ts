@@ -19,7 +19,7 @@ const at = { namespace: 'default' }
 const rbac = 'rbac.authorization.k8s.io'
 const WITHHELD = ['networkpolicies', 'ingresses', 'ingressclasses']
 
-test('without permissions for NetworkPolicies and Ingresses', async () => {
+test('the syncer works without permissions for NetworkPolicies and Ingresses', async () => {
   await using ends = new AsyncDisposableStack()
   const host = ends.use(await createCluster({ nodes: 1 }))
   const { client } = host
@@ -47,7 +47,7 @@ test('without permissions for NetworkPolicies and Ingresses', async () => {
   const manager = ends.adopt(createManager({ host: own, connection, runtime, log: silentLog, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
   await manager.start()
   const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'acme' }, spec: {} }
-  const created = await eventually('it is made', () => client.create(resources.virtualclusters, object, at))
+  const created = await eventually('the creation succeeds', () => client.create(resources.virtualclusters, object, at))
   const plane = await eventually('it runs', () => manager.controlPlane(created.metadata.uid!))
   const tenant = plane.admin
   await eventually('the account is there', () => tenant.get(resources.serviceaccounts, 'default', at))

@@ -37,7 +37,7 @@ test('a pod that the kubelet rejects fails, and its StatefulSet recreates it unt
   const spec = { replicas: 1, serviceName: 'db', selector: { matchLabels: labels }, template }
   await tenant.client.create(workloads.statefulsets, { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec }, at) // prettier-ignore
   const uids = new Set<string>()
-  await eventually('it is made anew again and again', async () => {
+  await eventually('the pod is recreated repeatedly', async () => {
     const now = await get('db-0').catch(() => undefined)
     if (now !== undefined) uids.add(now.metadata.uid!)
     return uids.size > 2

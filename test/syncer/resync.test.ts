@@ -34,7 +34,7 @@ function withOther<T extends object>(object: T, other: Partial<T>): T {
   })
 }
 
-suite('a scan', () => {
+suite('PeriodicResync', () => {
   let host: HostCluster
   let tenant: TestVirtualCluster
   let syncer: Syncer
@@ -122,14 +122,14 @@ suite('a scan', () => {
     assert.ok(read <= 2, 'and looks into nothing else')
   })
 
-  test('finds what a tenant has written that its host decides', async () => {
+  test('finds a tenant’s write to a field that the host owns', async () => {
     const body = { status: { message: 'of my own' } }
     await tenant.client.patch(resources.pods, 'told', { type: 'merge', body }, { ...at, subresource: 'status' })
     await syncer.scan()
     await eventually('it is as on the host', async () => (await own('told'))!['status'].message === undefined)
   })
 
-  test('finds that a host pod has gone', async () => {
+  test('finds a deleted host pod', async () => {
     const { metadata } = (await findHostObject('lost'))!
     await host.client.delete(resources.pods, metadata.name!, {
       namespace: metadata.namespace!,
@@ -139,7 +139,7 @@ suite('a scan', () => {
     await eventually("the tenant's has gone, too", async () => (await own('lost')) === undefined)
   })
 
-  test("finds a host pod whose tenant's has gone", async () => {
+  test("finds a host pod whose tenant pod is deleted", async () => {
     await tenant.client.delete(resources.pods, 'left', { ...at, gracePeriodSeconds: 0 })
     await syncer.scan()
     await eventually('it has gone, too', async () => (await findHostObject('left')) === undefined)

@@ -14,14 +14,14 @@ const ROUNDS = 20
 /** Milliseconds without another pod after which those that wait are let in. Too long for a syncer that brings few. */
 const ALONE = 10_000
 
-test('slow webhooks of the host hold back no pods', async () => {
+test('slow host webhooks do not limit the number of pods that are created at once', async () => {
   await using host = await ManagedHost.start()
   await using gateway = new Gateway(host.kubeconfig)
   await gateway.start()
   await using manager = await host.manager('state', { way: gateway.kubeconfig })
   const { metadata } = await host.create('acme')
   const tenant = await eventually('it is served', () => manager.manager.controlPlane(metadata.uid!)?.admin)
-  // What is usual here is fast.
+  // The limiter first measures the latency without a delay.
   await deploy(tenant)
   let waiting: (() => void)[] = []
   let alone: NodeJS.Timeout | undefined

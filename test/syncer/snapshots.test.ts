@@ -68,7 +68,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     const report = ({ metadata }: KubeObject, status: object) =>
       host.client.patch(volumeSnapshots, metadata.name!, { type: 'merge', body: { status } }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
 
-    test('virtual clusters have them when the host has', async () => {
+    test('a virtual cluster serves the snapshot API when the host does', async () => {
       const mirrored = await eventually('the classes', async () => {
         const { items } = await tenant.client.list(volumeSnapshotClasses).catch(() => ({ items: [] }))
         return items.length === 2 && items
@@ -87,7 +87,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
     })
 
-    test('one of a claim, with the class of its driver', async () => {
+    test('a snapshot of a claim gets the class of the claim’s driver', async () => {
       await tenant.client.create(claims, claim('data'), at)
       const data = await waitForHostObject(claims, 'data')
       await tenant.client.create(volumeSnapshots, snapshot('monday', { persistentVolumeClaimName: 'data' }), at)
@@ -99,7 +99,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       const message = `Failed to create snapshot content snapcontent-${hostObject.metadata.uid!} of claim ${data.metadata.name!}`
       await report(hostObject, { readyToUse: false, error: { message } })
       const { uid } = (await one(volumeSnapshots, 'monday'))!.metadata
-      await eventually('what goes wrong is told in the words of the tenant', async () => {
+      await eventually('the failure is reported with the tenant’s names', async () => {
         const now = await one(volumeSnapshots, 'monday')
         return now?.['status']?.error?.message === `Failed to create snapshot content snapcontent-${uid!} of claim data`
       })
@@ -127,14 +127,14 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.deepEqual([content['status'].readyToUse, content['status'].restoreSize], [true, 2 ** 30])
     })
 
-    test('claims are restored from it', async () => {
+    test('a claim is restored from a snapshot', async () => {
       const source = { apiGroup: SNAPSHOT_API_GROUP, kind: 'VolumeSnapshot', name: 'monday' }
       await tenant.client.create(claims, claim('restored', { dataSource: source }), at)
       const { name } = (await waitForHostObject(volumeSnapshots, 'monday')).metadata
       assert.deepEqual((await waitForHostObject(claims, 'restored'))['spec'].dataSourceRef, { ...source, name })
     })
 
-    test('nobody names what is the host’s', async () => {
+    test('a tenant cannot refer to the host’s storage objects', async () => {
       const secret = { volumeSnapshotContentName: 'snapcontent-of-others' }
       await tenant.client.create(volumeSnapshots, snapshot('thief', secret), at)
       await waitForEvent('thief', 'spec.source.volumeSnapshotContentName would refer to a snapshot on the host')
@@ -144,11 +144,11 @@ for (const placement of ['namespaces', 'single'] as const) {
       for (const name of ['thief', 'curious']) assert.equal(await find(volumeSnapshots, name), undefined)
     })
 
-    test('one that the host has lost is not taken again', async () => {
+    test('a snapshot that the host has lost is not taken again', async () => {
       const { metadata } = await waitForHostObject(volumeSnapshots, 'monday')
       await host.client.delete(volumeSnapshots, metadata.name!, { namespace: metadata.namespace! })
       await waitForEvent('monday', 'this snapshot no longer exists on the host')
-      const now = await eventually('it says so', async () => {
+      const now = await eventually('the problem is reported', async () => {
         const known = (await one(volumeSnapshots, 'monday'))!
         return known['status'].readyToUse === false && known
       })
@@ -156,7 +156,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal(await find(volumeSnapshots, 'monday'), undefined)
     })
 
-    test('its content goes with it', async () => {
+    test('the content is deleted with its snapshot', async () => {
       const { uid } = (await one(volumeSnapshots, 'monday'))!.metadata
       await tenant.client.delete(volumeSnapshots, 'monday', at)
       await eventually('it is gone', async () => (await one(volumeSnapshotContents, `snapcontent-${uid!}`)) === undefined) // prettier-ignore

@@ -67,7 +67,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
       })
 
-    test('classes that are offered are there, without what they name on the host', async () => {
+    test('offered StorageClasses are mirrored without their references to host objects', async () => {
       const all = await eventually('the classes', async () => {
         const { items } = await tenant.client.list(storageclasses)
         return items.length === 2 && items
@@ -100,7 +100,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
     })
 
-    test('it grows', async () => {
+    test('a claim is expanded', async () => {
       const body = { spec: { resources: { requests: { storage: '3Gi' } } } }
       await tenant.client.patch(persistentvolumeclaims, 'data', { type: 'merge', body }, at)
       const grown = await eventually('room', async () => {
@@ -113,7 +113,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
     })
 
-    test('copies of other claims, and volumes that belong to pods', async () => {
+    test('claims are cloned, and generic ephemeral volumes are provisioned', async () => {
       const dataSource = { kind: 'PersistentVolumeClaim', name: 'data' }
       await tenant.client.create(
         persistentvolumeclaims,
@@ -133,7 +133,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await eventually('its volume goes with it', async () => (await findHostObject('job-data')) === undefined)
     })
 
-    test('nobody names what is the host’s', async () => {
+    test('a tenant cannot refer to the host’s storage objects', async () => {
       const secret = (await host.client.list(persistentvolumes)).items[0]!.metadata.name!
       await tenant.client.create(
         persistentvolumeclaims,
@@ -159,7 +159,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await waitForEvent('waits', 'persistentvolumeclaim "curious" not found')
     })
 
-    test('a claim goes with its volume, after its pods', async () => {
+    test('a claim and its volume are deleted after their pods', async () => {
       const { spec } = (await one(persistentvolumeclaims, 'data'))!
       await tenant.client.delete(persistentvolumeclaims, 'data', at)
       assert.ok(await findHostObject('data'))

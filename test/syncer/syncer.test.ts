@@ -99,7 +99,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       return items.filter((e) => e['involvedObject'].name === name).map((e) => `${e['reason']}: ${e['message']}`)
     }
 
-    test('the same name again is another object', async () => {
+    test('an object that is recreated under the same name gets a new host object', async () => {
       const first = await tenant.client.create(resources.pods, pod('again'), at)
       await phase(tenant.client, 'again')
       const old = await waitForHostObject(resources.pods, 'again')
@@ -117,7 +117,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await missing(tenant.client, resources.pods, 'again')
     })
 
-    test('a ConfigMap goes down when it is referred to, follows, is put right, and goes', async () => {
+    test('a ConfigMap is synced while a pod refers to it, updated, repaired and deleted', async () => {
       await tenant.client.create(resources.configmaps, configMap('settings', { mode: 'fast' }), at)
       await tenant.client.create(resources.pods, pod('reader', uses('settings')), at)
       await phase(tenant.client, 'reader')
@@ -142,7 +142,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       assert.equal(right.metadata.annotations!['host.example/kept'], 'yes', 'what is the host’s stays')
 
       await host.client.delete(resources.configmaps, copy.metadata.name!, hostAt)
-      await eventually('it was made again', async () => {
+      await eventually('the object is recreated', async () => {
         const [now] = await onHost(resources.configmaps, 'settings')
         return now !== undefined && now.metadata.uid !== copy.metadata.uid
       })
@@ -152,7 +152,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.get(resources.configmaps, 'settings', at)
     })
 
-    test('a Secret that comes after its pod, and is updated', async () => {
+    test('a Secret that is created after its pod is synced and updated', async () => {
       const volumes = [{ name: 'v', secret: { secretName: 'later' } }]
       await tenant.client.create(resources.pods, pod('waiter', { volumes }), at)
       await waitForHostObject(resources.pods, 'waiter')
@@ -169,7 +169,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await eventually('gone', async () => (await onHost(resources.secrets, 'later')).length === 0)
     })
 
-    test('a host pod that is evicted or deleted takes the tenant’s with it', async () => {
+    test('the eviction or deletion of a host pod deletes the tenant pod', async () => {
       for (const how of ['evict', 'delete'] as const) {
         await tenant.client.create(resources.pods, pod(how), at)
         await phase(tenant.client, how)
@@ -196,7 +196,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await host.client.create(resources.configmaps, foreign, { namespace })
       await tenant.client.create(resources.configmaps, configMap('taken', { whose: 'tenant' }), at)
       await tenant.client.create(resources.pods, pod('user', uses('taken')), at)
-      await eventually('an event says so', async () =>
+      await eventually('the event is recorded', async () =>
         (await eventsOf('taken')).some((e) =>
           /^SyncError: .* does not belong to this object, so it is left unchanged/.test(e),
         ),
@@ -209,7 +209,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       for (const name of ['user', 'keeper']) await tenant.client.delete(resources.pods, name, at)
     })
 
-    test('a copy of a host object that claims to be it is not', async () => {
+    test('a copy of a host object under another name is ignored', async () => {
       const config = await tenant.client.create(resources.configmaps, configMap('real', { a: '1' }), at)
       await tenant.client.create(resources.pods, pod('user2', uses('real')), at)
       const real = await waitForHostObject(resources.configmaps, 'real')
@@ -248,7 +248,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.delete(resources.pods, 'handmade', { ...at, gracePeriodSeconds: 0 })
     })
 
-    test('events of the host about a tenant’s objects reach it, again when they change', async () => {
+    test('host Events about a tenant’s objects are copied to the tenant and updated', async () => {
       await tenant.client.create(resources.pods, pod('watched'), at)
       await phase(tenant.client, 'watched')
       const {
@@ -276,7 +276,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.delete(resources.pods, 'watched', at)
     })
 
-    test('readiness gates: the tenant decides, the host knows', async () => {
+    test('the tenant’s readiness gate conditions are synced to the host', async () => {
       const gate = 'example.com/ready'
       await tenant.client.create(resources.pods, pod('gated', { readinessGates: [{ conditionType: gate }] }), at)
       const ready = (p: KubeObject) =>
@@ -365,7 +365,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       for (const name of ['first', 'a', 'b', 'c']) await missing(tenant.client, resources.pods, name)
     })
 
-    test('a namespace is deleted while its pods end', async () => {
+    test('a namespace is deleted while its pods terminate', async () => {
       const shop = { namespace: 'shop' }
       await tenant.client.create(resources.namespaces, {
         apiVersion: 'v1',
@@ -394,7 +394,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       })
     })
 
-    test('a syncer that starts again finds what changed meanwhile', async () => {
+    test('a restarted syncer finds the changes that it has missed', async () => {
       const names = ['kept', 'lost', 'deleted', 'renewed']
       for (const name of names) {
         await tenant.client.create(resources.configmaps, configMap(name, { at: 'first' }), at)
@@ -436,7 +436,7 @@ for (const mode of ['namespaces', 'single'] as const) {
           'the change came down',
           async () => (await waitForHostObject(resources.configmaps, 'kept'))['data'].at === 'second',
         )
-        await eventually('what nobody refers to went', async () => {
+        await eventually('unreferenced objects are deleted', async () => {
           const left = (await onHost(resources.configmaps)).map((o) => o.metadata.annotations![NAME])
           return !left.includes('lost') && !left.includes('deleted') && !left.includes('renewed')
         })
@@ -476,7 +476,7 @@ for (const mode of ['namespaces', 'single'] as const) {
 
       const where = { namespace: first.metadata.namespace! }
       await host.client.delete(resources.secrets, first.metadata.name!, where)
-      const again = await eventually('made again', async () => (await tokens())[0])
+      const again = await eventually('the object is recreated', async () => (await tokens())[0])
       assert.notEqual(again.metadata.uid, first.metadata.uid)
 
       const manager = await host.manager()
@@ -511,7 +511,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       if (mode === 'namespaces') assert.equal((await onHost(resources.namespaces, 'default')).length, 1)
     })
 
-    test('in the end nothing of it is on the host', async () => {
+    test('a purge removes all of a tenant’s objects from the host', async () => {
       await tenant.client.create(resources.pods, pod('last', { terminationGracePeriodSeconds: 30 }), at)
       const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 's' }, spec: { ports: [{ port: 1 }] } }
       await tenant.client.create(resources.services, service, at)

@@ -37,14 +37,14 @@ suite('trust bundles', () => {
     return items.find((map) => map.metadata.name === source.configMap.name)
   }
 
-  test('certificates of all chosen bundles are there once, and change with these', async () => {
+  test('a pod gets each certificate of the selected bundles once, and their updates', async () => {
     const [one, two, three] = [createCertificate('one'), createCertificate('two'), createCertificate('three')]
     await bundle('a', [one, two], { live: 'yes' })
     await bundle('b', [two], { live: 'yes' })
     await bundle('c', [three], { live: 'no' })
     await podWith('chooses', { signerName: SIGNER, labelSelector: { matchLabels: { live: 'yes' } } })
     const has = (...certificates: string[]) =>
-      eventually('the pod trusts whom it should', async () => {
+      eventually('the pod has the expected certificates', async () => {
         const text: string = (await mapOf('chooses'))?.['data']['ca.crt'] ?? ''
         return (
           text
@@ -67,7 +67,7 @@ suite('trust bundles', () => {
     })
   })
 
-  test('a pod waits for a bundle that is not there, unless it may start without', async () => {
+  test('a pod waits for a missing bundle, unless the bundle is optional', async () => {
     await podWith('waits', { name: 'later' })
     await podWith('starts', { name: 'later', optional: true })
     const empty = await eventually('there is an empty one', () => mapOf('starts'))

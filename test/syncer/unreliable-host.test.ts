@@ -17,7 +17,7 @@ const faults: readonly (readonly [number, InjectedFault])[] = [
   [7, { code: 504, after: true }],
 ]
 
-suite('a way to the host that loses something all the time', () => {
+suite('a connection to the host that loses requests and responses', () => {
   let host: ManagedHost
   let gateway: Gateway
   let manager: RunningManager
@@ -61,7 +61,7 @@ suite('a way to the host that loses something all the time', () => {
     return items.map(({ metadata }) => metadata.annotations!['tenantry.dev/name']!).sort()
   }
 
-  test('pods come, run, and go, once each', async () => {
+  test('pods are created, run and deleted exactly once', async () => {
     await deploy(tenant)
     for (const replicas of [30, 5]) {
       await scale(replicas)
@@ -72,7 +72,7 @@ suite('a way to the host that loses something all the time', () => {
     assert.deepEqual(injected, new Set([502, 504, 429]))
   })
 
-  test('what a tenant changes arrives', async () => {
+  test('a tenant’s changes reach the host', async () => {
     const body = { data: { mode: 'slow' } }
     await tenant.patch(resources.configmaps, 'settings', { type: 'merge', body }, { namespace: 'default' })
     await eventually('the host has it', async () => {
@@ -104,7 +104,7 @@ suite('a way to the host that loses something all the time', () => {
     gateway.cut()
   })
 
-  test('a virtual cluster that is deleted leaves nothing', async () => {
+  test('a deleted virtual cluster leaves no host objects', async () => {
     await host.client.delete(resources.virtualclusters, 'acme', at)
     await eventually('nothing is left', async () => (await host.listSyncedObjects()).length === 0)
   })

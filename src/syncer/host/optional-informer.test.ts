@@ -27,7 +27,7 @@ suite('OptionalInformer', () => {
   before(async () => void (host = await createCluster({ nodes: 0 })))
   after(() => host[Symbol.asyncDispose]())
 
-  test('is empty while the host does not serve the resource', async () => {
+  test('OptionalInformer is empty while the host does not serve the resource', async () => {
     const informer = new OptionalInformer(host.client, gadgets, 'ours=yes')
     const observed: string[] = []
     informer.addIndex('name', ({ metadata }) => [metadata.name!])
@@ -50,11 +50,11 @@ suite('OptionalInformer', () => {
     assert.deepEqual(observed, ['add a', 'delete a'])
   })
 
-  test('retries when the availability check fails', async () => {
+  test('OptionalInformer retries when the availability check fails', async () => {
     await using gateway = new Gateway(host.kubeconfig)
     await gateway.start()
     let checks = 0
-    // More often than a client asks again by itself.
+    // More often than the client retries by itself.
     gateway.fault = () => (++checks <= 5 ? { code: 502 } : undefined)
     const client = new HttpsClient(parseKubeconfig(gateway.kubeconfig))
     try {
@@ -66,7 +66,7 @@ suite('OptionalInformer', () => {
     }
   })
 
-  test('is empty until the resource is permitted', async () => {
+  test('OptionalInformer is empty until the resource is permitted', async () => {
     await host.client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'low' } }, at) // prettier-ignore
     const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }
     const { status } = await host.client.create(resources.serviceaccounts, request, { ...at, name: 'low', subresource: 'token' }) // prettier-ignore

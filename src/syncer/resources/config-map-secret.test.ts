@@ -14,7 +14,7 @@ const data = fc.option(
   { nil: undefined },
 )
 
-test("change patches the host's data to the tenant's and converges", () => {
+test("buildPatch patches the host's data to the tenant's and converges", () => {
   fc.assert(
     fc.property(data, data, (from, to) => {
       const host = object({ data: from })
@@ -28,7 +28,7 @@ test("change patches the host's data to the tenant's and converges", () => {
   )
 })
 
-test('change writes only the changed keys', () => {
+test('buildPatch writes only the changed keys', () => {
   const change = configMaps.buildPatch(
     object({ data: { a: '1', b: '2' } }),
     object({ data: { a: '1', b: '1', c: '1' }, binaryData: { x: '' } }),
@@ -39,6 +39,6 @@ test('change writes only the changed keys', () => {
   })
 })
 
-test('change never patches the type of a Secret', () => {
+test('buildPatch never patches the type of a Secret', () => {
   assert.equal(secrets.buildPatch(object({ type: 'Opaque', data: {} }), object({ type: 'other', data: {} })), undefined)
 })

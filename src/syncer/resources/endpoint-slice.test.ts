@@ -50,7 +50,7 @@ test('endpoints with forbidden addresses are dropped, with one warning per reaso
   ])
 })
 
-test('change writes only the fields that differ', () => {
+test('buildPatch writes only the fields that differ', () => {
   const { object } = endpointSlices.toHost(slice({ ports: [{ port: 5432 }] }), tenantView()) as { object: KubeObject }
   assert.equal(endpointSlices.buildPatch(object, object), undefined)
   const { ports, ...rest } = object

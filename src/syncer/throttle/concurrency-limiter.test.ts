@@ -93,7 +93,7 @@ test('ConcurrencyLimiter restores the limit when latency does not depend on conc
 test('ConcurrencyLimiter lowers the limit when latency grows with concurrency', async () => {
   const { clock, limiter: l } = limiter()
   await load(l, clock, 200, () => 5)
-  // 40 a second, whatever is asked.
+  // The host serves 40 requests a second at any concurrency.
   const limits = (await load(l, clock, 5000, (inFlight) => inFlight * 25)).slice(500)
   assert.ok(Math.max(...limits) < 60, String(Math.max(...limits)))
   assert.ok(Math.min(...limits) >= 8, String(Math.min(...limits)))

@@ -26,9 +26,9 @@ function change(tenantSpec: Record<string, unknown>, hostSpec: object) {
 
 const image = (name: string, image_: string) => ({ name, image: image_ })
 
-test('change returns no patch for equal pods', () => assert.equal(change({}, {}), undefined))
+test('buildPatch returns no patch for equal pods', () => assert.equal(change({}, {}), undefined))
 
-test('change patches images by container name and keeps injected containers', () => {
+test('buildPatch patches images by container name and keeps injected containers', () => {
   const spec = {
     containers: [image('a', 'one:2'), image('b', 'two')],
     initContainers: [image('i', 'init:2')],
@@ -43,7 +43,7 @@ test('change patches images by container name and keeps injected containers', ()
   })
 })
 
-test('change writes a deadline and added tolerations, and keeps a gate of unknown origin', () => {
+test('buildPatch writes a deadline and added tolerations, and keeps a gate of unknown origin', () => {
   const toleration = { key: 'a', operator: 'Exists' }
   const own = { key: 'node.kubernetes.io/not-ready', operator: 'Exists' }
   const body = change(
@@ -58,7 +58,7 @@ test('change writes a deadline and added tolerations, and keeps a gate of unknow
   })
 })
 
-test('change ignores fields that the host controls', () => {
+test('buildPatch ignores fields that the host controls', () => {
   const host = { nodeName: 'n', priority: 5, serviceAccountName: 'default', affinity: {}, tolerations: [{ key: 'x' }] }
   assert.equal(change({}, host), undefined)
 })

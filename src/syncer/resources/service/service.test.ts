@@ -41,7 +41,7 @@ const port = (port_: number, nodePort?: number) => ({
   ...(nodePort !== undefined && { nodePort }),
 })
 
-test('change ignores the addresses, node ports and defaults that the host sets', () => {
+test('buildPatch ignores the addresses, node ports and defaults that the host sets', () => {
   const host = { ...hostAssigned, type: 'NodePort', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port(80, 30080)] } // prettier-ignore
   assert.equal(after({ type: 'NodePort', ports: [port(80, 31111)] }, host), undefined)
 })
@@ -92,7 +92,7 @@ test('an optional field that the host rejects is dropped, and the others are kep
   assert.deepEqual(services.omitRejected!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body, { spec: { type: 'LoadBalancer' } }) // prettier-ignore
 })
 
-test('change requests the node port of a new port and keeps those of existing ports', () => {
+test('buildPatch requests the node port of a new port and keeps those of existing ports', () => {
   const host = { ...hostAssigned, type: 'NodePort', ports: [port(80, 30080)] }
   assert.deepEqual(after({ type: 'NodePort', ports: [port(443, 31111), port(80, 31112)] }, host).ports, [
     port(443, 31111),
@@ -118,12 +118,12 @@ test('diffRequestedSpec applies the requested node ports, IP families and addres
   assert.ok(!collides(service({ clusterIPs: ['None'], ports: [port(80)] }), service({ clusterIPs: ['None'], ports: [port(80)] }))) // prettier-ignore
 })
 
-test('change removes node ports when the type no longer has them', () => {
+test('buildPatch removes node ports when the type no longer has them', () => {
   const host = { ...hostAssigned, type: 'NodePort', ports: [port(80, 30080)] }
   assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), { ...hostAssigned, type: 'ClusterIP', ports: [port(80)] }) // prettier-ignore
 })
 
-test('change removes the fields and selector keys that the tenant removed', () => {
+test('buildPatch removes the fields and selector keys that the tenant removed', () => {
   const host = {
     type: 'LoadBalancer',
     selector: { app: 'web', tier: 'a' },
@@ -141,7 +141,7 @@ test('change removes the fields and selector keys that the tenant removed', () =
   })
 })
 
-test('change keeps a missing or empty selector from selecting pods', () => {
+test('buildPatch keeps a missing or empty selector from selecting pods', () => {
   for (const selector of [undefined, {}]) {
     const single = tenantView({ mode: 'single' })
     const translation = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
