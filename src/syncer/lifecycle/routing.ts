@@ -1,5 +1,5 @@
 /** The tenant hooks of Ingresses, Gateways and routes, whose translations depend on classes, hostnames and grants. */
-import { getHostNameKeys } from '../host/ingress-hosts.ts'
+import { getHostNameKeys } from './ingress-hosts.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { queueObjects, type Session, type SessionEvents } from '../tenant/session.ts'
 import type { TenantView } from '../types.ts'
