@@ -78,7 +78,10 @@ test("waiting for a namespace's deletion is reported, and syncing resumes afterw
   await runs('shop')
   await outage()
   await remove('shop')
-  await eventually('the host namespace is stuck terminating', async () => (await getHostNamespace('shop'))?.deletionTimestamp)
+  await eventually(
+    'the host namespace is stuck terminating',
+    async () => (await getHostNamespace('shop'))?.deletionTimestamp,
+  )
   await create('shop')
   await eventually('the tenant gets an event', async () => {
     const { items } = await chain.tenant.client.list(resources.events, { namespace: 'shop' })

@@ -35,7 +35,9 @@ suite('a dual-stack host', { skip: skipWithout(programs, 'the control plane') },
     await manager.start()
     for (const placement of ['namespaces', 'single']) {
       const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: placement }, spec: { placement } } // prettier-ignore
-      const { metadata } = await eventually('the creation succeeds', () => host.create(resources.virtualclusters, object, at))
+      const { metadata } = await eventually('the creation succeeds', () =>
+        host.create(resources.virtualclusters, object, at),
+      )
       const running = async (): Promise<boolean> => (await host.get(resources.virtualclusters, placement, at))['status']?.phase === 'Running' // prettier-ignore
       await eventually('it runs', running, 120_000)
       tenants[placement] = manager.controlPlane(metadata.uid!)!.admin

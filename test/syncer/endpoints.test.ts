@@ -59,7 +59,10 @@ for (const placement of ['namespaces', 'single'] as const) {
         .join()
     }
     const waitForEndpoints = (name: string, addresses: string) =>
-      eventually(`${name} routes to ${addresses || 'nothing'}`, async () => (await getHostEndpoints(name)) === addresses)
+      eventually(
+        `${name} routes to ${addresses || 'nothing'}`,
+        async () => (await getHostEndpoints(name)) === addresses,
+      )
     const waitForEvent = (about: string, what: RegExp) =>
       eventually(`an event about ${about}`, async () => {
         const { items } = await tenant.client.list(resources.events, at)

@@ -139,7 +139,7 @@ suite('PeriodicResync', () => {
     await eventually("the tenant's has gone, too", async () => (await own('lost')) === undefined)
   })
 
-  test("finds a host pod whose tenant pod is deleted", async () => {
+  test('finds a host pod whose tenant pod is deleted', async () => {
     await tenant.client.delete(resources.pods, 'left', { ...at, gracePeriodSeconds: 0 })
     await syncer.scan()
     await eventually('it has gone, too', async () => (await findHostObject('left')) === undefined)

@@ -28,7 +28,8 @@ export function fieldsSuite({ fields, type, translate, samples = {} }: FieldsSui
   test(`each field of ${shortName(type)} is in exactly one column of the field table`, () => {
     const visited = new Set<string>()
     const problems = [...problemsOf(fields, type, visited)]
-    for (const name of Object.keys(fields)) if (!visited.has(name)) problems.push(`${name}: no copied field has this type`)
+    for (const name of Object.keys(fields))
+      if (!visited.has(name)) problems.push(`${name}: no copied field has this type`)
     assert.deepEqual(problems, [])
   })
 
