@@ -114,4 +114,23 @@ suite('warnings about pods', () => {
       ],
     })
   })
+
+  test("a DaemonSet's pod on a node of Karpenter is also owned by that node on the host", async () => {
+    const { name, uid } = (await host.client.list(resources.nodes)).items[0]!.metadata
+    const body = { metadata: { labels: { 'karpenter.sh/nodepool': 'daemons' } } }
+    await host.client.patch(resources.nodes, name!, { type: 'merge', body })
+    const tenant = await createTenant('daemons', { nodeView: 'all' })
+    const labels = { app: 'daemon' }
+    const template = { metadata: { labels }, spec: podOf('', { nodeSelector: body.metadata.labels }).spec }
+    await tenant.create(
+      resources.daemonsets,
+      { metadata: { name: 'daemon' }, spec: { selector: { matchLabels: labels }, template } },
+      at,
+    )
+    const { metadata } = await eventually(
+      'the host pod',
+      async () => (await host.client.list(resources.pods, { labelSelector: 'app=daemon' })).items[0],
+    )
+    assert.deepEqual(metadata.ownerReferences!.slice(1), [{ apiVersion: 'v1', kind: 'Node', name, uid }])
+  })
 })

@@ -5,6 +5,7 @@ import type { Client, Resource } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../src/machinery/selector/labels.ts'
+import { createServiceResolver } from '../../src/manager/pod-proxy/service-resolver.ts'
 import { eventually } from '../support/eventually.ts'
 import { gatewayResource, installGatewayApi } from '../support/gateway-api.ts'
 import { ManagedHost, type RunningManager } from '../support/managers.ts'
@@ -226,6 +227,10 @@ suite('publishing', () => {
     await eventually('the host Service resolves to nothing', async () =>
       (await find(resources.services, 'outside'))!['spec'].externalName.endsWith('.invalid'),
     )
+    // The tenant's API server has an egress policy of its own, and still resolves the name for webhooks.
+    const options = { syncer: () => running.manager.syncer } as Parameters<typeof createServiceResolver>[0]
+    const resolver = createServiceResolver(options, (await host.get('first')).metadata.uid!)
+    assert.deepEqual(await resolver.resolve('default', 'outside', 443), { host: 'db.corp.internal.', port: 443 })
   })
 
   test('the Secret that an allowed annotation of a pod names is on the host under that name', async () => {
