@@ -41,8 +41,8 @@ export class Syncer {
    * @param isNew whether the cluster has never been used. Existing objects of other clusters are queued behind the new
    * work of all tenants.
    */
-  add(tenant: Tenant, isNew = false): Promise<void> {
-    return this.#engine.add(tenant, isNew)
+  add(tenant: Tenant & TenantAliases, isNew = false): Promise<void> {
+    return this.#engine.add(resolveAliases(tenant), isNew)
   }
 
   /** Resolves when the objects that are mirrored from the host have been written to a virtual cluster, or tried once. */
@@ -150,5 +150,22 @@ export class Syncer {
   /** Returns the length of a queue, for one tenant or for all. */
   waiting(direction: Direction, uid?: string): number {
     return this.#engine.queues.of(direction).length(uid)
+  }
+}
+
+/** Earlier names of fields of {@link Tenant}, which programs pass to `add`. */
+interface TenantAliases {
+  /** @deprecated Use `isolation`. */
+  readonly walls?: Tenant['isolation']
+  /** @deprecated Use `startDns`. */
+  names?(): Promise<readonly string[]>
+}
+
+function resolveAliases(tenant: Tenant & TenantAliases): Tenant {
+  if (tenant.walls === undefined && tenant.names === undefined) return tenant
+  return {
+    ...(tenant.walls !== undefined && { isolation: tenant.walls }),
+    ...(tenant.names !== undefined && { startDns: () => tenant.names!() }),
+    ...tenant,
   }
 }
