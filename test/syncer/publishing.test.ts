@@ -49,7 +49,8 @@ suite('publishing', () => {
   let second: Client
 
   async function start(): Promise<void> {
-    running = await host.manager('state', { rules })
+    // Over HTTPS, as in an installation: only then does the cache of the host shorten the values of ConfigMaps.
+    running = await host.manager('state', { rules, way: host.kubeconfig })
     const connect = (name: string) =>
       eventually(`${name} serves routes`, async () => {
         const client = running.manager.controlPlane((await host.get(name)).metadata.uid!)?.client

@@ -5,10 +5,9 @@
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ConfigMap } from '../../machinery/types/kinds.ts'
-import { DOMAIN, labels, MANAGED_BY_VALUE } from '../identity.ts'
+import { labels, MANAGED_BY_VALUE } from '../identity.ts'
 import type { Published } from '../resources/publishing/host-names.ts'
 
-const RECORD_LABEL = `${DOMAIN}/reserves-host-names`
 export const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 
 export interface HostNameRecord {
@@ -45,7 +44,7 @@ export function encodeRecord({ tenant, object, hostUid }: HostNameRecord, namesp
     metadata: {
       name: `tenantry-host-names-${tenant}-${object.metadata.uid!}`,
       namespace,
-      labels: { [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant, [RECORD_LABEL]: 'true' },
+      labels: { [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant, [labels.reservesHostNames]: 'true' },
     },
     data: { object: JSON.stringify(object), hostUid },
   }
@@ -54,7 +53,7 @@ export function encodeRecord({ tenant, object, hostUid }: HostNameRecord, namesp
 /** Returns undefined for any other ConfigMap, and for a record that is damaged. */
 export function decodeRecord(configMap: KubeObject): HostNameRecord | undefined {
   const { labels: own = {} } = configMap.metadata
-  if (own[RECORD_LABEL] === undefined) return undefined
+  if (own[labels.reservesHostNames] === undefined) return undefined
   const { data = {} } = configMap as ConfigMap
   try {
     const object = parseJson(data['object'] ?? '') as Published

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { labels } from '../identity.ts'
 
 const FIELDS = ['data', 'binaryData'] as const
 /** A longer value is replaced. */
@@ -14,6 +15,8 @@ const computeDigest = (value: string): string => `(sha256 ${hash('sha256', value
 
 /** Returns the object to be cached for a host ConfigMap or Secret. */
 export function digestLongValues(object: KubeObject): KubeObject {
+  // The syncer reads its reservations of host names back from the cache.
+  if (object.metadata.labels?.[labels.reservesHostNames] !== undefined) return object
   return mapValues(object, (value) => (isLong(value) ? computeDigest(value) : value))
 }
 
