@@ -6,6 +6,7 @@ import { FAIR_SHARE_DEFAULTS } from '../../src/apiserver/fairshare/fairshare.ts'
 import { MAX_BODY_BYTES } from '../../src/apiserver/http/verbs.ts'
 import { THREAD_LIMITS } from '../../src/apiserver/large/thread.ts'
 import { defaultLimits as transportLimits } from '../../src/apiserver/transport/limits.ts'
+import { MAX_EXPRESSION_CHARACTERS } from '../../src/machinery/kinds/admissionregistration/limits.ts'
 import { CRD_LIMITS } from '../../src/machinery/kinds/crd/limits.ts'
 import { MAX_DEFAULTED_CHARACTERS } from '../../src/machinery/schema/defaults.ts'
 import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
@@ -76,6 +77,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   [
     'Size of a CustomResourceDefinition, over all versions',
     `${number(CRD_LIMITS.versions)} versions, ${number(CRD_LIMITS.rules)} CEL rules with ${number(CRD_LIMITS.ruleCharacters)} characters, ${number(CRD_LIMITS.pathCharacters)} characters in the paths of all fields, ${number(CRD_LIMITS.listMapKeys)} keys per list, patterns that compile in an estimated ${number(CRD_LIMITS.patternWeight / 1e6)} s`,
+    'Rejected as invalid; a stored one can be updated but not grow',
+  ],
+  [
+    'CEL expressions of one admission policy or webhook configuration',
+    `${number(MAX_EXPRESSION_CHARACTERS)} characters`,
     'Rejected as invalid; a stored one can be updated but not grow',
   ],
   ['Defaults added to one custom resource', mebibytes(MAX_DEFAULTED_CHARACTERS), '413 Request Entity Too Large'],

@@ -1,6 +1,7 @@
 /** Reads the resources that a cluster serves from its discovery documents. */
 import type { Client, Resource } from '../client/contract.ts'
 import { isReason } from '../machinery/status.ts'
+import { BoundedCache } from '../machinery/bounded-cache.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
 export interface DiscoveredResource extends Resource {
@@ -97,10 +98,11 @@ function ranked({ versions, preferredVersion }: ApiGroupList['groups'][number]):
 const pathOf = (group: string, version: string): string =>
   group === '' ? `/api/${version}` : `/apis/${group}/${version}`
 
+/** Tenants determine the size of their documents. */
+const MAX_PARSED_CHARACTERS = 2 << 20
 /** The clusters of a process serve identical documents, so each is parsed once and the result is shared. */
-const parsed = new Map<string, unknown>()
+const parsed = new BoundedCache<string, unknown>(MAX_PARSED_CHARACTERS)
 const described = new WeakMap<ApiResourceList, readonly DiscoveredResource[]>()
-const REMEMBERED = 256
 
 function describe(list: ApiResourceList, group: string, version: string): readonly DiscoveredResource[] {
   let out = described.get(list)
@@ -118,8 +120,7 @@ async function read<T>(client: Client, path: string, signal: AbortSignal | undef
   let document = parsed.get(text)
   if (document === undefined) {
     document = parseJson(text)
-    if (parsed.size >= REMEMBERED) parsed.clear()
-    parsed.set(text, document)
+    parsed.set(text, document, text.length)
   }
   return document as T
 }

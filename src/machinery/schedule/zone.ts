@@ -3,8 +3,11 @@
 const FORMATS = new Map<string, Intl.DateTimeFormat | undefined>()
 /** Tenants choose zone names, so the cache is bounded. */
 const REMEMBERED = 256
+/** No time zone has a longer name. */
+const MAX_ZONE_LENGTH = 64
 
 function formatOf(zone: string): Intl.DateTimeFormat | undefined {
+  if (zone.length > MAX_ZONE_LENGTH) return undefined
   if (FORMATS.has(zone)) return FORMATS.get(zone)
   let format: Intl.DateTimeFormat | undefined
   try {

@@ -1,4 +1,4 @@
-/** Cache of compiled policies. Clusters with identical policies share an entry, and long-unused entries are evicted. */
+/** Compiles policies in steps, because a policy may have many expressions. Clusters with identical policies share the result. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Composed } from '../../../machinery/policy/composition.ts'
 import { compose } from '../../../machinery/policy/composition.ts'
@@ -7,6 +7,7 @@ import type { Scope } from '../../../machinery/policy/environment.ts'
 import type { Checked } from '../../../machinery/policy/evaluate.ts'
 import { compileExpression, type ResultRule } from '../../../machinery/policy/expression.ts'
 import type { Steps } from '../../../machinery/schema/steps.ts'
+import { CompiledCache } from '../compiled-cache.ts'
 import type { MutatingSpec, PolicySpec, Validation, ValidatingSpec } from './spec.ts'
 import { specOf } from './spec.ts'
 
@@ -25,45 +26,12 @@ export interface CompiledMutating extends CompiledPolicy {
   readonly mutations: readonly (Checked & { readonly type: 'ApplyConfiguration' | 'JSONPatch' })[]
 }
 
-/** Total characters of the compiled policies that are cached for all clusters. */
-const MOST_TEXT = 8 * 1024 * 1024
-
-/** Compiles each distinct text once, in steps: a policy may have many expressions, and long ones. */
-class Compiler<S extends PolicySpec, C> {
-  readonly #compile: (spec: S) => Steps<C>
-  readonly #byPolicy = new WeakMap<KubeObject, C>()
-  /** Ordered from least to most recently used. */
-  readonly #byText = new Map<string, C>()
-  #size = 0
-
-  constructor(compile: (spec: S) => Steps<C>) {
-    this.#compile = compile
+function createCache<S extends PolicySpec, C>(compile: (spec: S) => Steps<C>): CompiledCache<KubeObject, C> {
+  const formatText = (policy: KubeObject): string => {
+    const { matchConstraints: _match, ...rest } = specOf<S>(policy)
+    return JSON.stringify(rest)
   }
-
-  *of(policy: KubeObject): Steps<C> {
-    let compiled = this.#byPolicy.get(policy)
-    if (compiled === undefined) this.#byPolicy.set(policy, (compiled = yield* this.#shared(specOf<S>(policy))))
-    return compiled
-  }
-
-  *#shared(spec: S): Steps<C> {
-    const { matchConstraints: _match, ...rest } = spec
-    const text = JSON.stringify(rest)
-    let compiled = this.#byText.get(text)
-    if (compiled === undefined) {
-      compiled = yield* this.#compile(spec)
-      // Another request may have compiled it in the meantime.
-      if (!this.#byText.has(text)) this.#size += text.length
-    }
-    this.#byText.delete(text)
-    this.#byText.set(text, compiled)
-    for (const oldest of this.#byText.keys()) {
-      if (this.#size <= MOST_TEXT || oldest === text) break
-      this.#byText.delete(oldest)
-      this.#size -= oldest.length
-    }
-    return compiled
-  }
+  return new CompiledCache(formatText, (policy) => compile(specOf<S>(policy)))
 }
 
 function* common(spec: PolicySpec): Steps<CompiledPolicy & { readonly scope: Scope }> {
@@ -79,7 +47,7 @@ function* checked(text: string, scope: Scope, rule: ResultRule): Steps<Checked> 
   return { text, expression: yield* compileExpression(text, scope, rule) }
 }
 
-const validating = new Compiler(function* (spec: ValidatingSpec): Steps<CompiledValidating> {
+const validating = createCache(function* (spec: ValidatingSpec): Steps<CompiledValidating> {
   const { scope, ...policy } = yield* common(spec)
   const validations: CompiledValidating['validations'][number][] = []
   for (const validation of spec.validations ?? []) {
@@ -98,7 +66,7 @@ const validating = new Compiler(function* (spec: ValidatingSpec): Steps<Compiled
   return { ...policy, validations, annotations }
 })
 
-const mutating = new Compiler(function* (spec: MutatingSpec): Steps<CompiledMutating> {
+const mutating = createCache(function* (spec: MutatingSpec): Steps<CompiledMutating> {
   const { scope, ...policy } = yield* common(spec)
   const mutations: CompiledMutating['mutations'][number][] = []
   for (const { patchType: type, applyConfiguration, jsonPatch } of spec.mutations ?? []) {
@@ -110,5 +78,5 @@ const mutating = new Compiler(function* (spec: MutatingSpec): Steps<CompiledMuta
 })
 
 /** `policy` is a stored object: shared, never changed. */
-export const compiledValidating = (policy: KubeObject): Steps<CompiledValidating> => validating.of(policy)
-export const compiledMutating = (policy: KubeObject): Steps<CompiledMutating> => mutating.of(policy)
+export const compiledValidating = (policy: KubeObject): Steps<CompiledValidating> => validating.get(policy)
+export const compiledMutating = (policy: KubeObject): Steps<CompiledMutating> => mutating.get(policy)

@@ -53,6 +53,7 @@ export class PatchValue extends ObjectValue {
 
 const structs = new Map<string, Type>()
 const MAX_STRUCTS = 2000
+const MAX_CACHED_NAME_LENGTH = 1024
 
 /** The type of a name in mutations; undefined for other names. */
 export function mutationType(name: string): Type | undefined {
@@ -60,6 +61,7 @@ export function mutationType(name: string): Type | undefined {
   const known = structs.get(name)
   if (known !== undefined) return known
   const type: Type = { kind: 'struct', name, params: [] }
+  if (name.length > MAX_CACHED_NAME_LENGTH) return type
   if (structs.size >= MAX_STRUCTS) structs.clear()
   structs.set(name, type)
   return type

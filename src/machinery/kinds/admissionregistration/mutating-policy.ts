@@ -9,6 +9,7 @@ import type { KindRules } from '../contract.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { expression, variables } from './expressions.ts'
+import { findExceededLimit } from './limits.ts'
 import { defaultPolicy, policySpec, staticName, staticNameWarnings } from './policy.ts'
 
 const PATCHES = {
@@ -40,6 +41,8 @@ function* mutation(item: Json, scope: Scope, path: string, out: Errors): Steps<v
 }
 
 function* validate(policy: Json, old?: Json): Steps<FieldError[]> {
+  const exceeded = findExceededLimit(policy, old)
+  if (exceeded.length > 0) return exceeded
   const out: Errors = []
   const spec: Json = policy.spec ?? {}
   yield* policySpec(spec, old?.spec, true, out)

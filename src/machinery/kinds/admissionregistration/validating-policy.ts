@@ -11,6 +11,7 @@ import { conditions } from '../core/conditions.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { expression, variables } from './expressions.ts'
+import { findExceededLimit } from './limits.ts'
 import { defaultPolicy, policySpec, staticName, staticNameWarnings } from './policy.ts'
 
 const REASONS = ['Forbidden', 'Invalid', 'RequestEntityTooLarge']
@@ -66,6 +67,8 @@ function* auditAnnotations(list: readonly Json[], name: string, scope: Scope, ou
 }
 
 function* validate(policy: Json, old?: Json): Steps<FieldError[]> {
+  const exceeded = findExceededLimit(policy, old)
+  if (exceeded.length > 0) return exceeded
   const out: Errors = []
   const spec: Json = policy.spec ?? {}
   yield* policySpec(spec, old?.spec, false, out)

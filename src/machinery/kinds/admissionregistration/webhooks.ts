@@ -12,6 +12,7 @@ import type { Json } from '../json.ts'
 import { validateLabelSelector } from '../labels.ts'
 import { clientConfig, defaultClient } from './client.ts'
 import { conditionExpression } from './expressions.ts'
+import { findExceededLimit } from './limits.ts'
 import { matchConditions } from './match.ts'
 import { staticName, staticNameWarnings } from './policy.ts'
 import { defaultRules, ruleWithOperations } from './rules.ts'
@@ -103,6 +104,8 @@ function reviewVersions(versions: readonly string[], path: string, strict: Stric
 }
 
 function* validate(object: KubeObject, old: KubeObject | undefined, mutating: boolean): Steps<FieldError[]> {
+  const exceeded = findExceededLimit(object, old)
+  if (exceeded.length > 0) return exceeded
   const out: Errors = []
   const strict = strictness(object, old)
   const names = new Set<string>()
