@@ -11,7 +11,7 @@ import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import type { Range, Store } from '../src/store/contract.ts'
 import { memoryStore } from '../src/store/memory.ts'
 import { sqliteStore } from '../src/store/sqlite.ts'
-import { readRows, rowSize, writeRow } from '../src/store/sqlite/frame.ts'
+import { readRows, rowSize, writeRow } from '../src/store/frame.ts'
 
 const directory = mkdtempSync(join(process.argv[2] ?? tmpdir(), 'tenantry-bench-'))
 const TENANTS = 100

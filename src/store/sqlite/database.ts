@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
 import { UsageCounter, type Usage } from '../usage.ts'
-import { readRows, removed, rowSize, tombstone, writeRow } from './frame.ts'
+import { readRows, removed, rowSize, tombstone, writeRow } from '../frame.ts'
 import type { DatabaseOptions, Opened, Page, RangeRecord } from './protocol.ts'
 
 /** "TNRY" */
