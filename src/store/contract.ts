@@ -12,6 +12,9 @@
  *  5. `list` at a revision returns the keyspace exactly as it was then, or throws CompactedError.
  *  6. Entries are immutable, so a reader may keep them.
  *  7. An idle keyspace owns no timer.
+ *  8. A keyspace has one writer. Where processes share a database, `open` takes the keyspace, and later writes of the
+ *     previous holder are rejected with the StoreError `fenced`.
+ *  9. A write that is rejected with the StoreError `unknown` may still take effect, and watchers then see it.
  *
  * Syncs and checkpoints run in a worker thread, with one exception: with `loopCommits`, the SQLite store runs them on
  * the event loop, and blocks it, until the commit rate exceeds that number.

@@ -5,9 +5,13 @@
  * - `full`: the disk is full, or the file has reached its size limit. The store stays usable.
  * - `failed`: the disk or the worker failed. Acknowledged writes are on disk. Later writes can succeed once the disk
  *   recovers, but not after the worker has exited.
- * - `format`: the file is not a store, or has a newer version.
+ * - `format`: the file or database is not a store, has a newer version, or needs an encryption key that is missing.
+ * - `unavailable`: the database cannot be reached. The write was not applied and never will be.
+ * - `unknown`: the write was sent, and the database has not confirmed it. It may still take effect.
+ * - `fenced`: another process has taken the keyspace, or the database has lost writes. The write was not applied, and
+ *   the keyspace in memory is out of date.
  */
-export type StoreErrorCode = 'closed' | 'dropped' | 'locked' | 'full' | 'failed' | 'format'
+export type StoreErrorCode = 'closed' | 'dropped' | 'locked' | 'full' | 'failed' | 'format' | 'unavailable' | 'unknown' | 'fenced'
 
 /** A store operation failed for a reason that does not depend on the keys. */
 export class StoreError extends Error {

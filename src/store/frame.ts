@@ -1,5 +1,5 @@
 /**
- * Encodes rows for transfer between the event loop and the worker, many in one buffer. Cloning an object per row would
+ * Encodes rows for transfer between a durable store and its backend, many in one buffer. Cloning an object per row would
  * copy whole slabs of Node's buffer pool (`bench/store-layout.ts` measures this).
  *
  * A row is, in little endian: keyspace u32, key length u32, value length i32 (or `tombstone` or `removed`), zero u32,
@@ -7,7 +7,7 @@
  */
 
 export interface Row {
-  /** The keyspace's number in the file. */
+  /** See `Opened.number`. */
   readonly range: number
   readonly key: Buffer
   /** The value, `tombstone` for a deleted base entry, or `removed` if the row is deleted. */
@@ -69,4 +69,15 @@ export function* readRows(buffer: Buffer): Generator<Row> {
     }
     at = end
   }
+}
+
+/** Encodes rows into a buffer of their own. */
+export function encodeRows(rows: readonly Row[]): ArrayBuffer {
+  let size = 0
+  for (const { key, value } of rows) size += rowSize(key.length, typeof value === 'number' ? 0 : value.length)
+  const buffer = Buffer.allocUnsafeSlow(size)
+  let at = 0
+  for (const { range, key, value, revision, created } of rows)
+    at = writeRow(buffer, at, range, key, value, revision, created)
+  return buffer.buffer
 }

@@ -30,12 +30,14 @@ export interface RangeOwner {
   /** Milliseconds since the epoch. */
   now(): number
   readonly onError: (error: unknown) => void
+  /** While this error is set, it rejects every write. */
+  readonly suspended?: Error | undefined
   /** Queues a transaction. It is never committed synchronously. */
   submit(transaction: Transaction): void
 }
 
 /**
- * A keyspace in memory. It is the only copy in a memory store, and serves all reads of a SQLite store. Its layers are,
+ * A keyspace in memory. It is the only copy in a memory store, and serves all reads of a durable store. Its layers are,
  * from the top: pending writes (visible to writers only), the committed state with its recent history, and the shared
  * base.
  */
@@ -152,20 +154,12 @@ export class StoredRange implements Range {
 
   write(writes: readonly Write[]): Promise<readonly Entry[]> {
     try {
-      if (this.#closed !== undefined) throw this.#closed
+      const refusal = this.#closed ?? this.#owner.suspended
+      if (refusal !== undefined) throw refusal
       if (this.#encoding) throw new Error('a write started while another one was being encoded')
       const changes = this.#encode(writes)
       if (changes.length === 0) return Promise.resolve([])
-      this.#pendingRevision += changes.length
-      const pending = (this.#pending ??= new Map())
-      for (const change of changes) {
-        const { key, bytes } = change.entry
-        const before = pending.get(key)
-        this.#usage.replace(key, before === undefined ? this.#entries.get(key)?.bytes.length : sizeOf(before), sizeOf(change)) // prettier-ignore
-        pending.set(key, change)
-        memoryPressure.allocated(bytes.length)
-      }
-      this.#onUsage?.()
+      this.addPending(changes)
       const { promise, resolve, reject } = Promise.withResolvers<readonly Entry[]>()
       this.#owner.submit({ range: this, changes, resolve, reject })
       return promise
@@ -195,6 +189,7 @@ export class StoredRange implements Range {
   advance(revision: number): void {
     if (this.#pending !== undefined) throw new Error('the revision cannot be advanced while a write is pending')
     if (revision <= this.#revision) return
+    if (this.#owner.suspended !== undefined) throw this.#owner.suspended
     this.#revision = revision
     this.#pendingRevision = revision
     this.#history = new History(revision, this.#owner.limits)
@@ -232,6 +227,20 @@ export class StoredRange implements Range {
     this.#usage.replace(key, undefined, entry.bytes.length)
     this.#entries.set(key, entry)
     this.#keys.add(key)
+  }
+
+  /** Makes changes visible to writers. They must have the next revisions. */
+  addPending(changes: readonly Change[]): void {
+    this.#pendingRevision += changes.length
+    const pending = (this.#pending ??= new Map())
+    for (const change of changes) {
+      const { key, bytes } = change.entry
+      const before = pending.get(key)
+      this.#usage.replace(key, before === undefined ? this.#entries.get(key)?.bytes.length : sizeOf(before), sizeOf(change)) // prettier-ignore
+      pending.set(key, change)
+      memoryPressure.allocated(bytes.length)
+    }
+    this.#onUsage?.()
   }
 
   /** Publishes a transaction that is on disk to readers and watchers. Transactions arrive in revision order. */

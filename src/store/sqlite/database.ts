@@ -1,8 +1,9 @@
 import { statSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import type { Opened, Page, RangeRecord } from '../backend.ts'
 import { UsageCounter, type Usage } from '../usage.ts'
 import { readRows, removed, rowSize, tombstone, writeRow } from '../frame.ts'
-import type { DatabaseOptions, Opened, Page, RangeRecord } from './protocol.ts'
+import type { DatabaseOptions } from './protocol.ts'
 
 /** "TNRY" */
 const APPLICATION_ID = 0x544e5259

@@ -1,27 +1,10 @@
 /** Messages between the event loop and the worker. Replies arrive in the order of the requests. */
+import type { Commit, Opened, Page } from '../backend.ts'
 import type { Usage } from '../usage.ts'
-
-/** A keyspace to open or create. */
-export interface RangeRecord {
-  readonly id: string
-  readonly seed: string
-  readonly createdAt: number
-}
-
-/** Rows at the start of a buffer. The worker may read the buffer until it has replied. */
-export interface Rows {
-  readonly buffer: SharedArrayBuffer
-  readonly length: number
-}
 
 export type Request =
   /** One SQLite transaction that creates keyspaces, writes rows and drops keyspaces, in this order. */
-  | {
-      readonly type: 'commit'
-      readonly opens: readonly RangeRecord[]
-      readonly rows: Rows
-      readonly drops: readonly string[]
-    }
+  | ({ readonly type: 'commit' } & Commit)
   /** Reads the rows of a keyspace after a key. */
   | { readonly type: 'page'; readonly range: number; readonly after: Uint8Array }
   | { readonly type: 'ids' }
@@ -29,20 +12,6 @@ export type Request =
   /** Verifies that the file is writable, with a write that changes nothing. */
   | { readonly type: 'check' }
   | { readonly type: 'close' }
-
-/** Consecutive rows of a keyspace, in key order. */
-export interface Page {
-  readonly rows: ArrayBuffer
-  /** Whether more rows follow. */
-  readonly more: boolean
-}
-
-/** A stored keyspace with its first page. */
-export interface Opened extends RangeRecord, Page {
-  /** The keyspace's number in the file. Numbers are never reused. */
-  readonly number: number
-  readonly revision: number
-}
 
 export interface Failure {
   readonly type: 'failure'
