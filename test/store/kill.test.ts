@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { Entry, Range } from '../../src/store/contract.ts'
-import { sqliteStore } from '../../src/store/sqlite.ts'
+import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
+import { openAt } from './kill/open.ts'
 import { isDelete, keyOf, ranges, valueOf, writersOfRange } from './kill/plan.ts'
 
 const rounds = Number(process.env['TENANTRY_KILL_ROUNDS'] ?? 10)
@@ -25,9 +26,9 @@ interface Acknowledged {
  * Starts the writer and kills it at a random time: sometimes during startup, usually `delay` ms after it has begun
  * writing. Returns the latest acknowledgement for each `range writer` pair.
  */
-async function killedWriter(file: string, round: number, delay: number): Promise<Map<string, Acknowledged>> {
+async function killedWriter(location: string, round: number, delay: number): Promise<Map<string, Acknowledged>> {
   const script = fileURLToPath(new URL('./kill/writer.ts', import.meta.url))
-  const child = spawn(process.execPath, [script, file, String(round)], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, [script, location, String(round)], { stdio: ['ignore', 'pipe', 'inherit'] })
   const exit = new Promise<string | null>((resolve) => child.on('exit', (_code, signal) => resolve(signal)))
   const kill = () => void setTimeout(() => child.kill('SIGKILL'), delay)
   let killed = round % 4 === 3
@@ -65,42 +66,52 @@ function checkKey(key: string, entry: Entry | undefined, acknowledged: Acknowled
   assert.equal(entry.bytes.toString(), valueOf(key, step, entry.revision), now)
 }
 
-describe(`a store killed under load, ${rounds} times`, () => {
-  it(
-    'loses no acknowledged write, and its revisions never go back',
-    { timeout: 120_000 + rounds * 60_000 },
-    async () => {
-      const file = join(directory, 'store.db')
-      const before = new Map<string, { readonly revision: number; readonly entries: readonly Entry[] }>()
-      let writes = 0
-      for (let round = 0; round < rounds; round++) {
-        const newest = await killedWriter(file, round, Math.random() * 600)
-        const store = await sqliteStore({ file })
-        for (const id of ranges) {
-          const range: Range = await store.open(id)
-          const old = before.get(id)
-          assert.ok(
-            range.revision >= (old?.revision ?? 1),
-            `${id} went back to ${range.revision} from ${old?.revision}`,
-          )
-          for (const entry of old?.entries ?? []) assert.deepEqual(range.get(entry.key), entry)
-          const known = old?.entries.length ?? 0
-          let found = 0
-          for (let writer = 0; writer < writersOfRange; writer++) {
-            const acknowledged = newest.get(`${id} ${writer}`)
-            const key = keyOf(round, writer)
-            const entry = range.get(key)
-            assert.ok(range.revision >= Math.max(acknowledged?.revision ?? 0, entry?.revision ?? 0))
-            checkKey(key, entry, acknowledged)
-            if (entry !== undefined) found++
-            writes += (acknowledged?.step ?? -1) + 1
-          }
-          assert.equal(range.count(''), known + found, `${id} has keys that nobody wrote`)
-          before.set(id, { revision: range.revision, entries: range.list('').entries })
-        }
-        await store.close()
+async function checkKills(location: string, afterKill?: (round: number) => Promise<void>): Promise<void> {
+  const before = new Map<string, { readonly revision: number; readonly entries: readonly Entry[] }>()
+  let writes = 0
+  for (let round = 0; round < rounds; round++) {
+    const newest = await killedWriter(location, round, Math.random() * 600)
+    await afterKill?.(round)
+    const store = await openAt(location)
+    for (const id of ranges) {
+      const range: Range = await store.open(id)
+      const old = before.get(id)
+      assert.ok(range.revision >= (old?.revision ?? 1), `${id} went back to ${range.revision} from ${old?.revision}`)
+      for (const entry of old?.entries ?? []) assert.deepEqual(range.get(entry.key), entry)
+      const known = old?.entries.length ?? 0
+      let found = 0
+      for (let writer = 0; writer < writersOfRange; writer++) {
+        const acknowledged = newest.get(`${id} ${writer}`)
+        const key = keyOf(round, writer)
+        const entry = range.get(key)
+        assert.ok(range.revision >= Math.max(acknowledged?.revision ?? 0, entry?.revision ?? 0))
+        checkKey(key, entry, acknowledged)
+        if (entry !== undefined) found++
+        writes += (acknowledged?.step ?? -1) + 1
       }
-      assert.ok(writes > rounds * 100, `only ${writes} writes were acknowledged: that proves nothing`)
-    },
-  )
+      assert.equal(range.count(''), known + found, `${id} has keys that nobody wrote`)
+      before.set(id, { revision: range.revision, entries: range.list('').entries })
+    }
+    await store.close()
+  }
+  assert.ok(writes > rounds * 100, `only ${writes} writes were acknowledged: that proves nothing`)
+}
+
+describe(`a store killed under load, ${rounds} times`, { timeout: 240_000 + rounds * 120_000 }, () => {
+  it('loses no acknowledged write in SQLite, and its revisions never go back', () =>
+    checkKills(join(directory, 'store.db')))
+
+  it('loses none in PostgreSQL, even if the server crashes too', { skip: skipWithoutPostgres() }, async () => {
+    await using server = await PostgresServer.start()
+    const url = await server.createDatabase()
+    // With these settings, a crash loses every recent commit that does not ask for a sync.
+    await server.query('ALTER ROLE tenantry SET synchronous_commit = off')
+    await server.query("ALTER SYSTEM SET wal_writer_delay = '10s'")
+    await server.query('SELECT pg_reload_conf()')
+    await checkKills(url, async (round) => {
+      if (round % 5 !== 1) return
+      await server.crash()
+      await server.resume()
+    })
+  })
 })

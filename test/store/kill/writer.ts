@@ -1,9 +1,9 @@
 // Writes as fast as it can until it is killed; prints `range writer step revision` for every acknowledged write.
-import { sqliteStore } from '../../../src/store/sqlite.ts'
+import { openAt } from './open.ts'
 import { isDelete, keyOf, ranges, valueOf, writersOfRange } from './plan.ts'
 
-const [file, round] = process.argv.slice(2)
-const store = await sqliteStore({ file: file!, maxLogBytes: 1 << 20 })
+const [location, round] = process.argv.slice(2)
+const store = await openAt(location!)
 
 for (const id of ranges) {
   const range = await store.open(id)

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { DatabaseUrlError, parseDatabaseUrl } from './url.ts'
+
+test('parseDatabaseUrl verifies a remote server unless sslmode says otherwise', () => {
+  const parse = (rest: string, ca?: string) => {
+    const { tls, isUnverified } = parseDatabaseUrl(`postgres://user:secret@${rest}\n`, ca)
+    return [typeof tls === 'object' ? tls.rejectUnauthorized : tls, isUnverified]
+  }
+  assert.deepEqual(parse('db.example/tenantry'), [true, false])
+  assert.deepEqual(parse('127.0.0.1,db.example/tenantry'), [true, false])
+  assert.deepEqual(parse('127.0.0.1/tenantry?host=db.example'), [true, false])
+  assert.deepEqual(parse('127.0.0.1.example/tenantry'), [true, false])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=require', 'CA'), [true, false])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=require'), [false, true])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=prefer'), ['prefer', true])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=disable'), [false, true])
+  assert.deepEqual(parse('[::1]:5432/tenantry'), [false, false])
+  assert.deepEqual(parse('/tenantry?host=/run/postgresql'), [false, false])
+  assert.deepEqual(parse('localhost/tenantry', 'CA'), [true, false])
+})
+
+test('parseDatabaseUrl keeps the password out of labels and errors', () => {
+  assert.equal(parseDatabaseUrl('postgresql://u:se@cret@a:1,b:2/db?password=secret').label, 'a:1,b:2/db')
+  for (const url of [
+    'mysql://user:secret@db.example/tenantry',
+    'host=db.example password=secret',
+    'postgres://user:secret/x@db.example/tenantry',
+    'postgres://user:1?secret@db.example/tenantry',
+    'postgres://user:x#secret@db.example/tenantry',
+    'postgres://user:secret',
+    'postgres://user:secret@/tenantry',
+    'postgres://user:secret@db.example/tenantry?sslmode=secret',
+  ])
+    assert.throws(
+      () => parseDatabaseUrl(url),
+      (error) => error instanceof DatabaseUrlError && !error.message.includes('secret'),
+      url,
+    )
+})
