@@ -59,6 +59,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly engines: Readonly<Record<VirtualClusterSpec['engine'], Engine>>
   /** Holds the state registry. */
   readonly store: Store
+  /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */
+  readonly installation?: string
   readonly budget: MemoryBudget
   /** Directory of uploaded backups that are waiting to be restored. */
   readonly incoming: string
@@ -189,7 +191,7 @@ export class Manager {
     const { engines, store, place } = this.#options
     const { host, log } = this.#options
     await retryTransient(() => installCrd(host, log, () => preparePolicy(this.#options)))
-    const { seed: data } = (await store.open(REGISTRY_KEYSPACE)).identity
+    const data = this.#options.installation ?? (await store.open(REGISTRY_KEYSPACE)).identity.seed
     // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
     const namespace =
       this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'

@@ -24,6 +24,8 @@ import { createBudget } from './memory/setup.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
 import { budgetMetrics, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
+import type { Database } from './state/database.ts'
+import { DEDICATED_DIRECTORY } from './state/dedicated-keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
 
 export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
@@ -65,8 +67,10 @@ export async function startHost(
 
 export interface ManagerSetup
   extends
-    StoreChoice,
+    Pick<StoreChoice, 'dataDir'>,
     Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
+  /** The kind of `runtime.store`, or the database that it belongs to. */
+  readonly store: StoreChoice['store'] | Database
   readonly host: Client
   /** Connection settings of the same API server, for exec, attach, port-forward and logs. */
   readonly connection: Connection
@@ -116,7 +120,7 @@ export function createManager({
   storeLimitBytes,
   memoryLimitBytes,
 }: ManagerSetup): Manager {
-  const place = getStoreLocation({ store, dataDir })
+  const place = typeof store === 'string' ? getStoreLocation({ store, dataDir }) : store.location
   const auditDir = join(dataDir, 'audit')
   // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
   const egress = embedded === undefined ? given : { outside: false, ...given }
@@ -173,10 +177,10 @@ export function createManager({
       }),
       dedicated: new DedicatedEngine({
         budget,
-        dataDir: join(dataDir, 'dedicated'),
+        dataDir: join(dataDir, DEDICATED_DIRECTORY),
         ...listens,
         auditDir,
-        store,
+        ...(typeof store === 'string' ? { store } : { database: store.backend }),
         logs: sources,
         connections,
         serviceHost,
@@ -192,6 +196,7 @@ export function createManager({
       }),
     },
     store: runtime.store,
+    ...(typeof store !== 'string' && { installation: store.installation }),
     incoming: join(dataDir, 'incoming'),
     ...(pod !== undefined && { pod }),
     volatile: store === 'memory',

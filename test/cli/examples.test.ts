@@ -148,6 +148,8 @@ test('the commands in the prose of the README exist and have the options that it
 })
 
 const STANDALONE = new Set(['up', 'down', 'demo', 'cluster'])
+/** test/store/migrate-store.test.ts runs these examples. */
+const WITH_DATABASE = new Set(['migrate-store'])
 const WITHOUT_MANAGER = new Set(['install', 'uninstall', 'manager', 'nodes'])
 
 suite('examples', { concurrency: 2 }, () => {
@@ -208,7 +210,9 @@ suite('examples', { concurrency: 2 }, () => {
       }
     }
 
-    const selected = examples.filter(({ name }) => !STANDALONE.has(name) && !WITHOUT_MANAGER.has(name))
+    const selected = examples.filter(
+      ({ name }) => ![STANDALONE, WITHOUT_MANAGER, WITH_DATABASE].some((set) => set.has(name)),
+    )
     defineTests(selected, async (example) => {
       const { name, line } = example
       home.useHost(readFileSync(join(home.home, 'up/host.kubeconfig'), 'utf8'))

@@ -122,6 +122,7 @@ export const command: Command = {
       hidden: true,
     },
     'accept-older': { type: 'boolean', description: 'accept data older than --seen-revision', hidden: true },
+    'manager-store': { type: 'boolean', description: "commit to the manager's database", hidden: true },
     'paused-at': {
       type: 'string',
       value: 'MS',
@@ -173,7 +174,10 @@ export const command: Command = {
     const name = readString(input, 'name') ?? 'tenantry'
     // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.
     const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
-    const opening = openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
+    const opening =
+      input.options['manager-store'] === true
+        ? import('../serving/manager-store.ts').then(({ openManagerStore }) => openManagerStore())
+        : openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
     await Promise.race([opening, nextTurn()])
     const [
       { startCluster },

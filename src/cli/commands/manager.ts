@@ -4,14 +4,16 @@ import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Log } from '../../controllers/contract.ts'
+import type { PostgresOptions } from '../../store/postgres.ts'
 import type { Store } from '../../store/contract.ts'
 import { createHostCheck, createStoreCheck } from '../serving/checks.ts'
-import { readInteger, readString, readStrings, type Command } from '../command.ts'
+import { readInteger, readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
+import { databaseOptions, hasDatabaseSettings, takeDatabaseSettings } from '../serving/database.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
@@ -37,7 +39,13 @@ export const command: Command = {
       ...runOptions['data-dir']!,
       default: `${runOptions['data-dir']!.default!}, in an installation ${POD_DATA_DIR}`,
     },
-    store: runOptions['store']!,
+    store: {
+      ...runOptions['store']!,
+      description: 'sqlite (in the data directory), postgres or memory',
+      default: 'postgres if a database URL is set, else sqlite',
+      choices: ['sqlite', 'postgres', 'memory'],
+    },
+    ...databaseOptions,
     http2: runOptions['http2']!,
     address: {
       type: 'string',
@@ -97,12 +105,13 @@ export const command: Command = {
     const dnsPortRange = readDnsPortRange(input)
     const rules = await readPolicyFlags(input)
     const memory = readMemoryFlags(input)
-    const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
+    const chosen = readStoreFlags(input)
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     let ready = false
     const started: Check = { name: 'started', problem: () => (ready ? undefined : 'the manager is starting') }
-    let openedStore: Store | undefined
-    const stored = createStoreCheck(() => openedStore)
+    // No probe depends on a database: a restart cannot repair it, and would lose the memory that serves reads.
+    let localStore: Store | undefined
+    const stored = createStoreCheck(() => localStore)
     const probes =
       probePort === undefined
         ? undefined
@@ -112,6 +121,8 @@ export const command: Command = {
             { '/startupz': [started], '/livez': [stored], '/readyz': [started, createHostCheck(host), stored] },
             systemClock.steady,
           )
+    // A store that cannot be opened must end the process.
+    probes?.unref()
     const [{ Runtime }, { openStore }, { createManager }] = await Promise.all([
       import('../../cluster/runtime/runtime.ts'),
       import('../../cluster/storage/store.ts'),
@@ -119,15 +130,22 @@ export const command: Command = {
     ])
     const log = createStderrLog('info')
     makeDataDir(dataDir)
-    openedStore = await openStore({ store, dataDir })
-    const runtime = new Runtime({ log, store: openedStore })
-    const [first, ...others] = readStrings(input, 'namespace')
     const lost = Promise.withResolvers<string>()
+    const databases = typeof chosen === 'string' ? undefined : await import('../serving/manager-database.ts')
+    await using database =
+      typeof chosen === 'string'
+        ? undefined
+        : await databases!.connectDatabase({ dataDir, settings: chosen, log, waits: pod !== undefined, ended, onLost: lost.resolve }) // prettier-ignore
+    const store = typeof chosen === 'string' ? chosen : database
+    if (store === undefined) return exitCodes.ok
+    const opened = typeof store === 'string' ? (localStore = await openStore({ store, dataDir })) : store.store
+    const runtime = new Runtime({ log, store: opened })
+    const [first, ...others] = readStrings(input, 'namespace')
     const home = first ?? pod?.namespace
     const manager = createManager({
       host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
       ...(home !== undefined && { namespace: home }),
-      onLost: lost.resolve,
+      onLost: (reason) => lost.resolve(`${reason}: two managers must not use the same stored data`),
       ...(pod !== undefined && { pod }),
       connection: host.connection,
       runtime,
@@ -160,6 +178,7 @@ export const command: Command = {
       if (await Promise.race([start(), ended])) {
         ready = true
         process.stdout.write(`manager is ready: host ${host.label}\n`)
+        if (database !== undefined) void databases!.maintainDatabase(database, log)
         taken = (await Promise.race([ended, lost.promise])) as string | undefined
       }
     } catch (error) {
@@ -171,10 +190,18 @@ export const command: Command = {
     await manager.stop()
     await runtime.close()
     probes?.close()
-    if (taken !== undefined)
-      throw new CliError(`${taken}: two managers must not use the same stored data`, exitCodes.failed)
+    if (taken !== undefined) throw new CliError(taken, exitCodes.failed)
     return exitCodes.ok
   },
+}
+
+/** Returns the kind of a local store, or the settings of the database. @throws CliError */
+function readStoreFlags(input: Input): 'sqlite' | 'memory' | PostgresOptions {
+  const store = readString(input, 'store') ?? (hasDatabaseSettings(input) ? 'postgres' : 'sqlite')
+  if (store === 'postgres') return takeDatabaseSettings(input)
+  const unused = Object.keys(databaseOptions).find((name) => input.options[name] !== undefined)
+  if (unused !== undefined) throw new CliError(`--${unused} needs --store postgres`, exitCodes.usage)
+  return store as 'sqlite' | 'memory'
 }
 
 /** The interval between checks of an unavailable host. */

@@ -3,9 +3,14 @@ import { mkdirSync, readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import type { Store } from '../../store/contract.ts'
+import { StoreError } from '../../store/error.ts'
+import { readMovedMarker } from './moved.ts'
 
 /** The keyspace id in a process that runs a single cluster. */
 export const ONLY_CLUSTER = 'cluster'
+
+/** The SQLite file in a data directory. */
+export const STORE_FILE = 'tenantry.db'
 
 export interface StoreChoice {
   /** 'sqlite' persists the state in `dataDir`; 'memory' persists nothing. */
@@ -16,13 +21,17 @@ export interface StoreChoice {
   readonly loopCommits?: number
 }
 
-/**
- * Identifies the file of an open store and the current boot of its machine. Only one process at a time can have the
- * store open at that location. Returns undefined for a memory store, or if the boot cannot be identified.
- */
+/** Returns the location of an open store's file, or undefined for a memory store. */
 export function getStoreLocation({ store, dataDir }: StoreChoice): string | undefined {
-  if (store === 'memory') return undefined
-  const { dev, ino } = statSync(join(dataDir, 'tenantry.db'))
+  return store === 'memory' ? undefined : getFileLocation(join(dataDir, STORE_FILE))
+}
+
+/**
+ * Identifies a locked file and the current boot of its machine. Only one process at a time can hold the lock at that
+ * location. Returns undefined if the boot cannot be identified.
+ */
+export function getFileLocation(file: string): string | undefined {
+  const { dev, ino } = statSync(file)
   try {
     const boot =
       process.platform === 'linux' ? readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() : hostname()
@@ -39,5 +48,13 @@ export async function openStore(
 ): Promise<Store> {
   if (store === 'memory') return (await import('../../store/memory.ts')).memoryStore({ now })
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-  return (await import('../../store/sqlite.ts')).sqliteStore({ file: join(dataDir, 'tenantry.db'), loopCommits, now })
+  const { sqliteStore } = await import('../../store/sqlite.ts')
+  const opened = await sqliteStore({ file: join(dataDir, STORE_FILE), loopCommits, now })
+  // A migration writes the marker while it has the file open, so only a check after opening is reliable.
+  if (readMovedMarker(dataDir) === undefined) return opened
+  await opened.close()
+  throw new StoreError(
+    'format',
+    `the data of ${dataDir} was moved to PostgreSQL; use --store postgres, or run "tenantry migrate-store --to sqlite"`,
+  )
 }

@@ -4,6 +4,7 @@ import { PassThrough } from 'node:stream'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import type { GivenService, ServiceHost } from '../../apiserver/registry/services/host.ts'
 import { StatusError } from '../../machinery/status.ts'
+import { isStoreRequest } from '../../store/remote.ts'
 import type { Usage } from '../../store/usage.ts'
 import { startPodProxy, type PodProxy, type PodProxyOptions } from '../pod-proxy/server.ts'
 import type { ChildRequest, BackupChunk, ManagerMessage, ManagerResponse } from './child-protocol.ts'
@@ -34,6 +35,7 @@ export class ChildChannel {
 
   follow(child: ChildProcess): void {
     child.on('message', (message) => {
+      if (isStoreRequest(message)) return
       const request = message as ChildRequest & { readonly id: number }
       void this.#handle(request)
         .catch((error: unknown): ManagerResponse => ({

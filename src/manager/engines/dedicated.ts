@@ -16,12 +16,17 @@ import type { HostPodAccess } from '../../apiserver/connect/host-pods.ts'
 import type { ServiceHost } from '../../apiserver/registry/services/host.ts'
 import type { LogSource } from '../../apiserver/connect/logs.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
+import type { Store } from '../../store/contract.ts'
+import { dropRange } from '../../store/copy.ts'
+import { durableStore } from '../../store/durable.ts'
 import { memoryPressure } from '../../store/pressure.ts'
+import { serveBackend } from '../../store/remote.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
 import { buildGrant, followGrant, type Grant } from '../memory/grant.ts'
 import { measureWithBackup } from '../memory/restore.ts'
+import { listDedicatedStates, scopeToState } from '../state/dedicated-keyspaces.ts'
 import { ProcessPool, startProcess } from './processes.ts'
 import { RunningPlanes } from './running.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
@@ -98,6 +103,7 @@ export class DedicatedEngine implements Engine {
   }
 
   async listStoredIds(): Promise<readonly StateId[]> {
+    if (this.#options.database !== undefined) return listDedicatedStates(this.#options.database)
     const names = await readdir(this.#options.dataDir).catch(() => [])
     return names
       .filter((name) => UID_PATTERN.test(name) && existsSync(join(this.#options.dataDir, name, 'tenantry.db')))
@@ -111,6 +117,8 @@ export class DedicatedEngine implements Engine {
 
   async remove(stateId: StateId): Promise<void> {
     await this.stop(stateId)
+    const { database } = this.#options
+    if (database !== undefined) await dropRange(scopeToState(database, stateId), ONLY_CLUSTER)
     rmSync(this.#dir(stateId), { recursive: true, force: true })
   }
 
@@ -121,10 +129,10 @@ export class DedicatedEngine implements Engine {
   }
 
   async backup(stateId: StateId, about: BackupMetadata): Promise<AsyncIterable<Uint8Array>> {
-    const { store = 'sqlite', serviceRange, budget } = this.#options
+    const { serviceRange, budget } = this.#options
     // The data is loaded into the manager, under an account that a start of the cluster does not share.
     const account = `${stateId}/backup`
-    const state = await openStore({ store, dataDir: this.#dir(stateId) })
+    const state = await this.#openStore(stateId)
     const close = (): Promise<void> => state.close().finally(() => budget.release(account))
     try {
       budget.admitBackup({ ...about.virtualCluster, stateId: account }, await state.measure(ONLY_CLUSTER))
@@ -137,15 +145,23 @@ export class DedicatedEngine implements Engine {
 
   /** Returns the size of a state whose process does not run. */
   async #measure(stateId: StateId): Promise<Usage> {
+    const { database } = this.#options
+    if (database !== undefined) return scopeToState(database, stateId).measure(ONLY_CLUSTER)
     const dataDir = this.#dir(stateId)
     const sizeOf = (name: string): number => statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0
     if (sizeOf('tenantry.db') + sizeOf('tenantry.db-wal') < MEASURE_FROM_BYTES) return NO_USAGE
-    const state = await openStore({ store: this.#options.store ?? 'sqlite', dataDir })
+    const state = await this.#openStore(stateId)
     try {
       return await state.measure(ONLY_CLUSTER)
     } finally {
       await state.close()
     }
+  }
+
+  async #openStore(stateId: StateId): Promise<Store> {
+    const { store = 'sqlite', database } = this.#options
+    if (database !== undefined) return durableStore(scopeToState(database, stateId))
+    return openStore({ store, dataDir: this.#dir(stateId) })
   }
 
   #dir(stateId: StateId): string {
@@ -188,6 +204,7 @@ export class DedicatedEngine implements Engine {
       },
     })
     channel.follow(child)
+    if (this.#options.database !== undefined) serveBackend(scopeToState(this.#options.database, spec.stateId), child)
     child.once('exit', () => void channel.close())
     await waitUntilReady(child, spec)
     this.#processes.prepare()

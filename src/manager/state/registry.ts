@@ -8,7 +8,7 @@
 import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { ownBytes } from '../../store/bytes.ts'
-import type { Range, Store } from '../../store/contract.ts'
+import type { Range, Store, Write } from '../../store/contract.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
 import { identify, type IdentifiedState } from './identify.ts'
 import { STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
@@ -152,7 +152,7 @@ export class StateRegistry {
     const recorded = this.#records.get(of)?.id === id
     await this.#range.write([
       put(TOMBSTONE_PREFIX + id, tombstone),
-      ...(recorded ? [{ type: 'delete', key: RECORD_PREFIX + of, encode } as const] : []),
+      ...(recorded ? this.#deleteIfStored(RECORD_PREFIX + of) : []),
     ])
     this.#tombstones.set(id, tombstone)
     if (recorded) this.#records.delete(of)
@@ -165,9 +165,9 @@ export class StateRegistry {
     const forgotten = this.#deleted.size < MAX_DELETED ? undefined : this.#deleted.values().next().value
     if (forgotten !== undefined) this.#deleted.delete(forgotten)
     await this.#range.write([
-      { type: 'delete', key: TOMBSTONE_PREFIX + id, encode },
+      ...this.#deleteIfStored(TOMBSTONE_PREFIX + id),
       put(DELETED_PREFIX + id, {}),
-      ...(forgotten === undefined ? [] : [{ type: 'delete', key: DELETED_PREFIX + forgotten, encode } as const]),
+      ...(forgotten === undefined ? [] : this.#deleteIfStored(DELETED_PREFIX + forgotten)),
     ])
     this.#deleted.add(id)
     this.#tombstones.delete(id)
@@ -175,6 +175,11 @@ export class StateRegistry {
     this.#storedBy.delete(id)
     const left = this.#onHost.get(tombstone.of)?.filter((other) => other !== id)
     if (left !== undefined) this.#onHost.set(tombstone.of, left)
+  }
+
+  /** An earlier attempt whose outcome was unknown may have deleted the key. */
+  #deleteIfStored(key: string): Write[] {
+    return this.#range.latest(key) === undefined ? [] : [{ type: 'delete', key, encode }]
   }
 }
 

@@ -1,0 +1,16 @@
+/** The store of a dedicated control plane whose manager has a database. */
+import type { Store } from '../../store/contract.ts'
+import { durableStore } from '../../store/durable.ts'
+import { connectBackend, type MessagePort } from '../../store/remote.ts'
+import { exitCodes } from '../errors.ts'
+import { printMessage } from '../output.ts'
+
+/** Commits over the IPC channel. */
+export function openManagerStore(): Store {
+  const backend = connectBackend(process as MessagePort, ({ message }) => {
+    // The data in memory is out of date. The manager starts a new process, which loads it again.
+    printMessage(`tenantry: ${message}`)
+    process.exit(exitCodes.failed)
+  })
+  return durableStore(backend)
+}
