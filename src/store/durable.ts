@@ -4,7 +4,15 @@
  */
 import { Semaphore } from '../machinery/semaphore.ts'
 import type { Entry, OpenOptions, Range, Store } from './contract.ts'
-import { UnknownOutcomeError, type Backend, type Committed, type Opened, type Page, type RangeRecord, type Rows } from './backend.ts'
+import {
+  UnknownOutcomeError,
+  type Backend,
+  type Committed,
+  type Opened,
+  type Page,
+  type RangeRecord,
+  type Rows,
+} from './backend.ts'
 import { RenderCache } from './base.ts'
 import { copyBytes } from './bytes.ts'
 import { StoreError } from './error.ts'

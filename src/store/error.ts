@@ -11,7 +11,16 @@
  * - `fenced`: another process has taken the keyspace, or the database has lost writes. The write was not applied, and
  *   the keyspace in memory is out of date.
  */
-export type StoreErrorCode = 'closed' | 'dropped' | 'locked' | 'full' | 'failed' | 'format' | 'unavailable' | 'unknown' | 'fenced'
+export type StoreErrorCode =
+  | 'closed'
+  | 'dropped'
+  | 'locked'
+  | 'full'
+  | 'failed'
+  | 'format'
+  | 'unavailable'
+  | 'unknown'
+  | 'fenced'
 
 /** A store operation failed for a reason that does not depend on the keys. */
 export class StoreError extends Error {
