@@ -14,8 +14,17 @@ export function findDroppedFields(requested: unknown, stored: unknown, path: str
 function containsAll(requested: unknown, stored: unknown): boolean {
   if (typeof requested !== 'object' || requested === null) return true
   if (typeof stored !== 'object' || stored === null || Array.isArray(requested) !== Array.isArray(stored)) return false
+  if (Array.isArray(requested)) {
+    // Indexes and plain reads allocate nothing, unlike for-in on a list and destructuring.
+    for (let i = 0; i < requested.length; i++) {
+      const item = (stored as readonly unknown[])[i]
+      if (item === undefined || item === null || !containsAll(requested[i], item)) return false
+    }
+    return true
+  }
   for (const key in requested) {
-    const [value, storedValue] = [(requested as Record<string, unknown>)[key], (stored as Record<string, unknown>)[key]]
+    const value = (requested as Record<string, unknown>)[key]
+    const storedValue = (stored as Record<string, unknown>)[key]
     if (storedValue === undefined || storedValue === null || !containsAll(value, storedValue)) return false
     // List items are identified by name.
     if (key === 'name' && value !== storedValue) return false

@@ -36,18 +36,21 @@ export class StoredConfigurations<T> {
   read(state: ClusterState): readonly T[] {
     if (!state.hasGroupObjects(ADMISSION_GROUP)) return NONE
     const lists: (readonly KubeObject[])[] = []
-    for (const resource of this.#resources) {
-      const list = state.list(ADMISSION_GROUP, resource, '')
+    // Every write passes through here, so this method creates no iterator and no closure.
+    for (let i = 0; i < this.#resources.length; i++) {
+      const list = state.list(ADMISSION_GROUP, this.#resources[i]!, '')
       if (list.length === 0) return NONE
       lists.push(list)
     }
     const known = this.#known.get(state)
-    if (known !== undefined && lists.every((list, i) => sameObjects(list, known.lists[i]!))) return known.built
+    if (known !== undefined && sameLists(lists, known.lists)) return known.built
     const built = this.#build(...lists)
     this.#known.set(state, { lists, built })
     return built
   }
 }
+
+const sameLists = (a: Lists, b: Lists): boolean => a.every((list, i) => sameObjects(list, b[i]!))
 
 /** Stored objects are shared and immutable, so comparing their identity detects a change. */
 function sameObjects(a: readonly KubeObject[], b: readonly KubeObject[]): boolean {

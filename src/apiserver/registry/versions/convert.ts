@@ -107,6 +107,11 @@ function versionEntry(entry: Entry, served: ServedResource): Entry {
     return entry
   const head = headOf(served)
   if (entry.bytes.length >= head.length && entry.bytes.compare(head, 0, head.length, 0, head.length) === 0) return entry
+  return getConvertedView(entry, served)
+}
+
+/** Apart from `versionEntry`, which would otherwise allocate this closure's context on its fast path. */
+function getConvertedView(entry: Entry, served: ServedResource): Entry {
   const version = versionOf(served)
   let byVersion = views.get(entry)
   if (byVersion === undefined) views.set(entry, (byVersion = new Map<string, Entry>()))

@@ -11,15 +11,22 @@ function collect(sent: unknown, stored: unknown): string[] | undefined {
     return undefined
   if (typeof sent !== 'object' || typeof stored !== 'object') return ['']
   let paths: string[] | undefined
-  const isList = Array.isArray(sent)
-  for (const key of Object.keys(sent)) {
-    const value = (sent as Record<string, unknown>)[key]
-    const inner = collect(value, isList ? findItem(sent, Number(key), stored) : fieldOf(stored, key))
-    if (inner === undefined) continue
-    const step = isList ? `[${nameOf(value) ?? key}]` : `.${key}`
-    paths ??= []
-    for (const path of inner) paths.push(step + path)
-  }
+  if (Array.isArray(sent))
+    for (let i = 0; i < sent.length; i++) {
+      const inner = collect(sent[i], findItem(sent, i, stored))
+      if (inner !== undefined) paths = addPaths(paths, `[${nameOf(sent[i]) ?? i}]`, inner)
+    }
+  else
+    for (const key in sent) {
+      const inner = collect((sent as Record<string, unknown>)[key], fieldOf(stored, key))
+      if (inner !== undefined) paths = addPaths(paths, `.${key}`, inner)
+    }
+  return paths
+}
+
+function addPaths(known: string[] | undefined, step: string, inner: readonly string[]): string[] {
+  const paths = known ?? []
+  for (const path of inner) paths.push(step + path)
   return paths
 }
 
