@@ -40,6 +40,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
   let hostile: Session
   let other: Session
   let kubeconfig: string
+  let keepAlive: NodeJS.Timeout | undefined
 
   before(async () => {
     child = fork(join(import.meta.dirname, 'fuzz/server.ts'), {
@@ -53,10 +54,13 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     kubeconfig = both.hostile
     hostile = new Session(both.hostile)
     other = new Session(both.other)
+    // The server closes a connection after 90 s without a request, and one round can take longer on a busy machine.
+    keepAlive = setInterval(() => void other.send('/version').catch(() => undefined), 20_000)
     await withDeadline('the setup', Promise.all([setUp(hostile), setUp(other)]))
     await stats()
   })
   after(() => {
+    clearInterval(keepAlive)
     child.kill('SIGKILL')
     hostile.close()
     other.close()
