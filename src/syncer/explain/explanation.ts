@@ -9,7 +9,6 @@ import { toTenantEvent } from '../translate/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { translateLabelKey } from '../translate/metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
-import { resolveDigests } from '../resources/data-digest.ts'
 import { traitsOf } from '../resources/traits.ts'
 import { matches } from '../policy/host-rules.ts'
 import { diffObjects, joinFieldPath, type Difference } from './differences.ts'
@@ -65,7 +64,7 @@ export function addAliases(
 export function buildExplanation(known: InspectedObject): Explanation {
   const { kind, view, object, wanted, translated, place } = known
   const desired = wanted ? translated.object : undefined
-  const host = known.host && traitsOf(kind).cachesDigests === true ? resolveDigests(known.host, desired) : known.host
+  const host = known.host && (traitsOf(kind).expandCached?.(known.host, desired) ?? known.host)
   const hostAssigned = getHostAssignedFields(kind)
   const isHostAssigned = ({ path }: Difference): boolean => hostAssigned.includes(path.replace(/^spec\./, ''))
   const changed = desired === undefined ? [] : diffObjects(getBody(object), getBody(desired), '')

@@ -7,7 +7,6 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import type { Descriptor, Tenant } from '../types.ts'
 import { identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
-import { digestLongValues } from '../resources/data-digest.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import {
@@ -78,12 +77,12 @@ export class Host {
     const watch = (kind: SyncedKind): Informer => {
       if (!isKindEnabled(kind, rules)) return EMPTY_INFORMER
       const { resource, versions } = kinds.of(kind)
-      const { isRequiredOnHost, omitsManagedFields, cachesDigests } = traitsOf(kind)
+      const { isRequiredOnHost, omitsManagedFields, shrinkCached } = traitsOf(kind)
       if (omitsManagedFields === true) this.#unmanaged.add(resource)
       if (isRequiredOnHost === true)
         return watchRequired(resource, {
           unmanaged: omitsManagedFields === true,
-          ...(cachesDigests && { transform: digestLongValues }),
+          ...(shrinkCached && { transform: shrinkCached }),
         })
       const informer = new OptionalInformer(client, resource, scope(selectorOf(resource)), versions)
       this.#optional.set(kind, informer)

@@ -28,8 +28,8 @@ export function matchesValue(cached: unknown, desired: unknown): boolean {
 /** Returns a cached host ConfigMap or Secret with the values of `desired` in place of the digests that match them. */
 export function resolveDigests(cached: KubeObject, desired: KubeObject | undefined): KubeObject {
   return mapValues(cached, (value, field, key) => {
-    const wanted = desired?.[field]?.[key] as string
-    return matchesValue(value, wanted) ? wanted : value
+    const wanted = (desired?.[field] as StringMap | undefined)?.[key]
+    return matchesValue(value, wanted) ? wanted! : value
   })
 }
 

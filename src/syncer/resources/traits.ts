@@ -3,6 +3,7 @@ import type { Informer, Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { allowsGateways, type HostRules } from '../policy/host-rules.ts'
 import type { ClassKind, Placement, StorageKind, Tenant, TenantView } from '../types.ts'
+import { digestLongValues, resolveDigests } from './data-digest.ts'
 import { hasBudgetChange, isInForce } from './disruption-budget.ts'
 import { isolationPolicies } from './network-policy.ts'
 import { isReferredByLegacyPod, LEGACY_POD_INDEXES } from './pod/legacy.ts'
@@ -38,8 +39,10 @@ export interface KindTraits<T extends KubeObject = KubeObject> {
   readonly contentResource?: Resource
   /** Whether host objects are read without managed fields, which saves CPU. */
   readonly omitsManagedFields?: true
-  /** Whether the cache of the host holds digests in place of long values: see data-digest.ts. */
-  readonly cachesDigests?: true
+  /** Returns a smaller object for the cache of the host. */
+  readonly shrinkCached?: (object: KubeObject) => KubeObject
+  /** Undoes `shrinkCached` for the parts of a host object that equal the desired ones. */
+  readonly expandCached?: (cached: KubeObject, desired: KubeObject | undefined) => KubeObject
   readonly hostIndexes?: Indexes<T>
   /** Hides objects that are not the syncer's concern from a tenant's informer. */
   filterTenantInformer?(informer: Informer<T>, tenant: Tenant): Informer<T>
@@ -93,7 +96,8 @@ export interface AllocatedFields<T extends KubeObject = KubeObject> {
 }
 
 const MOUNTED_DATA: KindTraits = {
-  cachesDigests: true,
+  shrinkCached: digestLongValues,
+  expandCached: resolveDigests,
   isRequiredOnHost: true,
   isSyncedOnReference: true,
   hasSealedName: true,

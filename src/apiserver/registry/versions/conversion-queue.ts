@@ -21,7 +21,7 @@ export class ConversionQueue {
   readonly #failed: (error: unknown) => void
   #waiting: Waiting[] = []
   #bytes = 0
-  /** Keeps the views of the events that are being converted or delivered. */
+  /** Keeps the views of the events that are being converted or delivered. Replacing it releases them. */
   #holder: object = {}
   #state: 'idle' | 'busy' | 'broken' = 'idle'
 
@@ -35,7 +35,7 @@ export class ConversionQueue {
   add(entries: readonly (Entry | undefined)[], deliver: () => void): void {
     if (this.#state === 'broken') return
     if (this.#state === 'idle') {
-      const wait = waitForConversion(entries, this.#resource, (this.#holder = {}))
+      const wait = waitForConversion(entries, this.#resource, this.#holder)
       if (wait === undefined) {
         deliver()
         this.#holder = {}
@@ -61,10 +61,11 @@ export class ConversionQueue {
         const batch = this.#waiting
         this.#waiting = []
         this.#bytes = 0
+        this.#holder = {}
         const more = waitForConversion(
           batch.flatMap(({ entries }) => entries),
           this.#resource,
-          (this.#holder = {}),
+          this.#holder,
         )
         if (more !== undefined) await more
         for (const one of batch) this.#deliver(one.deliver)
