@@ -143,6 +143,20 @@ export interface OpenOptions {
   readonly born?: Pick<RangeIdentity, 'seed' | 'createdAt'>
 }
 
+/** A stored value. `bytes` is undefined for a deleted base entry. */
+export interface ScannedRow {
+  readonly key: string
+  readonly bytes: Buffer | undefined
+}
+
+/** A keyspace at one revision, without its unmodified base entries. */
+export interface Scan {
+  readonly identity: RangeIdentity
+  readonly revision: number
+  /** In key order. Throws a StoreError if the keyspace is opened or dropped before the end. */
+  readonly rows: AsyncIterable<ScannedRow>
+}
+
 export interface Store {
   /** Opens a keyspace, and creates it if it does not exist. Opening it twice returns the same object. */
   open(id: string, options?: OpenOptions): Promise<Range>
@@ -150,6 +164,8 @@ export interface Store {
   ids(): Promise<readonly string[]>
   /** Returns the usage of a keyspace without loading it. A keyspace that does not exist uses nothing. */
   measure(id: string): Promise<Usage>
+  /** Reads an existing keyspace without loading it. Returns undefined if the keyspace is in memory already. */
+  scan(id: string): Promise<Scan | undefined>
   /**
    * Frees the memory of an open keyspace once its pending writes are committed; `open` loads it again. Writes to the
    * released keyspace are rejected. Returns false if the keyspace stays in memory because the store has no other copy.

@@ -3,7 +3,7 @@
  * writes that arrive during a commit are grouped into the next one. docs/development/store.md explains the design.
  */
 import { Semaphore } from '../machinery/semaphore.ts'
-import type { Entry, OpenOptions, Range, Store } from './contract.ts'
+import type { Entry, OpenOptions, Range, Scan, Store } from './contract.ts'
 import {
   UnknownOutcomeError,
   type Backend,
@@ -21,6 +21,7 @@ import { checkBase, compactAll, withDefaults, type StoreOptions } from './memory
 import { memoryPressure } from './pressure.ts'
 import { StoredRange, type RangeOwner, type Transaction } from './range.ts'
 import { readRows, removed, rowSize, tombstone, writeRow } from './frame.ts'
+import { scanInKeyOrder } from './scan.ts'
 import type { Usage } from './usage.ts'
 
 /** Creates a store on a backend. Closing the store closes the backend. */
@@ -86,6 +87,8 @@ class DurableStore implements Store, RangeOwner {
   readonly #withHistory = new Set<StoredRange>()
   /** Drops and releases in progress. A load of the same keyspace waits for them. */
   readonly #dropping = new Map<string, Promise<void>>()
+  /** A token for each keyspace that has been neither opened nor dropped since a scan began. */
+  readonly #scanned = new Map<string, object>()
   /**
    * Two loads at a time: the first keyspaces are ready early, and the backend reads one while the event loop indexes
    * another.
@@ -124,6 +127,7 @@ class DurableStore implements Store, RangeOwner {
     if (!id.isWellFormed()) throw new TypeError(`keyspace id ${JSON.stringify(id)} is not well-formed`)
     let range = this.#ranges.get(id)
     if (range === undefined) {
+      this.#scanned.delete(id)
       range = this.#load(id, base, born)
       this.#ranges.set(id, range)
       range.catch(() => {
@@ -147,6 +151,26 @@ class DurableStore implements Store, RangeOwner {
     return open?.usage ?? this.#backend.measure(id)
   }
 
+  async scan(id: string): Promise<Scan | undefined> {
+    while (this.#dropping.has(id)) await this.#dropping.get(id)!.catch(() => undefined)
+    this.#checkWritable()
+    if (this.#ranges.has(id)) return undefined
+    const token = this.#scanned.get(id) ?? {}
+    this.#scanned.set(id, token)
+    const opening = this.#openStored(id, undefined)
+    await this.#unload(
+      id,
+      opening.then(() => undefined),
+    )
+    const { number, seed, createdAt, revision } = await opening
+    const readPage = async (after: Uint8Array): Promise<Page> => {
+      const page = await this.#backend.page(number, after)
+      if (this.#scanned.get(id) === token) return page
+      throw new StoreError('closed', `keyspace ${id} was opened or dropped while it was read; try again`)
+    }
+    return { identity: { id, seed, createdAt }, revision, rows: scanInKeyOrder(readPage) }
+  }
+
   async release(id: string): Promise<boolean> {
     const open = this.#ranges.get(id)
     if (open !== undefined) await this.#unload(id, this.#release(id, open))
@@ -155,6 +179,7 @@ class DurableStore implements Store, RangeOwner {
 
   async drop(id: string): Promise<void> {
     this.#checkWritable()
+    this.#scanned.delete(id)
     await this.#unload(id, this.#drop(id, this.#ranges.get(id)))
   }
 
@@ -191,14 +216,18 @@ class DurableStore implements Store, RangeOwner {
     this.#schedule()
   }
 
-  async #load(id: string, base: OpenOptions['base'], born: OpenOptions['born']): Promise<StoredRange> {
-    await this.#dropping.get(id)?.catch(() => undefined)
-    this.#checkWritable()
+  #openStored(id: string, born: OpenOptions['born']): Promise<Opened> {
     const record = { id, seed: this.#seed(), createdAt: this.now(), ...born }
     const job = { ...Promise.withResolvers<Opened>(), id, record }
     this.#opens.push(job)
     this.#schedule()
-    const opened = await job.promise
+    return job.promise
+  }
+
+  async #load(id: string, base: OpenOptions['base'], born: OpenOptions['born']): Promise<StoredRange> {
+    await this.#dropping.get(id)?.catch(() => undefined)
+    this.#checkWritable()
+    const opened = await this.#openStored(id, born)
     const { number, seed, createdAt, revision } = opened
     const range = new StoredRange(this, { id, seed, createdAt }, revision, base)
     this.#numbers.set(range, number)

@@ -75,6 +75,10 @@ class MemoryStore implements Store, RangeOwner {
     return this.#ranges.get(id)?.usage ?? NO_USAGE
   }
 
+  async scan(): Promise<undefined> {
+    return undefined
+  }
+
   async release(): Promise<boolean> {
     return false
   }

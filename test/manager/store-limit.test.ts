@@ -1,8 +1,10 @@
 /** `spec.storeLimit` and the manager's memory budget, with small limits. memory-limit.test.ts has a real cgroup. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { createReadStream, writeFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
+import { readBackup } from '../../src/cluster/backup/file.ts'
 import { eventually } from '../support/eventually.ts'
 import { buildSecret, connectTenant, fill, findCondition, MIB, waitForPressure } from '../support/filling.ts'
 import { at, deploy, ManagedHost, running } from '../support/managers.ts'
@@ -57,7 +59,7 @@ describe('spec.storeLimit', { concurrency: true }, () => {
   }
 })
 
-test('a virtual cluster that does not fit into memory waits while others serve, and starts when memory is available', async () => {
+test('a virtual cluster that does not fit into memory waits while others serve, can be backed up, and starts when memory is available', async () => {
   await using host = await ManagedHost.start()
   const sizes = { red: 6, blue: 6, own: 1, small: 0 }
   {
@@ -87,6 +89,19 @@ test('a virtual cluster that does not fit into memory waits while others serve, 
   assert.equal(findCondition(await host.phase('own', 'Waiting'), 'Ready')!.reason, 'InsufficientMemory')
   for (const name of [serving, 'small'] as const)
     await eventually(`${name} serves`, async () => (await countSecrets(name)) === sizes[name])
+
+  using cli = new Tenantry()
+  writeFileSync(host.path('kubeconfig'), host.kubeconfig)
+  for (const name of [waiting, 'own'] as const) {
+    const { code, stderr } = await cli.run(
+      `backup ${name} -o ${host.path(name)} --kubeconfig ${host.path('kubeconfig')}`,
+    )
+    assert.equal(code, 0, stderr)
+    const records = await Readable.from(readBackup(createReadStream(host.path(name)))).toArray()
+    const secrets = records.filter((one) => 'item' in one && one.item.key.startsWith('core/secrets/default/'))
+    assert.equal(secrets.length, sizes[name])
+    assert.equal((await host.get(name)).status!.phase, 'Waiting')
+  }
 
   await setSpec(host, serving, { paused: true })
   await host.phase(waiting, 'Running')

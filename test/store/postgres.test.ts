@@ -67,6 +67,12 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
     await range.write([del('core/pods/d/8')])
     await using second = await open(url, { encryptionKeys })
     assert.deepEqual({ ...(await second.measure('one')) }, { ...range.usage })
+    const scanned: string[] = []
+    for await (const { key, bytes } of (await second.scan('one'))!.rows) if (bytes !== undefined) scanned.push(key)
+    assert.deepEqual(
+      scanned,
+      range.list('', { written: true }).entries.map(({ key }) => key),
+    )
     const loaded = await second.open('one', { base: shared })
     assert.deepEqual([loaded.identity, loaded.revision, dump(loaded)], [range.identity, range.revision, dump(range)])
   })

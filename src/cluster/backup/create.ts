@@ -1,7 +1,7 @@
 /** Creates a backup of a cluster at one revision, while the cluster keeps accepting writes. */
 import type { Readable } from 'node:stream'
 import { bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
-import type { Entry, Range, Store } from '../../store/contract.ts'
+import type { Entry, Range, Scan, Store } from '../../store/contract.ts'
 import { RangeSnapshot } from '../../store/snapshot.ts'
 import { compareKeys } from '../../store/key.ts'
 import { openRange } from '../storage/keyspace.ts'
@@ -32,14 +32,41 @@ export async function createOfflineBackup(
   return createBackup(await openRange(store, id, serviceCidr), about)
 }
 
+/** Returns a backup of a cluster without loading its data, or undefined if the data is in memory already. */
+export async function createStreamedBackup(
+  store: Store,
+  id: string,
+  about: BackupMetadata,
+): Promise<Readable | undefined> {
+  const scan = await store.scan(id)
+  return scan && compressBackup(generateScannedLines(scan, about))
+}
+
+function encodeHeader(
+  { id, ...head }: BackupMetadata,
+  { identity: { seed, createdAt }, revision }: Omit<Scan, 'rows'>,
+): Buffer {
+  return Buffer.from(formatHeader({ ...head, state: { id, seed, createdAt, revision } }))
+}
+
+async function* generateScannedLines(scan: Scan, about: BackupMetadata): AsyncGenerator<Buffer, void, undefined> {
+  yield encodeHeader(about, scan)
+  const baseKeys = new Set(bootstrapEntries().map(({ key }) => key))
+  let count = 0
+  for await (const { key, bytes } of scan.rows) {
+    if (bytes === undefined && !baseKeys.has(key)) continue
+    yield formatItem(key, bytes)
+    count++
+  }
+  yield Buffer.from(formatTrailer(count))
+}
+
 /** The caller must exhaust or return the generator, which releases its snapshot. */
 function* generateLines(range: Range, about: BackupMetadata): Generator<Buffer, void, undefined> {
   using frozen = new RangeSnapshot(range)
   // Only the keys are used, and they are the same for all clusters.
   const base = bootstrapEntries()
-  const { seed, createdAt } = range.identity
-  const { id, ...head } = about
-  yield Buffer.from(formatHeader({ ...head, state: { id, seed, createdAt, revision: frozen.revision } }))
+  yield encodeHeader(about, { identity: range.identity, revision: frozen.revision })
   let count = 0
   let lines: Buffer[] = []
   let bytes = 0

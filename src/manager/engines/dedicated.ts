@@ -5,7 +5,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { engineHeader } from '../../apiserver/authn/engine.ts'
-import { createOfflineBackup, type BackupMetadata } from '../../cluster/backup/create.ts'
+import { createOfflineBackup, createStreamedBackup, type BackupMetadata } from '../../cluster/backup/create.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
 import type { Clock } from '../../client/clock.ts'
 import { HttpsClient } from '../../client/https.ts'
@@ -129,14 +129,15 @@ export class DedicatedEngine implements Engine {
   }
 
   async backup(stateId: StateId, about: BackupMetadata): Promise<AsyncIterable<Uint8Array>> {
-    const { serviceRange, budget } = this.#options
-    // The data is loaded into the manager, under an account that a start of the cluster does not share.
-    const account = `${stateId}/backup`
     const state = await this.#openStore(stateId)
-    const close = (): Promise<void> => state.close().finally(() => budget.release(account))
+    const close = (): Promise<void> => state.close()
     try {
-      budget.admitBackup({ ...about.virtualCluster, stateId: account }, await state.measure(ONLY_CLUSTER))
-      return closeAfter(await createOfflineBackup(state, ONLY_CLUSTER, serviceRange(), about), close)
+      // Only a memory store has nothing to stream, and it is empty without its process.
+      const file = await createStreamedBackup(state, ONLY_CLUSTER, about)
+      return closeAfter(
+        file ?? (await createOfflineBackup(state, ONLY_CLUSTER, this.#options.serviceRange(), about)),
+        close,
+      )
     } catch (error) {
       await close()
       throw error

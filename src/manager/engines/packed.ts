@@ -7,7 +7,7 @@ import type { EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { ServiceHost } from '../../apiserver/registry/services/host.ts'
 import { join } from 'node:path'
 import { AuditLog } from '../../apiserver/audit/log.ts'
-import { createOfflineBackup, type BackupMetadata } from '../../cluster/backup/create.ts'
+import { createOfflineBackup, createStreamedBackup, type BackupMetadata } from '../../cluster/backup/create.ts'
 import type { Client } from '../../client/contract.ts'
 import { SYNCER_USER } from '../../apiserver/authn/engine.ts'
 import { startCluster } from '../../cluster/cluster.ts'
@@ -135,6 +135,11 @@ export class PackedEngine implements Engine {
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
     const { runtime, budget } = this.#options
     const usage = await runtime.store.measure(packedId(stateId))
+    // Loading is preferred, because a start of the cluster interrupts a streamed backup.
+    if (budget.explainShortage(stateId, 'packed', usage) !== undefined) {
+      const streamed = await createStreamedBackup(runtime.store, packedId(stateId), about)
+      if (streamed !== undefined) return streamed
+    }
     budget.admitBackup({ ...about.virtualCluster, stateId, storeLimit }, usage)
     const file = await createOfflineBackup(runtime.store, packedId(stateId), range, about)
     return file.once('close', () => void this.#unload(stateId))
