@@ -270,10 +270,11 @@ class DurableStore implements Store, RangeOwner {
     const job = { ...Promise.withResolvers<void>(), id }
     this.#drops.push(job)
     this.#schedule()
-    await job.promise
-    if (range === undefined) return
-    this.#open.delete(range)
-    this.#withHistory.delete(range)
+    await job.promise.finally(() => {
+      if (range === undefined) return
+      this.#open.delete(range)
+      this.#withHistory.delete(range)
+    })
   }
 
   async #close(): Promise<void> {
