@@ -16,6 +16,7 @@ const RUNS = [
   { title: 'A thousand CRDs', command: ['bench/crds.ts'] },
   { title: 'Cluster DNS', command: ['bench/dns.ts'] },
   { title: 'Service routing by the node agent', command: ['bench/node-services.ts'] },
+  { title: 'The PostgreSQL store', command: ['bench/postgres.ts'] },
   { title: 'Virtual clusters', command: ['--expose-gc', 'bench/tenants.ts'] },
   { title: 'The dedicated engine', command: ['bench/dedicated.ts'] },
   { title: 'The manager of an installation', command: ['bench/manager.ts'] },

@@ -39,8 +39,11 @@ function chart(version: string): string {
 }
 
 const NOTES = `Tenantry {{ .Chart.AppVersion }} is installed in namespace {{ .Release.Namespace }}.
-{{- if not .Values.persistence.enabled }}
+{{- if not (or .Values.persistence.enabled .Values.database.existingSecret) }}
 WARNING: without persistence every virtual cluster is lost when the manager's pod is deleted.
+{{- end }}
+{{- if and .Values.database.migrateTo (not .Values.database.existingSecret) }}
+{{- fail "database.migrateTo needs database.existingSecret" }}
 {{- end }}
 {{- if and .Values.escalationPolicy.enabled (semverCompare "<1.${POLICY_MINOR_VERSION}.0-0" .Capabilities.KubeVersion.Version) }}
 WARNING: ${POLICY_WARNINGS.unsupported}.

@@ -18,6 +18,7 @@ import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
 import { DEFAULT_STORE_LIMIT } from '../../src/manager/api/store-limit.ts'
 import { MAX_NAME_LENGTH } from '../../src/manager/api/virtual-cluster.ts'
 import { defaultLimits } from '../../src/store/history.ts'
+import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
 import { MAX_POLICY_NAMESPACES } from '../../src/syncer/resources/network-policy.ts'
 import { MAX_EXTERNAL_ADDRESSES } from '../../src/syncer/policy/endpoint-addresses.ts'
 import { MAX_PENDING_PODS } from '../../src/syncer/tenant/view.ts'
@@ -37,6 +38,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Stored data of a virtual cluster',
     `\`spec.storeLimit\`, by default ${DEFAULT_STORE_LIMIT}`,
     '403 for writes that add data',
+  ],
+  [
+    'Wait of a write for PostgreSQL',
+    `${DATABASE_PATIENCE_MS / 1000} s`,
+    '503, or 504 if the write may still take effect',
   ],
   ['Events of a virtual cluster', `${number(EVENT_SHARE * 100)} % of its store limit`, 'The oldest events are deleted'],
   [

@@ -114,6 +114,21 @@ export const OPTIONS = {
     about: 'A PersistentVolumeClaim in this namespace to use instead of a new one.',
   },
 
+  'database.existingSecret': {
+    type: 'text',
+    default: '',
+    about:
+      'Secret in the namespace of the installation with the PostgreSQL URL in the key "url", and optionally "encryptionKeys" and "ca.crt". The manager then has no volume; to keep existing data, set database.migrateTo first. Empty: SQLite on the volume.',
+  },
+  'database.migrateTo': {
+    type: 'text',
+    default: '',
+    about:
+      'Move the data between the volume and the database before the manager starts: postgres or sqlite. Remove it afterwards.',
+    pattern: '^(postgres|sqlite)?$',
+    like: 'postgres or sqlite',
+  },
+
   resources: {
     type: 'object',
     default: { requests: { cpu: '100m', memory: '512Mi' }, limits: { memory: '2Gi' } },

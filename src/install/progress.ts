@@ -76,6 +76,8 @@ function describeMissingClass(claim: KubeObject): string | undefined {
 function describeUnready(facts: RolloutState, pod: KubeObject, status: ContainerStatus | undefined): string {
   const { waiting, running } = status?.state ?? {}
   const image = pod['spec'].containers[0].image as string
+  const migration = describeMigration(pod['status']?.initContainerStatuses?.[0])
+  if (migration !== undefined) return migration
   if (waiting?.reason !== undefined && IMAGE_PULL_REASONS.has(waiting.reason))
     return `the image ${image} cannot be pulled: ${findLastWarning(facts, pod, 'Failed') ?? waiting.message ?? waiting.reason}`
   const ended = status?.state?.terminated ?? status?.lastState?.terminated
@@ -88,6 +90,14 @@ function describeUnready(facts: RolloutState, pod: KubeObject, status: Container
   const trouble = findLastWarning(facts, pod)
   if (trouble !== undefined) return `the container cannot be created: ${trouble}`
   return `node ${pod['spec'].nodeName as string} is pulling the image and creating the container`
+}
+
+/** The only init container is that of `database.migrateTo`. */
+function describeMigration(status: ContainerStatus | undefined): string | undefined {
+  const ended = status?.state?.terminated ?? status?.lastState?.terminated
+  if (ended === undefined || ended.exitCode === 0)
+    return status?.state?.running === undefined ? undefined : 'the init container migrate-store is moving the data'
+  return `the migration failed and is restarting: ${ended.message?.trim().split('\n').at(-1) ?? ended.reason ?? ''}`
 }
 
 /** Returns the message of the latest Warning event about an object. */

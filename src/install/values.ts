@@ -37,6 +37,8 @@ export function resolveOptions(given: Values): Options {
     if (wrong !== undefined) throw new OptionError(`${name} ${wrong}`)
     out.set(name, value ?? (spec.type === 'texts' || spec.type === 'objects' ? [] : {}))
   }
+  if (out.get('database.migrateTo') !== '' && out.get('database.existingSecret') === '')
+    throw new OptionError('database.migrateTo needs database.existingSecret')
   return out
 }
 

@@ -20,6 +20,7 @@ import {
   when,
   type Members,
 } from './template.ts'
+import { DATABASE_ENV, hasVolume, isMigrating, MIGRATION_ARGS, STORE_ARG } from './database.ts'
 
 export const NAME = 'tenantry'
 /** The ports for probes and metrics. They must match cli/serving/pod.ts. */
@@ -48,7 +49,7 @@ export function metadata(name: string, place: Members = {}, annotations: Members
   }
 }
 
-const createsClaim = all(given('persistence.enabled'), not(given('persistence.existingClaim')))
+const createsClaim = all(hasVolume, not(given('persistence.existingClaim')))
 
 export const claim = when(createsClaim, {
   apiVersion: 'v1',
@@ -93,6 +94,7 @@ const container: Members = {
     each('namespaces', text(NAMESPACE_FLAG, item)),
     when(hasNodeAgent, '--service-gate'),
     when(hasNodeAgent, image),
+    STORE_ARG,
     '--store-limit',
     option('storeLimit'),
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
@@ -104,6 +106,7 @@ const container: Members = {
     fromField('POD_NAME', 'metadata.name'),
     fromField('POD_NAMESPACE', 'metadata.namespace'),
     when(given('metrics.tokenSecret'), { name: 'TENANTRY_METRICS_TOKEN', valueFrom: { secretKeyRef: metricsToken } }),
+    ...DATABASE_ENV,
     each('extraEnv'),
   ],
   ports: [
@@ -126,6 +129,18 @@ const container: Members = {
     { name: 'data', mountPath: '/data' },
     { name: 'tmp', mountPath: '/tmp' },
   ],
+}
+
+const migration: Members = {
+  name: 'migrate-store',
+  image,
+  imagePullPolicy: option('image.pullPolicy'),
+  args: MIGRATION_ARGS,
+  env: [...DATABASE_ENV, each('extraEnv')],
+  terminationMessagePolicy: 'FallbackToLogsOnError',
+  resources: ifGiven('resources'),
+  securityContext: container['securityContext']!,
+  volumeMounts: container['volumeMounts']!,
 }
 
 const hasGroup = all(given('fsGroup'), not(serves('security.openshift.io/v1')))
@@ -162,10 +177,11 @@ export const manager: Members = {
           // Avoids changing the ownership of every file on each start.
           fsGroupChangePolicy: when(hasGroup, 'OnRootMismatch'),
         },
+        initContainers: when(isMigrating, [migration]),
         containers: [container],
         volumes: [
           when(
-            given('persistence.enabled'),
+            hasVolume,
             {
               name: 'data',
               persistentVolumeClaim: { claimName: or(option('persistence.existingClaim'), 'tenantry-data') },

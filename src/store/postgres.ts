@@ -6,6 +6,7 @@ import { withDefaults, type StoreOptions } from './memory.ts'
 import { DatabaseClient } from './postgres/client.ts'
 import { StatementError } from './postgres/connection.ts'
 import { ENCRYPTION_OVERHEAD_BYTES, Keyring, NO_KEY } from './postgres/keyring.ts'
+import { DATABASE_PATIENCE_MS } from './postgres/limits.ts'
 import { migrateSchema, readSchemaVersion } from './postgres/schema.ts'
 import * as statements from './postgres/statements.ts'
 import { parseDatabaseUrl } from './postgres/url.ts'
@@ -18,7 +19,7 @@ export interface PostgresOptions extends Pick<StoreOptions, 'onError'> {
   readonly ca?: string | undefined
   /** See Keyring. @default confidential values are stored unencrypted */
   readonly encryptionKeys?: string | undefined
-  /** How long a write waits for an unavailable database before it fails. @default 20,000 */
+  /** How long a write waits for an unavailable database before it fails. @default DATABASE_PATIENCE_MS */
   readonly patienceMs?: number
   /** Whether a database without the schema gets it, or is rejected. @default true */
   readonly createsSchema?: boolean
@@ -37,8 +38,6 @@ export interface Installation {
   /** Identifies the latest move of the data. */
   readonly transfer: string
 }
-
-const DEFAULT_PATIENCE_MS = 20_000
 
 interface StoredEntry {
   readonly key: Buffer | null
@@ -66,7 +65,7 @@ export class PostgresBackend implements Backend {
     const target = parseDatabaseUrl(options.url, options.ca)
     this.#keyring = new Keyring(options.encryptionKeys)
     this.#onError = withDefaults(options).onError
-    this.#client = new DatabaseClient(target, options.patienceMs ?? DEFAULT_PATIENCE_MS)
+    this.#client = new DatabaseClient(target, options.patienceMs ?? DATABASE_PATIENCE_MS)
     this.#writer = new Writer({
       client: this.#client,
       keyring: this.#keyring,

@@ -30,6 +30,8 @@ const TAKEN: readonly {
   { set: [`image.digest=sha256:${'0a'.repeat(32)}`, 'image.pullSecrets={one,two}'] },
   { set: ['persistence.enabled=false'] },
   { set: ['persistence.existingClaim=mine'] },
+  { set: ['database.existingSecret=db'] },
+  { set: ['database.existingSecret=db,database.migrateTo=sqlite'] },
   { set: ['persistence.size=100Gi,persistence.storageClass=fast,persistence.accessMode=ReadWriteOncePod'] },
   { set: ['namespaces={team-a,team-b}'] },
   { set: ['namespaces={team-a}', 'rights.install=false'] },

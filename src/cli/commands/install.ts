@@ -7,6 +7,7 @@ import { applyAll, ForeignObjectError, listLeftovers, findExisting, deleteObject
 import { buildClusterctlConfig, buildClusterctlFiles } from '../../install/clusterctl.ts'
 import { isEscalationPolicy, formatObjectRef } from '../../install/kinds.ts'
 import { readManagerDefaults } from '../../install/manager-defaults.ts'
+import { usesVolume } from '../../install/database.ts'
 import { renderObjects, type InstallTarget } from '../../install/objects.ts'
 import { readMinorVersion, listServedApis } from '../../install/discovery.ts'
 import type { Options } from '../../install/values.ts'
@@ -82,7 +83,7 @@ export const command: Command = {
       writeProviders(resolve(directory), buildClusterctlFiles(options, { namespace, version }), version)
       return exitCodes.ok
     }
-    if (options.get('persistence.enabled') === false)
+    if (options.get('persistence.enabled') === false && options.get('database.existingSecret') === '')
       printMessage("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
     const namespaceObject: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     if (readString(input, 'dry-run') === 'client') {
@@ -130,7 +131,7 @@ export const command: Command = {
       throw toInstallError(error, `cannot install into ${host.label}`)
     }
     if (dryRun || input.options['no-wait'] === true) return exitCodes.ok
-    const claim = options.get('persistence.enabled') === true ? options.get('persistence.existingClaim') : undefined
+    const claim = usesVolume(options) ? options.get('persistence.existingClaim') : undefined
     await waitForRollout(host.client, {
       namespace,
       timeout,

@@ -4,16 +4,15 @@ import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Log } from '../../controllers/contract.ts'
-import type { PostgresOptions } from '../../store/postgres.ts'
 import type { Store } from '../../store/contract.ts'
 import { createHostCheck, createStoreCheck } from '../serving/checks.ts'
-import { readInteger, readString, readStrings, type Command, type Input } from '../command.ts'
+import { readInteger, readString, readStrings, type Command } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
-import { databaseOptions, hasDatabaseSettings, takeDatabaseSettings } from '../serving/database.ts'
+import { databaseOptions, takeStoreSettings } from '../serving/database.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
@@ -105,7 +104,7 @@ export const command: Command = {
     const dnsPortRange = readDnsPortRange(input)
     const rules = await readPolicyFlags(input)
     const memory = readMemoryFlags(input)
-    const chosen = readStoreFlags(input)
+    const chosen = takeStoreSettings(input)
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     let ready = false
     const started: Check = { name: 'started', problem: () => (ready ? undefined : 'the manager is starting') }
@@ -193,15 +192,6 @@ export const command: Command = {
     if (taken !== undefined) throw new CliError(taken, exitCodes.failed)
     return exitCodes.ok
   },
-}
-
-/** Returns the kind of a local store, or the settings of the database. @throws CliError */
-function readStoreFlags(input: Input): 'sqlite' | 'memory' | PostgresOptions {
-  const store = readString(input, 'store') ?? (hasDatabaseSettings(input) ? 'postgres' : 'sqlite')
-  if (store === 'postgres') return takeDatabaseSettings(input)
-  const unused = Object.keys(databaseOptions).find((name) => input.options[name] !== undefined)
-  if (unused !== undefined) throw new CliError(`--${unused} needs --store postgres`, exitCodes.usage)
-  return store as 'sqlite' | 'memory'
 }
 
 /** The interval between checks of an unavailable host. */

@@ -9,6 +9,7 @@ import { CliError, exitCodes } from '../errors.ts'
 const URL_VARIABLE = 'TENANTRY_DATABASE_URL'
 const CA_VARIABLE = 'TENANTRY_DATABASE_CA'
 const KEYS_VARIABLE = 'TENANTRY_ENCRYPTION_KEYS'
+const VARIABLES = [URL_VARIABLE, CA_VARIABLE, KEYS_VARIABLE]
 
 export const databaseOptions: Command['options'] = {
   'database-url': {
@@ -25,14 +26,19 @@ export const databaseOptions: Command['options'] = {
   },
 }
 
-/** Whether a flag or the environment names a database. */
-export function hasDatabaseSettings(input: Input): boolean {
-  return Object.keys(databaseOptions).some((name) => input.options[name] !== undefined) || !!process.env[URL_VARIABLE]
+/** Returns the kind of a local store, or the settings of the database. @throws CliError */
+export function takeStoreSettings(input: Input): 'sqlite' | 'memory' | PostgresOptions {
+  const flag = Object.keys(databaseOptions).find((name) => input.options[name] !== undefined)
+  const store = readString(input, 'store') ?? (flag !== undefined || process.env[URL_VARIABLE] ? 'postgres' : 'sqlite')
+  if (store === 'postgres') return takeDatabaseSettings(input)
+  if (flag !== undefined) throw new CliError(`--${flag} needs --store postgres`, exitCodes.usage)
+  VARIABLES.forEach(takeVariable)
+  return store as 'sqlite' | 'memory'
 }
 
 /** Reads the settings, and removes them from the environment so that no child process inherits them. @throws CliError */
 export function takeDatabaseSettings(input: Input): PostgresOptions {
-  const [variableUrl, ca, variableKeys] = [URL_VARIABLE, CA_VARIABLE, KEYS_VARIABLE].map(takeVariable)
+  const [variableUrl, ca, variableKeys] = VARIABLES.map(takeVariable)
   const url = readString(input, 'database-url') ?? variableUrl
   if (url === undefined)
     throw new CliError('no database is configured', exitCodes.usage, `Set ${URL_VARIABLE}, or pass --database-url URL.`)
