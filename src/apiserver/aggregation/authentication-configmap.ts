@@ -10,6 +10,7 @@ import type { FrontProxyOptions } from '../authn/front-proxy.ts'
 import type { Api, Call, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { HttpLog } from '../http/contract.ts'
+import { retryAfterOutage } from '../store-retry.ts'
 
 /** The location of the ConfigMap. */
 export const AUTHENTICATION_CONFIGMAP = {
@@ -68,7 +69,7 @@ export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOpti
       .catch((error: unknown) => {
         // A concurrent write won, and its event triggers another check.
         const meanwhile = isReason(error, 'AlreadyExists') || isReason(error, 'Conflict') || isReason(error, 'NotFound')
-        if (!stopped && !meanwhile)
+        if (!stopped && !meanwhile && !retryAfterOutage(error, check))
           log.error('failed to update the ConfigMap extension-apiserver-authentication', { error: String(error) })
       })
       .finally(() => {

@@ -10,6 +10,7 @@ import { objectOf } from '../contract.ts'
 import type { HttpLog } from '../http/contract.ts'
 import type { LiveCatalog } from '../registry/catalog.ts'
 import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
+import { retryAfterOutage } from '../store-retry.ts'
 import {
   AUTOMANAGED_LABEL,
   APISERVICE_PREFIX,
@@ -124,7 +125,7 @@ export class ApiServices {
       if (this.#closed || this.#working !== undefined) return
       this.#working = this.#register()
         .catch((error: unknown) => {
-          if (!this.#closed)
+          if (!this.#closed && !retryAfterOutage(error, () => this.#schedule()))
             this.#options.log.error('failed to register APIServices for custom resources', { error: String(error) })
         })
         .finally(() => (this.#working = undefined))

@@ -11,6 +11,7 @@ import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.
 import { isMirroredFromHost, CLUSTER_QUOTA_NAME, VIEW_ANNOTATION } from './contract.ts'
 import type { QuotaLedger } from './ledger.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { retryAfterOutage } from '../store-retry.ts'
 
 const NAMESPACE = 'default'
 const KEY = `core/resourcequotas/${NAMESPACE}/${CLUSTER_QUOTA_NAME}`
@@ -45,7 +46,7 @@ export class QuotaView {
       this.#cancel = undefined
       this.#write().catch((error: unknown) => {
         if (error instanceof RevisionMismatchError) this.#later()
-        else if (!this.#stopped) this.#options.onError(error)
+        else if (!this.#stopped && !retryAfterOutage(error, () => this.#later())) this.#options.onError(error)
       })
     })
   }

@@ -1,6 +1,6 @@
 /**
  * Keeps a cluster's served resources in sync with its CustomResourceDefinitions. The manager watches the keyspace,
- * writes each CRD's status, and deletes the custom resources of deleted CRDs. It is event-driven and has no timer.
+ * writes each CRD's status, and deletes the custom resources of deleted CRDs. It is event-driven and has no timer while idle.
  *
  * The cost of adding a CRD does not depend on the number of CRDs: the catalog is updated by prefix, discovery joins
  * strings that each resource caches, OpenAPI hashes derive from the CRD's identity, and OpenAPI documents are generated
@@ -16,6 +16,7 @@ import type { HttpLog } from '../http/contract.ts'
 import type { LiveCatalog } from '../registry/catalog.ts'
 import type { ClusterMetrics } from '../metrics/cluster.ts'
 import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
+import { retryAfterOutage } from '../store-retry.ts'
 import { webhookConverters } from './conversion.ts'
 import type { Definition } from './definition.ts'
 import type { Converters, Served } from './definition.ts'
@@ -160,6 +161,11 @@ class Follower implements CustomResources {
       } catch (error) {
         // The conflicting write triggers its own event, so no retry is needed.
         if (error instanceof RevisionMismatchError || this.#closed) continue
+        const retry = (): void => {
+          this.#dirty.add(key)
+          this.#work()
+        }
+        if (retryAfterOutage(error, retry)) continue
         this.#options.log.error('custom resource definition', { key, error: String(error) })
       }
     }
