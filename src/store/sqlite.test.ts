@@ -166,18 +166,21 @@ describe('sqliteStore', () => {
   })
 
   it('checkpoints the log that a killed process left', async () => {
-    const file = newFile()
-    let store = await sqliteStore({ file })
-    const range = await store.open('a')
-    for (const name of ['a', 'b', 'c']) await range.write([put(`core/configmaps/d/${name}`, name.repeat(1 << 20))])
-    const copy = newFile()
-    mkdirSync(dirname(copy))
-    for (const suffix of ['', '-wal']) copyFileSync(file + suffix, copy + suffix)
-    await store.close()
+    // On a busy machine, the store may be idle for long enough to checkpoint before the files are copied.
+    const { copy, revision } = await eventually('the files are copied before a checkpoint', async () => {
+      const [file, target] = [newFile(), newFile()]
+      const original = await sqliteStore({ file })
+      const range = await original.open('a')
+      await range.write(['a', 'b', 'c'].map((name) => put(`core/configmaps/d/${name}`, name.repeat(1 << 20))))
+      mkdirSync(dirname(target))
+      for (const suffix of ['', '-wal']) copyFileSync(file + suffix, target + suffix)
+      await original.close()
+      const isInLog = statSync(`${target}-wal`).size > 3 << 20 && statSync(target).size < 1 << 20
+      return isInLog && { copy: target, revision: range.revision }
+    })
     const before = statSync(copy).size
-    assert.ok(statSync(`${copy}-wal`).size > 3 << 20 && before < 1 << 20)
-    store = await sqliteStore({ file: copy })
-    assert.equal((await store.open('a')).revision, range.revision)
+    const store = await sqliteStore({ file: copy })
+    assert.equal((await store.open('a')).revision, revision)
     while (statSync(copy).size < before + (3 << 20)) await delay(10)
     await store.close()
   })
