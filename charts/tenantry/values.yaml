@@ -25,6 +25,12 @@ persistence:
   accessMode: ReadWriteOnce
   # A PersistentVolumeClaim in this namespace to use instead of a new one.
   existingClaim: ''
+
+database:
+  # Secret in the namespace of the installation with the PostgreSQL URL in the key "url", and optionally "encryptionKeys" and "ca.crt". The manager then has no volume; to keep existing data, set database.migrateTo first. Empty: SQLite on the volume.
+  existingSecret: ''
+  # Move the data between the volume and the database before the manager starts: postgres or sqlite. Remove it afterwards.
+  migrateTo: ''
 # Resource requests and limits of the manager.
 resources:
   requests:

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { randomBytes, randomUUID } from 'node:crypto'
+import { hash, randomBytes, randomUUID } from 'node:crypto'
 import { cpSync, existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -27,9 +27,9 @@ async function fill(store: Store, id: string, entries: number): Promise<void> {
   await range.write([del('core/roles//deleted'), del('core/secrets/d/0')])
 }
 
-async function createDataDirectory(dataDir: string): Promise<string> {
+async function createDataDirectory(dataDir: string, entries: number): Promise<string> {
   const store = await openStore({ store: 'sqlite', dataDir })
-  await Promise.all([fill(store, 'manager', 2), fill(store, 'virtual/a', 1200), store.open('virtual/empty')])
+  await Promise.all([fill(store, 'manager', 2), fill(store, 'virtual/a', entries), store.open('virtual/empty')])
   const dedicated = await openStore({ store: 'sqlite', dataDir: join(dataDir, 'dedicated', DEDICATED) })
   await fill(dedicated, 'cluster', 3)
   await Promise.all([store.close(), dedicated.close()])
@@ -61,6 +61,11 @@ async function readPostgres(dataDir: string, url: string): Promise<unknown[]> {
   return await dump(database.store, ...states.map((id) => durableStore(scopeToState(database.backend, id))))
 }
 
+function hashFiles(directory: string): string[] {
+  const files = globSync('**', { cwd: directory }).map((file) => join(directory, file))
+  return files.sort().map((file) => `${file} ${statSync(file).isFile() ? hash('sha256', readFileSync(file)) : ''}`)
+}
+
 describe('migrate-store', { skip: skipWithoutPostgres() }, () => {
   const cli = new Tenantry()
   let server: PostgresServer
@@ -70,8 +75,11 @@ describe('migrate-store', { skip: skipWithoutPostgres() }, () => {
     cli[Symbol.dispose]()
   })
 
-  async function prepare() {
-    const [url, dataDir] = [await server.createDatabase(), await createDataDirectory(join(cli.home, randomUUID()))]
+  async function prepare(entries = 5) {
+    const [url, dataDir] = [
+      await server.createDatabase(),
+      await createDataDirectory(join(cli.home, randomUUID()), entries),
+    ]
     const options = { dataDir, database: { url, encryptionKeys }, report: () => undefined }
     /** Options with which a migration fails after a number of keyspaces. */
     const failAfter = (count: number) => ({ ...options, report: () => assert.ok(--count > 0, 'interrupted') })
@@ -133,8 +141,8 @@ describe('migrate-store', { skip: skipWithoutPostgres() }, () => {
     await assert.rejects(readPostgres(dataDir, url), /was moved to SQLite/)
   })
 
-  it('fences a manager that still runs elsewhere, and fills an empty directory', async () => {
-    const { dataDir, options, original } = await prepare()
+  it('fences a manager that still runs elsewhere, and copies several pages into an empty directory', async () => {
+    const { dataDir, options, original } = await prepare(1200)
     await migrateToPostgres(options)
     await using running = await openDatabase(dataDir, { ...options.database, onError: () => undefined })
     const range = await running.store.open('virtual/a')
@@ -156,7 +164,7 @@ describe('migrate-store', { skip: skipWithoutPostgres() }, () => {
     using closed = await closedPort()
     const missing = join(cli.home, 'missing')
     const snapshot = async () => [
-      globSync(`{${own.dataDir},${other.dataDir},${stale}}/**`).map((file) => [file, statSync(file).isFile() && readFileSync(file)]), // prettier-ignore
+      [own.dataDir, other.dataDir, stale].map(hashFiles),
       await query(other.url, 'SELECT * FROM tenantry.installation, tenantry.ranges ORDER BY id'),
       await query(own.url, "SELECT to_regnamespace('tenantry')"),
       existsSync(missing),

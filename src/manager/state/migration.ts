@@ -39,10 +39,12 @@ export async function migrateToPostgres(options: MigrationOptions): Promise<bool
   await using resources = new AsyncDisposableStack()
   const marker = readMovedMarker(dataDir)
   if (marker !== undefined) {
-    resources.adopt(await lockDataDirectory(dataDir), close)
     const database = resources.adopt(await connect(options, false), close)
     await checkMarker(database, marker, dataDir)
     if (database.installation.state === 'active') return false
+    resources.adopt(await lockDataDirectory(dataDir), close)
+    if (readMovedMarker(dataDir) === undefined)
+      throw new StoreMismatchError('a move to SQLite has just finished; run the command again')
     await database.setInstallation({ state: 'active', transfer: marker.transfer })
     return true
   }
