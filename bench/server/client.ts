@@ -14,7 +14,7 @@ import {
 } from '../../src/apiserver/transport/http2/frame.ts'
 import { HpackDecoder, headerBlockSize, writeFields } from '../../src/apiserver/transport/http2/hpack.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import type { Answer, Send } from '../../test/support/session.ts'
+import type { SessionResponse, Send } from '../../test/support/session.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** The HTTP/2 flow-control window in bytes. */
@@ -60,7 +60,10 @@ export class Client {
   }
 
   /** @throws Error if the response is not successful */
-  must(path: string, { method = 'GET', body, type = 'application/json', keep = false }: Send = {}): Promise<Answer> {
+  must(
+    path: string,
+    { method = 'GET', body, type = 'application/json', keep = false }: Send = {},
+  ): Promise<SessionResponse> {
     return new Promise((resolve, reject) => {
       let size = 0
       const kept: Buffer[] = []

@@ -76,7 +76,7 @@ export interface Seat {
    * Call between two steps of long work. Returns a promise if other tenants must run first, or undefined to continue in
    * the same tick. A step should take about 0.1 ms.
    */
-  turn(): Promise<void> | undefined
+  yieldIfDue(): Promise<void> | undefined
   /** Runs `work` on the process's few helper threads, which are scheduled fairly among tenants. */
   pack<T>(work: () => Promise<T>): Promise<T>
 }
@@ -103,7 +103,7 @@ export interface Call {
   /** Absent for calls from within the process. */
   readonly seat?: Seat
   /** Accumulates the milliseconds that the request waited for external services. */
-  readonly latency?: { elsewhere: number }
+  readonly latency?: { externalMs: number }
   /** Whether the body, or a webhook's result, is so large that the verb yields between its steps. @default false */
   large?: boolean
   /** Whether the object has so many members that per-member work runs on the worker thread. @default false */
@@ -165,7 +165,7 @@ export interface CustomValidationOptions {
   readonly metadata: readonly FieldError[]
   /** Called for each ratcheted error. */
   readonly ratcheted?: ((error: FieldError) => void) | undefined
-  readonly seat?: Pick<Seat, 'turn'> | undefined
+  readonly seat?: Pick<Seat, 'yieldIfDue'> | undefined
 }
 
 /** The behaviour of one custom resource version. Built by apiserver/crd. */

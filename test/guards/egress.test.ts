@@ -30,12 +30,12 @@ suite('calls for tenants', () => {
 
   /** A server that records its callers. */
   async function listening(t: TestContext) {
-    let asked = 0
-    const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++asked)), {
+    let requestCount = 0
+    const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++requestCount)), {
       host: '127.0.0.1',
       ips: ['127.0.0.1'],
     })
-    return { port: server.port, caBundle: Buffer.from(server.ca).toString('base64'), asked: () => asked }
+    return { port: server.port, caBundle: Buffer.from(server.ca).toString('base64'), requestCount: () => requestCount }
   }
 
   const configuration = (kind: 'Validating' | 'Mutating', clientConfig: object): KubeObject => ({
@@ -58,33 +58,33 @@ suite('calls for tenants', () => {
   for (const kind of ['Validating', 'Mutating'] as const)
     for (const host of OWN)
       test(`a ${kind.toLowerCase()} webhook does not reach ${host}`, async (t) => {
-        const { port, caBundle, asked } = await listening(t)
+        const { port, caBundle, requestCount } = await listening(t)
         const url = `https://${host}:${port}/`
         await world.tenant.client.create(hooks(kind), configuration(kind, { url, caBundle }))
         try {
           await world.assertRejected(create, /^500 .*this cluster may not connect to this address/)
-          assert.equal(asked(), 0)
+          assert.equal(requestCount(), 0)
         } finally {
           await world.tenant.client.delete(hooks(kind), 'hook')
         }
       })
 
   test('nor does one behind a Service that is another name for it', async (t) => {
-    const { port, caBundle, asked } = await listening(t)
+    const { port, caBundle, requestCount } = await listening(t)
     const spec = { type: 'ExternalName', externalName: 'localhost', ports: [{ port }] }
     await world.tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'alias' }, spec }, at) // prettier-ignore
     const clientConfig = { service: { namespace: 'default', name: 'alias', port }, caBundle }
     await world.tenant.client.create(hooks('Validating'), configuration('Validating', clientConfig))
     try {
       await world.assertRejected(create, /^500 .*failed calling webhook/)
-      assert.equal(asked(), 0)
+      assert.equal(requestCount(), 0)
     } finally {
       await world.tenant.client.delete(hooks('Validating'), 'hook')
     }
   })
 
   test('nor does an aggregated API server behind such a Service', async (t) => {
-    const { port, caBundle, asked } = await listening(t)
+    const { port, caBundle, requestCount } = await listening(t)
     const { client } = world.tenant
     const apiservices = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices', kind: 'APIService', namespaced: false } // prettier-ignore
     const alias = { type: 'ExternalName', externalName: 'localhost', ports: [{ port }] }
@@ -100,14 +100,14 @@ suite('calls for tenants', () => {
         return true
       })
       await world.assertRejected(() => client.raw('GET', '/apis/aggregated.example.com/v1'), /^503 /)
-      assert.equal(asked(), 0)
+      assert.equal(requestCount(), 0)
     } finally {
       await client.delete(apiservices, name)
     }
   })
 
   test('nor does the conversion of a custom resource', async (t) => {
-    const { port, caBundle, asked } = await listening(t)
+    const { port, caBundle, requestCount } = await listening(t)
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
     const version = (name: string, storage: boolean) => ({ name, served: true, storage, schema })
     const clientConfig = { url: `https://127.0.0.1:${port}/`, caBundle }
@@ -127,12 +127,12 @@ suite('calls for tenants', () => {
       world.tenant.client.raw('GET', '/apis/example.com/v1').catch(() => undefined),
     )
     const thing = { group: 'example.com', version: 'v2', resource: 'things', kind: 'Thing', namespaced: true }
-    const made = { apiVersion: 'example.com/v2', kind: 'Thing', metadata: { name: 'one' } }
+    const created = { apiVersion: 'example.com/v2', kind: 'Thing', metadata: { name: 'one' } }
     await world.assertRejected(
-      () => world.tenant.client.create(thing, made, at),
+      () => world.tenant.client.create(thing, created, at),
       /this cluster may not connect to this address/,
     )
-    assert.equal(asked(), 0)
+    assert.equal(requestCount(), 0)
   })
 })
 

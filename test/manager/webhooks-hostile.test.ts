@@ -19,7 +19,7 @@ const MI = 1024 * 1024
 /** Seconds for which API servers wait for a webhook at most. */
 const LONGEST = 30
 
-interface Answered {
+interface CallResult {
   readonly code: number
   readonly body: { readonly message?: string; readonly reason?: string; readonly data?: Record<string, string> }
 }
@@ -32,9 +32,9 @@ function admin(t: TestContext, { kubeconfig }: Cluster) {
     services: { resolve: () => ({ host: '', port: 0 }) },
   })
   t.after(() => dialer.close())
-  return async (method: string, path: string, body?: object): Promise<Answered> => {
+  return async (method: string, path: string, body?: object): Promise<CallResult> => {
     const mark = path.indexOf('?')
-    const answer = await dialer.call({
+    const response = await dialer.call({
       destination: { url: server + (mark < 0 ? path : path.slice(0, mark)) },
       ...(mark < 0 ? {} : { query: path.slice(mark + 1) }),
       caBundle: ca!,
@@ -44,7 +44,7 @@ function admin(t: TestContext, { kubeconfig }: Cluster) {
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       timeout: 60_000,
     })
-    return { code: answer.status, body: JSON.parse(answer.body.toString()) as Answered['body'] }
+    return { code: response.status, body: JSON.parse(response.body.toString()) as CallResult['body'] }
   }
 }
 
@@ -86,12 +86,12 @@ suite('hostile webhooks', () => {
     const { runtime, first: hostile, second: good } = await clusters(t, 'hostile', 'good')
     const caBundle = Buffer.from(never.ca).toString('base64')
     const clientConfig = { url: never.url, caBundle }
-    const made = await hostile(
+    const created = await hostile(
       'POST',
       path('Validating'),
       configuration('Validating', [never.url], { clientConfig, timeoutSeconds: LONGEST }),
     )
-    assert.equal(made.code, 201, String(made.body.message))
+    assert.equal(created.code, 201, String(created.body.message))
     /** CPU time is measured, because wall-clock time depends on the machine's load. */
     const measure = async (what: string): Promise<number> => {
       const times: number[] = []
@@ -115,16 +115,16 @@ suite('hostile webhooks', () => {
     })
     // There are 64 seats in all, and more requests of one tenant wait than that: none of them has one.
     assert.ok(runtime.fairShare.load.seats < 8, `${runtime.fairShare.load.seats} seats`)
-    const beside = await measure('beside')
+    const underLoad = await measure('beside')
     assert.equal(ended, 0, 'nobody has waited for one of them')
-    assert.ok(beside < Math.max(20, 5 * alone), `${beside} ms, ${alone} ms alone`)
+    assert.ok(underLoad < Math.max(20, 5 * alone), `${underLoad} ms, ${alone} ms alone`)
     assert.equal((await hostile('GET', '/api/v1/namespaces/default')).code, 200)
     assert.ok(runtime.dials.load.running > 0, 'its own reads go on')
 
     const ending = setInterval(() => never.server.closeAllConnections(), 50)
-    const answers = await Promise.all(hanging)
+    const responses = await Promise.all(hanging)
     clearInterval(ending)
-    const texts = answers.map(({ code, body }) => `${code} ${body.reason} ${body.message}`)
+    const texts = responses.map(({ code, body }) => `${code} ${body.reason} ${body.message}`)
     const failed = /^500 InternalError .*: (?:EOF|read: connection reset by peer|write: broken pipe|context deadline exceeded)$/ // prettier-ignore
     assert.deepEqual(
       texts.filter((text) => !failed.test(text)),
@@ -145,7 +145,7 @@ suite('hostile webhooks', () => {
 
   test('endless responses use bounded memory and count as a webhook failure', async (t) => {
     const server = await httpsServer(t, (_, response) => flood(response, '{"kind":'))
-    const { first: ask } = await clusters(t, 'flooded')
+    const { first: sendRaw } = await clusters(t, 'flooded')
     const caBundle = Buffer.from(server.ca).toString('base64')
     const urls = Array.from({ length: 8 }, () => server.url)
     const hooks = configuration('Validating', urls).webhooks.map((hook) => ({
@@ -154,19 +154,19 @@ suite('hostile webhooks', () => {
       timeoutSeconds: LONGEST,
     }))
     assert.equal(
-      (await ask('POST', path('Validating'), { ...configuration('Validating', urls), webhooks: hooks })).code,
+      (await sendRaw('POST', path('Validating'), { ...configuration('Validating', urls), webhooks: hooks })).code,
       201,
     )
     const why = 'failed calling webhook "h\\d.example.com": failed to call webhook: Post "https:.*'
-    const one = await ask('POST', MAPS, map('one'))
+    const one = await sendRaw('POST', MAPS, map('one'))
     assert.match(one.body.message!, new RegExp(`${why}the answer has more than \\d+ bytes`))
     globalThis.gc?.()
     const before = process.memoryUsage().rss
     let most = before
     const timer = setInterval(() => (most = Math.max(most, process.memoryUsage().rss)), 10)
-    const answers = await Promise.all(Array.from({ length: 16 }, (_, i) => ask('POST', MAPS, map(`f-${i}`))))
+    const responses = await Promise.all(Array.from({ length: 16 }, (_, i) => sendRaw('POST', MAPS, map(`f-${i}`))))
     clearInterval(timer)
-    for (const { code, body } of answers) {
+    for (const { code, body } of responses) {
       assert.equal(code, 500)
       // On a busy machine their time ends before so many bytes have come.
       assert.match(body.message!, new RegExp(`${why}(the answer has more than \\d+ bytes|context deadline exceeded)`))
@@ -195,16 +195,16 @@ suite('hostile webhooks', () => {
     const server = await httpsServer(t, (request, response, body) => {
       const { uid } = (JSON.parse(body.toString()) as { request: { uid: string } }).request
       const patch = Buffer.from(operations[request.url!.replace(/\?.*/, '')]!()).toString('base64')
-      const answer = { uid, allowed: true, patchType: 'JSONPatch', patch }
+      const result = { uid, allowed: true, patchType: 'JSONPatch', patch }
       response.setHeader('content-type', 'application/json')
-      response.end(JSON.stringify({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: answer }))
+      response.end(JSON.stringify({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: result }))
     })
-    const { first: ask } = await clusters(t, 'patched')
+    const { first: sendRaw } = await clusters(t, 'patched')
     const caBundle = Buffer.from(server.ca).toString('base64')
     for (const name of Object.keys(operations)) {
       const clientConfig = { url: server.url + name, caBundle }
-      await ask('POST', path('Mutating'), configuration('Mutating', [server.url], { clientConfig }))
-      const { result, longest } = await longestTick(() => ask('POST', `${MAPS}?dryRun=All`, map('patched')))
+      await sendRaw('POST', path('Mutating'), configuration('Mutating', [server.url], { clientConfig }))
+      const { result, longest } = await longestTick(() => sendRaw('POST', `${MAPS}?dryRun=All`, map('patched')))
       const { code, body } = result
       t.diagnostic(
         `${name}: ${code} ${(body.message ?? 'applied').slice(0, 140)}; longest turn ${longest.toFixed(0)} ms`,
@@ -215,7 +215,7 @@ suite('hostile webhooks', () => {
         assert.equal(({} as { polluted?: string }).polluted, undefined)
       } else assert.ok(code >= 400 && body.message !== undefined, name)
       assert.ok(longest < 500 * slowness(), `${name}: ${longest} ms`)
-      await ask('DELETE', `${path('Mutating')}/hostile`)
+      await sendRaw('DELETE', `${path('Mutating')}/hostile`)
     }
   })
 
@@ -228,8 +228,8 @@ suite('hostile webhooks', () => {
       sideEffects: 'None',
       admissionReviewVersions: ['v1'],
     }))
-    const made = await hostile('POST', path('Validating'), { ...configuration('Validating', []), webhooks })
-    assert.equal(made.code, 201, String(made.body.message))
+    const created = await hostile('POST', path('Validating'), { ...configuration('Validating', []), webhooks })
+    assert.equal(created.code, 201, String(created.body.message))
     const { longest } = await longestTick(async () => {
       const many = Array.from({ length: 50 }, (_, i) => hostile('POST', MAPS, map(`x-${i}`)))
       assert.equal((await good('POST', MAPS, map('quick'))).code, 201)

@@ -16,7 +16,7 @@ import { costly, type Costly } from './fuzz/costly.ts'
 import { DEFINITION, HUGE, families, huge, type Hostile } from './fuzz/hostile.ts'
 import { Random } from './fuzz/random.ts'
 import { eventually } from '../support/eventually.ts'
-import { Session, type Answer } from '../support/session.ts'
+import { Session, type SessionResponse } from '../support/session.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_FUZZ_ROUNDS'] ?? 24)
 const SEED = Number(process.env['TENANTRY_FUZZ_SEED'] ?? 1)
@@ -99,7 +99,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
       const one = async (request: Hostile): Promise<void> =>
         judge(request, await withDeadline(textOf(request), send(hostile, request)))
       /** Returns the longest event-loop stall while these requests are served. */
-      const ask = async (requests: readonly Hostile[]): Promise<number> => {
+      const sendAll = async (requests: readonly Hostile[]): Promise<number> => {
         await Promise.all([...requests.map(one), probe(other)])
         const { longest, failures } = await stats()
         assert.deepEqual(failures, [])
@@ -113,9 +113,9 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
       const start = await stats()
       for (let i = warm; i < warm + rounds; i += 4) {
         const requests = [i, i + 1, i + 2, i + 3].map((n) => family(random, n))
-        let longest = await ask(requests)
+        let longest = await sendAll(requests)
         // A stall that does not recur with the same requests came from compilation or another cause.
-        for (let again = 0; again < 4 && longest > STALL; again++) longest = await ask(requests)
+        for (let again = 0; again < 4 && longest > STALL; again++) longest = await sendAll(requests)
         const about = () => requests.map(textOf).join('\n')
         assert.ok(longest <= STALL, `the loop did one thing for ${longest.toFixed(0)} ms, one of\n${about()}`)
       }
@@ -192,20 +192,20 @@ async function setUp(session: Session): Promise<void> {
   const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
   await session.must(definitions, { method: 'POST', body: DEFINITION })
   for (const [objects, body] of HUGE) {
-    let made = await session.send(objects, { method: 'POST', body })
+    let created = await session.send(objects, { method: 'POST', body })
     // A CRD is served a moment later.
-    for (let i = 0; made.status === 404 && i < 200; i++) {
+    for (let i = 0; created.status === 404 && i < 200; i++) {
       await new Promise((resolve) => setTimeout(resolve, 25))
-      made = await session.send(objects, { method: 'POST', body })
+      created = await session.send(objects, { method: 'POST', body })
     }
-    assert.equal(made.status, 201, made.text.slice(0, 300))
+    assert.equal(created.status, 201, created.text.slice(0, 300))
   }
 }
 
 /** The result for requests that the client's or the server's protocol layer rejects before HTTP. */
-const REFUSED: Answer = { status: 400, size: 0, text: '400 ' }
+const REJECTED: SessionResponse = { status: 400, size: 0, text: '400 ' }
 
-function send(session: Session, { method, path, headers, body }: Hostile): Promise<Answer> {
+function send(session: Session, { method, path, headers, body }: Hostile): Promise<SessionResponse> {
   return session
     .send(path, {
       method,
@@ -214,7 +214,7 @@ function send(session: Session, { method, path, headers, body }: Hostile): Promi
       ...(body === undefined ? {} : { body }),
     })
     .catch((error: Error) => {
-      if (/PROTOCOL_ERROR|Invalid|must not contain/.test(error.message)) return REFUSED
+      if (/PROTOCOL_ERROR|Invalid|must not contain/.test(error.message)) return REJECTED
       throw error
     })
 }
@@ -235,15 +235,15 @@ const textOf = ({ method, path, headers, body }: Hostile): string =>
   `${method} ${path.slice(0, 200)} ${JSON.stringify(headers ?? {}).slice(0, 100)} ${body?.length ?? 0} ${body?.toString('utf8', 0, 300) ?? ''}`
 
 /** A clear response is a success, or a Status that explains the error. */
-function judge(request: Hostile, { status, text }: Answer): void {
+function judge(request: Hostile, { status, text }: SessionResponse): void {
   const what = `${textOf(request)} → ${status} ${text.slice(0, 500)}`
   assert.ok(status >= 200 && (status !== 500 || UPSTREAM.test(text)), what)
   if (status < 400 || request.method === 'HEAD') return
   if (text.startsWith('{')) {
-    const answer = JSON.parse(text) as { kind: string; code: number; message: string; reason?: string }
-    assert.equal(answer.kind, 'Status', what)
-    assert.equal(answer.code, status, what)
-    assert.ok(answer.message.length > 0 || status === 401, what)
+    const response = JSON.parse(text) as { kind: string; code: number; message: string; reason?: string }
+    assert.equal(response.kind, 'Status', what)
+    assert.equal(response.code, status, what)
+    assert.ok(response.message.length > 0 || status === 401, what)
   } else if (!text.startsWith('k8s\0')) {
     assert.match(text, /^(404 page not found|406|.{0,200}not acceptable|kind: "?Status|apiVersion: |400 |405 )/is, what)
   }

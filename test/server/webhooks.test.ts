@@ -5,7 +5,7 @@ import { startCluster } from '../../src/cluster/cluster.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startWebhooks } from './webhooks/server.ts'
-import { readAnswers, runStory } from './webhooks/story.ts'
+import { readResults, runStory } from './webhooks/story.ts'
 
 test('responses, objects and reviews are those of a real API server', async (t) => {
   const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
@@ -13,7 +13,7 @@ test('responses, objects and reviews are those of a real API server', async (t) 
   const logs = () => ''
   await using cluster = await startCluster({ runtime, id: 'hooks', name: 'hooks', controllers: () => [], logs })
   await using hooks = await startWebhooks()
-  const wanted = readAnswers()
+  const wanted = readResults()
   const results = await runStory({ kubeconfig: cluster.kubeconfig, hooks, settle: 0 })
   assert.equal(results.length, wanted.length)
   for (const [i, each] of results.entries()) {

@@ -2,7 +2,7 @@
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 
-export interface Answer {
+export interface SessionResponse {
   readonly status: number
   readonly size: number
   /** The body, if it was requested or the status is not successful. */
@@ -46,7 +46,7 @@ export class Session {
   send(
     path: string,
     { method = 'GET', body, type = 'application/json', headers, keep = false, aggregated = false }: Send = {},
-  ): Promise<Answer> {
+  ): Promise<SessionResponse> {
     return new Promise((resolve, reject) => {
       const stream = this.#session.request(
         {
@@ -74,7 +74,7 @@ export class Session {
   }
 
   /** @throws Error if the response is not successful */
-  async must(path: string, send?: Send): Promise<Answer> {
+  async must(path: string, send?: Send): Promise<SessionResponse> {
     const response = await this.send(path, send)
     if (response.status >= 300) throw new Error(`${send?.method ?? 'GET'} ${path}: ${response.status} ${response.text}`)
     return response

@@ -171,7 +171,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   }
 
   proxy(remote: RemoteService, user: UserInfo, reply: Parameters<Aggregation['proxy']>[2]): Promise<void> {
-    return proxyRequest(this.#backends, remote, user, reply, () => this.#look(remote.name, false))
+    return proxyRequest(this.#backends, remote, user, reply, () => this.#scheduleCheck(remote.name, false))
   }
 
   /** A cluster's discovery with what is remote. */
@@ -211,8 +211,8 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
       if (this.#services.empty) this.#rest()
       return
     }
-    if (this.#watches.length === 0) this.#rouse()
-    this.#look(now.name, before?.available !== now.available || !hasSameBackend(before, now))
+    if (this.#watches.length === 0) this.#startWatches()
+    this.#scheduleCheck(now.name, before?.available !== now.available || !hasSameBackend(before, now))
   }
 
   #grow(): void {
@@ -221,7 +221,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   }
 
   /** From the first remote APIService on. */
-  #rouse(): void {
+  #startWatches(): void {
     const { range } = this.#options
     const follow = (prefix: string, nameOf: (object: KubeObject) => string | undefined): void => {
       this.#watches.push(
@@ -230,7 +230,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
           const { namespace } = object.metadata
           const name = nameOf(object)
           for (const { service, name: own } of this.#services.all()) {
-            if (service.namespace === namespace && service.name === name) this.#look(own, false)
+            if (service.namespace === namespace && service.name === name) this.#scheduleCheck(own, false)
           }
         }),
       )
@@ -259,12 +259,12 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     // With many APIServices, each is checked less often.
     this.#later(Math.max(PERIOD, this.#services.size * EACH), () => {
       this.#beat++
-      for (const { name } of this.#services.all()) this.#look(name, this.#beat % 2 === 0)
+      for (const { name } of this.#services.all()) this.#scheduleCheck(name, this.#beat % 2 === 0)
       this.#next()
     })
   }
 
-  #look(name: string, documents: boolean): void {
+  #scheduleCheck(name: string, documents: boolean): void {
     if (this.#closed) return
     this.#due.set(name, documents || this.#due.get(name) === true)
     if (this.#working < WORKERS) void this.#work()
@@ -306,13 +306,13 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     this.#failures.set(name, failures)
     const pause = RETRY * 2 ** Math.min(failures - 1, 16)
     // The regular look comes soon enough.
-    if (pause < PERIOD) this.#later(pause, () => this.#look(name, documents))
+    if (pause < PERIOD) this.#later(pause, () => this.#scheduleCheck(name, documents))
   }
 
   async #reconcile(remote: RemoteService, documents: boolean): Promise<void> {
     const verdict = await checkAvailability(this.#options.range, this.#backends, remote)
     if (this.#byName(remote.name) === undefined) return
-    await this.#tell(remote.name, verdict)
+    await this.#writeAvailability(remote.name, verdict)
     const now = this.#byName(remote.name)
     if (now === undefined) return
     if (documents) await this.#refresh(now)
@@ -326,7 +326,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     if (changed.includes(true)) this.#grow()
   }
 
-  async #tell(name: string, verdict: Availability): Promise<void> {
+  async #writeAvailability(name: string, verdict: Availability): Promise<void> {
     const { range, api, catalog, now } = this.#options
     const entry = range.get(`${APISERVICE_PREFIX}/${name}`)
     const resource = catalog.find('apiregistration.k8s.io', 'v1', 'apiservices')

@@ -95,7 +95,7 @@ async function probe(backends: Backends, remote: RemoteService, path: string): P
   const url = `https://${name}.${namespace}.svc:${port}${path}`
   let status: number
   try {
-    const options = { headers: { accept: 'application/json' }, timeout: TIMEOUT, maxAnswer: MAX_RESPONSE_BYTES }
+    const options = { headers: { accept: 'application/json' }, timeout: TIMEOUT, maxResponseBytes: MAX_RESPONSE_BYTES }
     ;({ status } = await backends.call(remote, path, options))
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)

@@ -35,7 +35,11 @@ export class Backends {
   call(
     remote: RemoteService,
     path: string,
-    { headers, timeout, maxAnswer }: { headers: Record<string, string>; timeout: number; maxAnswer: number },
+    {
+      headers,
+      timeout,
+      maxResponseBytes,
+    }: { headers: Record<string, string>; timeout: number; maxResponseBytes: number },
   ): Promise<CallResponse> {
     const mark = path.indexOf('?')
     const bare = mark < 0 ? path : path.slice(0, mark)
@@ -46,7 +50,7 @@ export class Backends {
       ...(mark >= 0 && { query: path.slice(mark + 1) }),
       headers: { ...headers, ...AGGREGATOR },
       timeout,
-      maxAnswer,
+      maxResponseBytes,
     })
   }
 

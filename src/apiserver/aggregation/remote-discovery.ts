@@ -101,7 +101,7 @@ export class RemoteDiscovery {
     const response = await this.#backends.call(remote, '/apis', {
       headers,
       timeout: TIMEOUT,
-      maxAnswer: MAX_RESPONSE_BYTES,
+      maxResponseBytes: MAX_RESPONSE_BYTES,
     })
     const version = `${remote.group}/${remote.version}`
     if (response.status === 304 && before !== undefined) return before.versions.get(version) ?? []
@@ -121,7 +121,7 @@ export class RemoteDiscovery {
     const response = await this.#backends.call(remote, path, {
       headers,
       timeout: TIMEOUT,
-      maxAnswer: MAX_RESPONSE_BYTES,
+      maxResponseBytes: MAX_RESPONSE_BYTES,
     })
     if (response.status !== 200) throw new Error(`failed to download legacy discovery for ${path}: ${response.status}`)
     const { resources = [] } = parseJson(response.body.toString('utf8')) as { resources?: readonly LegacyResource[] }

@@ -127,7 +127,7 @@ export class RemoteOpenApi {
 
   #get(remote: RemoteService, path: string, etag: string | undefined) {
     const headers = { accept: 'application/json', ...(etag !== undefined && { 'if-none-match': etag }) }
-    return this.#backends.call(remote, path, { headers, timeout: TIMEOUT, maxAnswer: MAX_RESPONSE_BYTES })
+    return this.#backends.call(remote, path, { headers, timeout: TIMEOUT, maxResponseBytes: MAX_RESPONSE_BYTES })
   }
 }
 

@@ -13,7 +13,7 @@ import { AuditRecord, type AuditOutput } from './record.ts'
 
 export interface Auditor {
   /** Starts a record. Returns undefined if the policy does not log this request. */
-  begin(exchange: Exchange, id: string, attributes: Attributes, authenticated: boolean): AuditRecord | undefined
+  start(exchange: Exchange, id: string, attributes: Attributes, authenticated: boolean): AuditRecord | undefined
   /** Counts since startup: requests by audit level, and events written. */
   readonly counts: Readonly<Record<Level, number>> & { readonly events: number }
   /** The number of dropped events. */
@@ -41,7 +41,7 @@ export function auditor({ policy, output, now = createHighResolutionClock(Date.n
     get dropped() {
       return output.dropped ?? 0
     },
-    begin(exchange, id, attributes, authenticated) {
+    start(exchange, id, attributes, authenticated) {
       const config: AuditConfig = evaluate(attributes)
       counts[config.level]++
       if (config.level === 'None') return undefined
@@ -81,7 +81,7 @@ export function triedBy(exchange: Exchange): string[] {
 }
 
 /** Describes the methods of a failed authentication, as upstream does in the audit event's status. */
-export function attempted(exchange: Exchange): string {
+export function describeAttemptedMethods(exchange: Exchange): string {
   const methods = triedBy(exchange)
   return methods.length === 0
     ? 'Authentication failed, no credentials provided'

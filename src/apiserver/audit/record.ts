@@ -142,7 +142,7 @@ export class AuditRecord implements AuditSink {
   }
 
   /** Whether the caller could not be authenticated. */
-  get isRefusal(): boolean {
+  get isRejection(): boolean {
     return !this.#received.authenticated
   }
 

@@ -53,7 +53,7 @@ export class NodeTunnels {
   }
 
   /** Accepts a node's tunnel and serves it until it closes. @throws StatusError */
-  async answer(path: string, user: UserInfo, reply: Reply): Promise<void> {
+  async serve(path: string, user: UserInfo, reply: Reply): Promise<void> {
     const name = path.slice(NODE_TUNNELS_PATH.length)
     const resource = { group: '', resource: 'nodes' }
     if (!belongsToNode(name, user))

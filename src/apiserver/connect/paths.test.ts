@@ -15,7 +15,7 @@ test('paths are escaped as Go escapes them', () => {
 })
 
 test('URLs of the same host are rewritten to go through the proxy', () => {
-  const mount = { prefix: '/p', source: '10.0.0.1:80', asked: 'api:6443' }
+  const mount = { prefix: '/p', source: '10.0.0.1:80', clientHost: 'api:6443' }
   assert.equal(throughProxy('/x?y=1#z', mount), '/p/x?y=1#z')
   assert.equal(throughProxy('http://10.0.0.1:80/x/', mount), '/p/x/')
   assert.equal(throughProxy('https://api:6443/x', mount), 'https://api:6443/p/x')

@@ -29,13 +29,13 @@ export interface Mount {
   /** Host and port that were dialled. */
   readonly source: string
   /** The host that the client requested. */
-  readonly asked: string | undefined
+  readonly clientHost: string | undefined
 }
 
 const URL_PARTS = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(.*)$/s
 
 /** Rewrites a URL in a response to go through the proxy. Other hosts and relative paths are unchanged. */
-export function throughProxy(reference: string, { prefix, source, asked: requested }: Mount): string {
+export function throughProxy(reference: string, { prefix, source, clientHost: requested }: Mount): string {
   const [, scheme, host = '', path = '', rest = ''] = URL_PARTS.exec(reference) ?? []
   const isExternal = host !== '' && host !== source && host !== requested
   if (isExternal || !path.startsWith('/')) return reference

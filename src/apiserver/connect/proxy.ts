@@ -31,7 +31,7 @@ export interface ProxyTarget {
   /** Accepts only upgrades. @default false: plain HTTP is proxied, and URLs in responses are rewritten */
   readonly upgradeOnly?: boolean
   /** As the client sent it, decoded. */
-  readonly asked: string
+  readonly clientHost: string
 }
 
 /** Milliseconds for a connection. */
@@ -96,18 +96,19 @@ export async function forwardRequest(proxying: ProxyContext, passage: ProxyTarge
   const { exchange } = reply
   const upgrade = isUpgradeRequest(exchange)
   if (!upgrade && passage.upgradeOnly === true) throw errors.badRequest('Upgrade request required')
-  const path = upgrade || passage.path.endsWith('/') || !passage.asked.endsWith('/') ? passage.path : `${passage.path}/`
+  const path =
+    upgrade || passage.path.endsWith('/') || !passage.clientHost.endsWith('/') ? passage.path : `${passage.path}/`
   if (!upgrade && path === '' && (exchange.method === 'GET' || exchange.method === 'HEAD')) {
     const query = exchange.query === '' ? '' : `?${exchange.query}`
-    return reply.bare(301, { location: `${passage.asked}/${query}` })
+    return reply.bare(301, { location: `${passage.clientHost}/${query}` })
   }
   await withConnection(exchange, async (signal) => {
     const agent = new DialedAgent(() => dialLocation(proxying, place, signal))
     if (upgrade) return passUpgrade(agent, passage, signal)
-    const suffix = passage.asked.endsWith('/') && !passage.path.endsWith('/') ? `${passage.path}/` : passage.path
-    const { asked } = passage
-    const prefix = asked.endsWith(suffix) ? asked.slice(0, asked.length - suffix.length) : asked
-    const mount = { prefix, source: hostOf(place), asked: requestedHost(exchange) }
+    const suffix = passage.clientHost.endsWith('/') && !passage.path.endsWith('/') ? `${passage.path}/` : passage.path
+    const { clientHost: requested } = passage
+    const prefix = requested.endsWith(suffix) ? requested.slice(0, requested.length - suffix.length) : requested
+    const mount = { prefix, source: hostOf(place), clientHost: requestedHost(exchange) }
     return passRequest(agent, passage, path, mount, signal)
   })
 }
@@ -180,7 +181,7 @@ async function passRequest(
   const target = escapePath(path === '' ? '/' : path)
   const uri = joinPath(mount.prefix, target)
   headers['x-forwarded-uri'] = path.endsWith('/') && !uri.endsWith('/') ? `${uri}/` : uri
-  headers['host'] = mount.asked ?? ''
+  headers['host'] = mount.clientHost ?? ''
   headers['connection'] = 'close'
   const body = exchange.incoming?.()
   if (body !== undefined && headers['content-length'] === undefined) headers['transfer-encoding'] = 'chunked'
@@ -190,10 +191,10 @@ async function passRequest(
   const { response } = await opened(agent, request, (why) =>
     errors.serviceUnavailable(`error trying to reach service: ${why}`),
   )
-  await answer(response, mount, reply)
+  await relayResponse(response, mount, reply)
 }
 
-async function answer(response: IncomingMessage, mount: Mount, reply: Reply): Promise<void> {
+async function relayResponse(response: IncomingMessage, mount: Mount, reply: Reply): Promise<void> {
   const headers = filterResponseHeaders(response)
   const { location } = headers
   const code = response.statusCode ?? 502

@@ -97,8 +97,8 @@ async function setup(t: TestContext): Promise<{ server: Server; hook: Webhook }>
   const { url, ca } = await httpsServer(t, (_request, response, body) => {
     const { request, kind, apiVersion } = JSON.parse(body.toString('utf8')) as Any
     if (kind === 'AdmissionReview') {
-      const answered = { kind, apiVersion, response: { uid: request.uid, ...hook.admit!(request) } }
-      response.setHeader('content-type', 'application/json').end(JSON.stringify(answered))
+      const responseBody = { kind, apiVersion, response: { uid: request.uid, ...hook.admit!(request) } }
+      response.setHeader('content-type', 'application/json').end(JSON.stringify(responseBody))
       return
     }
     hook.calls.push(request.objects.length)
@@ -112,9 +112,9 @@ async function setup(t: TestContext): Promise<{ server: Server; hook: Webhook }>
       },
     }
     hook.spoil?.(review)
-    const answer = () => response.setHeader('content-type', 'application/json').end(JSON.stringify(review))
-    if (hook.delay > 0) setTimeout(answer, hook.delay)
-    else answer()
+    const respond = () => response.setHeader('content-type', 'application/json').end(JSON.stringify(review))
+    if (hook.delay > 0) setTimeout(respond, hook.delay)
+    else respond()
   })
   const caBundle = Buffer.from(ca).toString('base64')
   const hook: Webhook = { calls: [], spoil: undefined, delay: 0, admit: undefined, url, caBundle }
@@ -122,8 +122,8 @@ async function setup(t: TestContext): Promise<{ server: Server; hook: Webhook }>
   const dialer = new DialPools().createDialer({ cluster: 'test', services })
   t.after(() => dialer.close())
   const server = await testServer({}, undefined, dialer)
-  const made = await server.ask('POST', DEFINITIONS, definition(`${url}/convert`, ca))
-  assert.equal(made.status, 201, made.text)
+  const created = await server.ask('POST', DEFINITIONS, definition(`${url}/convert`, ca))
+  assert.equal(created.status, 201, created.text)
   await server.custom.idle()
   return { server, hook }
 }
@@ -155,8 +155,8 @@ test('every verb speaks the version that it is asked in; what is stored is in th
   assert.deepEqual([patched.status, patched.json.spec], [200, { amount: 7, replicas: 2 }], patched.text)
   assert.deepEqual((await server.ask('GET', path('v1', 'a'))).json.spec, { size: 7, replicas: 2 })
 
-  const refused = await server.ask('PATCH', path('v2', 'a'), { spec: { amount: 700 } }, MERGE)
-  assert.equal(refused.json.details.causes[0].field, 'spec.amount')
+  const rejected = await server.ask('PATCH', path('v2', 'a'), { spec: { amount: 700 } }, MERGE)
+  assert.equal(rejected.json.details.causes[0].field, 'spec.amount')
 
   const status = await server.ask('PATCH', `${path('v2', 'a')}/status`, { status: { seen: 1, replicas: 2 } }, MERGE)
   assert.deepEqual([status.status, status.json.status], [200, { seen: 1, replicas: 2 }], status.text)
@@ -224,13 +224,13 @@ test('admission webhooks see objects in the version of their rules, and change t
 test('policies see objects in the version of their rules, and change them there', async (t) => {
   const { server } = await setup(t)
   const configure = async (kind: string, name: string, spec: object) => {
-    const made = await server.ask('POST', `/apis/admissionregistration.k8s.io/v1/${PLURALS[kind]}`, {
+    const created = await server.ask('POST', `/apis/admissionregistration.k8s.io/v1/${PLURALS[kind]}`, {
       kind,
       apiVersion: 'admissionregistration.k8s.io/v1',
       metadata: { name },
       spec,
     })
-    assert.equal(made.status, 201, made.text)
+    assert.equal(created.status, 201, created.text)
   }
   const resourceRules = [
     { operations: ['CREATE', 'UPDATE'], apiGroups: ['example.com'], apiVersions: ['v1'], resources: ['gauges'] },
@@ -335,7 +335,7 @@ test('a watch keeps its order while the webhook is slow; watchers share what it 
 test('a selected watch sees objects come and go by fields of its version', async (t) => {
   const { server } = await setup(t)
   const watch = server.send('GET', `${path('v2')}?watch=1&fieldSelector=spec.amount%3D5`)
-  await until(() => watch.answer.status === 200)
+  await until(() => watch.response.status === 200)
   await server.ask('POST', path('v1'), gauge('v1', 'a', { size: 1 }))
   await server.ask('PATCH', path('v1', 'a'), { spec: { size: 5 } }, MERGE)
   await server.ask('PATCH', path('v1', 'a'), { spec: { size: 6 } }, MERGE)

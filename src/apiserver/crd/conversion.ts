@@ -17,7 +17,7 @@ const KNOWN: ReadonlySet<string> = new Set(['v1', 'v1beta1'])
 /** Milliseconds, as upstream's client. */
 const TIMEOUT = 30_000
 /** Maximum response size in bytes. Conversion may enlarge objects, but only up to this limit. */
-const MAX_ANSWER = 6 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 6 * 1024 * 1024
 
 /** Converters that call over `dialer`. */
 export function webhookConverters(dialer: Dialer, metrics?: Pick<ClusterMetrics, 'conversions'>): Converters {
@@ -71,9 +71,9 @@ class WebhookConversion implements Conversion {
     const stage: Stage = { reached: 'call_failure' }
     let failed = true
     try {
-      const made = await this.#convert(objects, apiVersion, stage)
+      const converted = await this.#convert(objects, apiVersion, stage)
       failed = false
-      return made
+      return converted
     } finally {
       const from = versionOf(objects[0]!.object.apiVersion ?? '')
       const failure = failed ? stage.reached : undefined
@@ -89,25 +89,30 @@ class WebhookConversion implements Conversion {
   ): Promise<readonly KubeObject[]> {
     const kind = kindOf(objects[0]!.object)
     const uid = randomUUID()
-    const answer = await this.#ask(kind, uid, objects, apiVersion)
+    const response = await this.#callWebhook(kind, uid, objects, apiVersion)
     stage.reached = 'malformed_response_failure'
-    let made: unknown[]
+    let converted: unknown[]
     try {
-      made = convertedObjects(answer, this.#version!, uid)
+      converted = convertedObjects(response, this.#version!, uid)
     } catch (error) {
       throw errors.unknown(`conversion webhook for ${kind} failed: ${(error as Error).message}`)
     }
     stage.reached = 'partial_response_failure'
-    if (made.length !== objects.length) {
-      const counts = `returned ${made.length} objects, expected ${objects.length}`
+    if (converted.length !== objects.length) {
+      const counts = `returned ${converted.length} objects, expected ${objects.length}`
       throw errors.unknown(`conversion webhook for ${kind} ${counts}`)
     }
     stage.reached = 'invalid_converted_object_failure'
     const single = objects.length === 1
-    return made.map((object, i) => checked(objects[i]!.object, object, apiVersion, single ? undefined : i))
+    return converted.map((object, i) => checked(objects[i]!.object, object, apiVersion, single ? undefined : i))
   }
 
-  async #ask(kind: string, uid: string, objects: readonly ConversionInput[], apiVersion: string): Promise<unknown> {
+  async #callWebhook(
+    kind: string,
+    uid: string,
+    objects: readonly ConversionInput[],
+    apiVersion: string,
+  ): Promise<unknown> {
     const fail = (why: string): never => {
       throw errors.unknown(`conversion webhook for ${kind} failed: ${why}`)
     }
@@ -126,7 +131,7 @@ class WebhookConversion implements Conversion {
         ...(this.#caBundle === undefined ? {} : { caBundle: this.#caBundle }),
         body: Buffer.concat(parts),
         timeout: TIMEOUT,
-        maxAnswer: MAX_ANSWER,
+        maxResponseBytes: MAX_RESPONSE_BYTES,
       })
     } catch (error) {
       return fail(error instanceof Error ? error.message : String(error))
@@ -160,43 +165,44 @@ function convertedObjects(review: unknown, version: string, uid: string): unknow
 }
 
 /** @throws StatusError 500 when the result is not the same object in the requested version */
-function checked(original: KubeObject, answer: unknown, apiVersion: string, index: number | undefined): KubeObject {
+function checked(original: KubeObject, response: unknown, apiVersion: string, index: number | undefined): KubeObject {
   const of = `conversion webhook for ${kindOf(original)} returned invalid`
   const bad = (what: string, why: string): never => {
     throw errors.unknown(`${of} ${what}: ${why}`)
   }
   const listed = index !== undefined
   const invalid = (why: string): never => bad(listed ? `converted object at index ${index}` : 'object at index 0', why)
-  if (!isJson(answer)) return invalid("Object 'Kind' is missing in 'null'")
-  const made = answer as KubeObject
-  const gv = parseApiVersion(typeof made.apiVersion === 'string' ? made.apiVersion : '')
+  if (!isJson(response)) return invalid("Object 'Kind' is missing in 'null'")
+  const converted = response as KubeObject
+  const gv = parseApiVersion(typeof converted.apiVersion === 'string' ? converted.apiVersion : '')
   const got = gv === undefined ? '/' : gv.group === '' ? gv.version : `${gv.group}/${gv.version}`
   if (got !== apiVersion) invalid(`invalid groupVersion (expected ${apiVersion}, received ${got})`)
-  if (made.kind !== original.kind) invalid(`invalid kind (expected ${original.kind}, received ${String(made.kind)})`)
+  if (converted.kind !== original.kind)
+    invalid(`invalid kind (expected ${original.kind}, received ${String(converted.kind)})`)
   const whole = listed ? `converted object at index ${index}` : 'object'
   const before = original.metadata
-  const after: Json = isJson(made.metadata) ? made.metadata : {}
-  for (const [field, shown] of [
+  const after: Json = isJson(converted.metadata) ? converted.metadata : {}
+  for (const [field, label] of [
     ['name', 'name'],
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
     const [old = '', now = ''] = [before[field], after[field]] as [string | undefined, string | undefined]
-    if (old !== now) bad(whole, `must have the same ${shown}: ${old} != ${String(now)}`)
+    if (old !== now) bad(whole, `must have the same ${label}: ${old} != ${String(now)}`)
   }
-  const why = restoreMetadata(original, made)
+  const why = restoreMetadata(original, converted)
   if (why !== undefined) bad(listed ? `metadata in object at index ${index}` : 'metadata', why)
-  return made
+  return converted
 }
 
 /** Restores all metadata except labels and annotations. Returns a message if those two are invalid. */
-function restoreMetadata(original: KubeObject, made: KubeObject): string | undefined {
-  if (!Object.hasOwn(made, 'metadata')) return 'missing metadata in converted object'
-  const answered: unknown = made.metadata
-  if (!isJson(answered)) return `invalid metadata of type ${goType(answered)} in converted object`
+function restoreMetadata(original: KubeObject, converted: KubeObject): string | undefined {
+  if (!Object.hasOwn(converted, 'metadata')) return 'missing metadata in converted object'
+  const convertedMetadata: unknown = converted.metadata
+  if (!isJson(convertedMetadata)) return `invalid metadata of type ${goType(convertedMetadata)} in converted object`
   const metadata = copyJson(original.metadata)
   for (const field of ['labels', 'annotations'] as const) {
-    const value = answered[field]
+    const value = convertedMetadata[field]
     if (value === undefined || value === null) {
       delete metadata[field]
       continue
@@ -215,7 +221,7 @@ function restoreMetadata(original: KubeObject, made: KubeObject): string | undef
     }
     metadata[field] = map
   }
-  made.metadata = metadata
+  converted.metadata = metadata
   return undefined
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { longestTick, slowness } from '../../machinery/time-fixture.ts'
 import { testServer } from '../http/fixture.ts'
-import type { Any, Answer, Server } from '../http/fixture.ts'
+import type { Any, TestResponse, Server } from '../http/fixture.ts'
 import { DEFINITIONS } from './testdata/requests.ts'
 
 const OBJECTS = '/apis/example.com/v1/namespaces/default/traps'
@@ -35,18 +35,18 @@ const object = (spec: unknown, name = 'a'): Any => ({
   spec,
 })
 
-async function define(server: Server, body: Any): Promise<Answer> {
-  const answer = await server.ask('POST', DEFINITIONS, body)
+async function define(server: Server, body: Any): Promise<TestResponse> {
+  const response = await server.ask('POST', DEFINITIONS, body)
   await server.custom.idle()
-  return answer
+  return response
 }
 
 test('names of JavaScript are names like others, in schemas and in objects', async () => {
   const server = await testServer()
   const text = `{"type":"object","properties":{"__proto__":{"type":"integer","maximum":5},"constructor":{"type":"string","default":"c"},"hasOwnProperty":{"type":"object","additionalProperties":{"type":"string"}}},"x-kubernetes-validations":[{"rule":"!has(self.constructor) || self.constructor != 'x'"}]}`
   const body = JSON.stringify(trap({})).replace('"properties":{"spec":{}}', `"properties":{"spec":${text}}`)
-  const made = await server.ask('POST', DEFINITIONS, body)
-  assert.equal(made.status, 201, made.text)
+  const longestDefine = await server.ask('POST', DEFINITIONS, body)
+  assert.equal(longestDefine.status, 201, longestDefine.text)
   await server.custom.idle()
   const raw = (spec: string, name = 'a') => JSON.stringify(object({}, name)).replace('"spec":{}', `"spec":${spec}`)
   const good = await server.ask('POST', OBJECTS, raw('{"__proto__":3,"hasOwnProperty":{"__proto__":"x"},"valueOf":1}'))
@@ -73,8 +73,8 @@ test('schemas and objects may be deep', async () => {
   assert.equal((await define(server, trap(schema))).status, 201)
   assert.equal((await server.ask('POST', OBJECTS, object(value))).status, 201)
   assert.equal((await server.ask('PUT', `${OBJECTS}/a`, (await server.ask('GET', `${OBJECTS}/a`)).json)).status, 200)
-  const refused = await server.ask('POST', DEFINITIONS, deepText(5000))
-  assert.ok(refused.status >= 400 && refused.status < 500, String(refused.status))
+  const rejected = await server.ask('POST', DEFINITIONS, deepText(5000))
+  assert.ok(rejected.status >= 400 && rejected.status < 500, String(rejected.status))
 })
 
 /** JSON that is deeper than JSON.stringify goes. */
@@ -93,9 +93,9 @@ test('thousands of rules are compiled in turns, and evaluated in turns', async (
       maxLength: 20,
       'x-kubernetes-validations': [{ rule: `self.startsWith('a') || self.size() > ${i % 7}` }],
     }
-  const made = await longestTick(() => define(server, trap({ type: 'object', properties })))
-  assert.equal(made.result.status, 201, made.result.text.slice(0, 500))
-  assert.ok(made.longest < 250 * slowness(), `${made.longest} ms`)
+  const longestDefine = await longestTick(() => define(server, trap({ type: 'object', properties })))
+  assert.equal(longestDefine.result.status, 201, longestDefine.result.text.slice(0, 500))
+  assert.ok(longestDefine.longest < 250 * slowness(), `${longestDefine.longest} ms`)
   const spec = Object.fromEntries(Object.keys(properties as object).map((name) => [name, 'abc']))
   const created = await longestTick(() => server.ask('POST', OBJECTS, object(spec)))
   assert.equal(created.result.status, 201)

@@ -14,9 +14,9 @@ const MERGE = { 'content-type': 'application/merge-patch+json' }
 const AT = `${DEFINITIONS}/widgets.example.com`
 
 async function define(server: Server, body: object = definition()) {
-  const answer = await server.ask('POST', DEFINITIONS, body)
+  const response = await server.ask('POST', DEFINITIONS, body)
   await server.custom.idle()
-  return answer
+  return response
 }
 
 test('a deleted definition takes its instances along, waits for their finalizers, and ends their watches', async () => {
@@ -120,8 +120,8 @@ test('what was stored before a schema changed is shown as the schema wants it no
   await server.ask('POST', OBJECTS, sent('old'))
   const properties = `/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties`
   const change = async (...operations: object[]) => {
-    const answer = await server.ask('PATCH', AT, operations, { 'content-type': 'application/json-patch+json' })
-    assert.equal(answer.status, 200)
+    const response = await server.ask('PATCH', AT, operations, { 'content-type': 'application/json-patch+json' })
+    assert.equal(response.status, 200)
     await server.custom.idle()
   }
   await change(

@@ -8,7 +8,7 @@ import type { Any } from '../http/fixture.ts'
 import type { Recorded } from './testdata/requests.ts'
 import { DEFINITIONS, definition, definitionRequests, objectRequests } from './testdata/requests.ts'
 
-const answers = JSON.parse(readFileSync(join(import.meta.dirname, 'testdata', 'answers.json'), 'utf8')) as {
+const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'testdata', 'answers.json'), 'utf8')) as {
   definitions: Recorded[]
   objects: Recorded[]
 }
@@ -21,7 +21,7 @@ function withoutTimes(status: Any): unknown {
 describe('definitions', async () => {
   const server = await testServer()
   for (const [i, { name, path, body }] of definitionRequests().entries()) {
-    const wanted = answers.definitions[i]!
+    const wanted = recorded.definitions[i]!
     assert.equal(wanted.name, name, 'answers.json belongs to other cases: run scripts/crd-oracle.ts')
     test(name, async () => {
       const created = await server.ask('POST', path, body)
@@ -48,7 +48,7 @@ describe('objects', async () => {
   await server.ask('POST', DEFINITIONS, definition())
   await server.custom.idle()
   for (const [i, { name, path, body }] of objectRequests().entries()) {
-    const wanted = answers.objects[i]!
+    const wanted = recorded.objects[i]!
     assert.equal(wanted.name, name, 'answers.json belongs to other cases: run scripts/crd-oracle.ts')
     test(name, async () => {
       const { status, headers, json } = await server.ask('POST', path, body)

@@ -23,7 +23,7 @@ export function scaleErrors(
       invalid(
         path,
         '',
-        `${shown(path)} accessor error: ${goValue(found.value)} is of the type ${goType(found.value)}, expected string`,
+        `${formatPath(path)} accessor error: ${goValue(found.value)} is of the type ${goType(found.value)}, expected string`,
       ),
     )
   return out
@@ -42,14 +42,14 @@ function replicas(object: object, path: string, out: FieldError[]): void {
       invalid(
         path,
         0,
-        `${shown(path)} accessor error: ${goValue(value)} is of the type ${goType(value)}, expected int64`,
+        `${formatPath(path)} accessor error: ${goValue(value)} is of the type ${goType(value)}, expected int64`,
       ),
     )
   else if (value < 0) out.push(invalid(path, value, 'should be a non-negative integer'))
   else if (value > MAX) out.push(invalid(path, value, `should be less than or equal to ${MAX}`))
 }
 
-const shown = (path: string): string => `.${path.replace(/^\./, '')}`
+const formatPath = (path: string): string => `.${path.replace(/^\./, '')}`
 
 function valueAt(object: object, path: string): { readonly value: unknown } | { readonly why: string } {
   let value: unknown = object

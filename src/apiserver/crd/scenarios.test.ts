@@ -27,11 +27,11 @@ describe('scenarios', async () => {
       const outcomes = await runScenario(
         {
           async ask(method, path, body, headers) {
-            const answer = await server.ask(method, path, body, headers)
-            const warning = answer.headers['warning']
+            const response = await server.ask(method, path, body, headers)
+            const warning = response.headers['warning']
             const warnings = warning === undefined ? [] : [warning]
-            const json = answer.text.startsWith('{') ? answer.json : answer.text
-            return { code: answer.status, warnings, answer: json }
+            const json = response.text.startsWith('{') ? response.json : response.text
+            return { code: response.status, warnings, answer: json }
           },
           settled: () => server.custom.idle(),
         },

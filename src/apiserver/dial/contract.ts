@@ -56,7 +56,7 @@ export interface CallOptions {
   readonly timeout: number
   readonly signal?: AbortSignal
   /** Maximum response size in bytes. @default 8 MiB */
-  readonly maxAnswer?: number
+  readonly maxResponseBytes?: number
 }
 
 /** An endpoint that was resolved from stored objects: a kubelet or a pod. */

@@ -55,12 +55,12 @@ test('a URL is called with its path and query, and connections are kept', async 
   })
   const dialer = pools()(t)
   for (let i = 0; i < 3; i++) {
-    const answer = await dialer.call(
+    const response = await dialer.call(
       post({ destination: { url: `${server.url}/a%20b/` }, caBundle: server.ca, query: 'timeout=10s' }),
     )
-    assert.equal(answer.status, 201)
-    assert.equal(answer.headers['x-a'], 'b')
-    assert.equal(answer.body.toString(), 'done')
+    assert.equal(response.status, 201)
+    assert.equal(response.headers['x-a'], 'b')
+    assert.equal(response.body.toString(), 'done')
   }
   assert.equal(seen[0], `POST /a%20b/?timeout=10s 127.0.0.1:${server.port} {}`)
   // A call that follows at once may find the connection still busy with the end of the one before.
@@ -92,11 +92,11 @@ test('a Service is reached at its address under its own name', async (t) => {
 
 test('a Service that is not dialed directly is reached through its tunnel', async (t) => {
   const server = await httpsServer(t, (request, response) => response.end(request.url), { dns: ['hook.system.svc'] })
-  let led = 0
+  let routed = 0
   // This address cannot be dialed.
   const far = { host: 'nowhere.invalid', port: 1 }
   const through = (): Promise<Duplex> => {
-    led++
+    routed++
     return Promise.resolve(connectTcp(server.port, '127.0.0.1'))
   }
   services['system/hook'] = { ...far, through }
@@ -105,7 +105,7 @@ test('a Service that is not dialed directly is reached through its tunnel', asyn
   assert.equal((await dialer.call(post({ destination, caBundle: server.ca }))).body.toString(), '/x')
   ;(await dialer.connect({ destination, caBundle: server.ca, timeout: 5000 })).destroy()
   ;(await dialer.dial({ ...far, through, insecure: true, timeout: 5000 })).destroy()
-  assert.equal(led, 3)
+  assert.equal(routed, 3)
   await assert.rejects(dialer.connect({ destination, timeout: 5000 }), /certificate signed by unknown authority/)
   services['system/hook'] = { ...far, through: () => Promise.reject(new Error('the node has no tunnel')) }
   await assert.rejects(dialer.connect({ destination, timeout: 5000 }), { message: 'the node has no tunnel' })
@@ -122,8 +122,8 @@ test('a server that also speaks HTTP/2 is spoken to in HTTP/1.1', async (t) => {
   t.after(() => server.close())
   const url = `https://127.0.0.1:${(server.address() as { port: number }).port}`
   const dialer = pools()(t)
-  const answer = await dialer.call(post({ destination: { url }, caBundle: authority.certificate }))
-  assert.equal(answer.body.toString(), '1.1')
+  const result = await dialer.call(post({ destination: { url }, caBundle: authority.certificate }))
+  assert.equal(result.body.toString(), '1.1')
 })
 
 test('certificates are checked as by Go, and errors have its words', async (t) => {
@@ -163,8 +163,8 @@ test('a client certificate is shown', async (t) => {
   )
   const client = issueCertificate(clients, { commonName: 'proxy', usage: 'client', now: Date.now() })
   const dialer = pools()(t)
-  const answer = await dialer.call(post({ destination: { url: server.url }, caBundle: server.ca, client }))
-  assert.equal(answer.body.toString(), 'proxy')
+  const result = await dialer.call(post({ destination: { url: server.url }, caBundle: server.ca, client }))
+  assert.equal(result.body.toString(), 'proxy')
   await assert.rejects(dialer.call(post({ destination: { url: server.url }, caBundle: server.ca })))
 })
 
@@ -232,9 +232,10 @@ test('responses are limited in size and in total memory per cluster', async (t) 
     }
     more()
   })
-  const make = pools({ memory: { own: 100_000, each: 200_000, shared: 100_000 } })
-  const dialer = make(t)
-  const call = (maxAnswer: number) => dialer.call(post({ destination: { url: flood.url }, insecure: true, maxAnswer }))
+  const createDialer = pools({ memory: { own: 100_000, each: 200_000, shared: 100_000 } })
+  const dialer = createDialer(t)
+  const call = (maxResponseBytes: number) =>
+    dialer.call(post({ destination: { url: flood.url }, insecure: true, maxResponseBytes }))
   await assert.rejects(call(150_000), /the answer has more than \d+ bytes/)
   await assert.rejects(call(1e9), /the answer has more than \d+ bytes/)
   await eventually('the connections are closed', () => open === 0)
@@ -283,8 +284,8 @@ test('a cluster whose calls all hang does not block other clusters', async (t) =
     else response.end()
   })
   const good = await httpsServer(t, (_, response) => response.end('ok'))
-  const make = pools({ lanes: { own: 1, each: 5, shared: 6, queue: 3 } })
-  const hostile = [make(t, 'h1'), make(t, 'h2')]
+  const createDialer = pools({ lanes: { own: 1, each: 5, shared: 6, queue: 3 } })
+  const hostile = [createDialer(t, 'h1'), createDialer(t, 'h2')]
   const hanging = hostile.flatMap((dialer) =>
     Array.from({ length: 12 }, () =>
       dialer.call(post({ destination: { url: never.url }, insecure: true, timeout: 60_000 })).catch(String),
@@ -292,20 +293,20 @@ test('a cluster whose calls all hang does not block other clusters', async (t) =
   )
   await sleep(50)
   // This call would hang if it queued behind the others, which stay blocked until they are released.
-  const answer = await make(t, 'good').call(post({ destination: { url: good.url }, caBundle: good.ca }))
-  assert.equal(answer.status, 200)
+  const result = await createDialer(t, 'good').call(post({ destination: { url: good.url }, caBundle: good.ca }))
+  assert.equal(result.status, 200)
   holds = false
   for (const end of held) end()
   const ends = await Promise.all(hanging)
-  const refused = ends.filter((end) => typeof end === 'string')
-  assert.ok(refused.length > 0 && refused.length < ends.length)
-  for (const text of refused) assert.match(text, /too many calls of this cluster are waiting/)
+  const rejected = ends.filter((end) => typeof end === 'string')
+  assert.ok(rejected.length > 0 && rejected.length < ends.length)
+  for (const text of rejected) assert.match(text, /too many calls of this cluster are waiting/)
 })
 
 test('addresses are checked after names are resolved, for URLs and for Services', async (t) => {
   const server = await httpsServer(t, (_, response) => response.end('ok'))
-  let asked = 0
-  const denied = await httpsServer(t, () => asked++, { host: '127.0.0.2', ips: ['127.0.0.2'] })
+  let calls = 0
+  const denied = await httpsServer(t, () => calls++, { host: '127.0.0.2', ips: ['127.0.0.2'] })
   services['ns/denied'] = { host: '127.0.0.2', port: denied.port }
   const lookup = (name: string) => Promise.resolve(name === 'two.example' ? ['127.0.0.2', '127.0.0.1'] : ['127.0.0.2'])
   const shared = new DialPools({ lookup })
@@ -315,12 +316,12 @@ test('addresses are checked after names are resolved, for URLs and for Services'
     policy: createEgressPolicy({ denied: ['127.0.0.2/32'] }),
   })
   t.after(() => dialer.close())
-  const refused = /may not connect to this address/
+  const rejected = /may not connect to this address/
   const call = (destination: CallOptions['destination']) => dialer.call(post({ destination, insecure: true }))
   for (const host of ['127.0.0.2', '[::ffff:127.0.0.2]', '2130706434', 'denied.example'])
-    await assert.rejects(call({ url: `https://${host}:${denied.port}/` }), refused)
-  await assert.rejects(call({ service: { namespace: 'ns', name: 'denied' } }), refused)
-  assert.equal(asked, 0)
+    await assert.rejects(call({ url: `https://${host}:${denied.port}/` }), rejected)
+  await assert.rejects(call({ service: { namespace: 'ns', name: 'denied' } }), rejected)
+  assert.equal(calls, 0)
   // Of several addresses, those that are allowed are used.
   assert.equal((await call({ url: `https://two.example:${server.port}/` })).status, 200)
 })
@@ -330,17 +331,17 @@ test('simulated addresses are not dialed, and local-only calls reach this machin
   const shared = new DialPools()
   const bounds = { cluster: 'tenant', services: { resolve: () => ({ host: '127.0.0.1', port: server.port }) } }
   const empty = shared.createDialer({ ...bounds, vacant: (address) => address === '127.0.0.1' })
-  const home = shared.createDialer({
+  const localOnly = shared.createDialer({
     ...bounds,
     cluster: 'home',
     policy: createEgressPolicy({ denied: [], outside: false }),
   })
-  t.after(() => Promise.all([empty.close(), home.close()]))
+  t.after(() => Promise.all([empty.close(), localOnly.close()]))
   const message = `dial tcp 127.0.0.1:${server.port}: connect: connection refused`
   const service = { service: { namespace: 'ns', name: 'any' } }
   for (const destination of [{ url: server.url }, service]) {
     await assert.rejects(empty.call(post({ destination, insecure: true })), { message })
-    assert.equal((await home.call(post({ destination, insecure: true }))).status, 200)
+    assert.equal((await localOnly.call(post({ destination, insecure: true }))).status, 200)
   }
   await assert.rejects(empty.dial({ host: '127.0.0.1', port: server.port, timeout: 1000 }), { message })
 })

@@ -61,7 +61,7 @@ interface Bounds {
   readonly vacant: (address: string) => boolean | Promise<boolean>
 }
 
-const MAX_ANSWER = 8 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 8 * 1024 * 1024
 /** Milliseconds that a connection is kept for the next call. */
 const IDLE = 30_000
 /** Connection timeout in milliseconds. The calls that wait for the connection may time out earlier. */
@@ -87,7 +87,7 @@ interface Kept {
   readonly pool: Pool
   readonly since: number
   used: number
-  answered: boolean
+  hasResponded: boolean
 }
 
 /** The connection pools that the clusters of a process share. */
@@ -149,7 +149,7 @@ export class DialPools {
     bounds: Bounds,
     closed: AbortSignal,
   ): Promise<CallResponse> {
-    const { timeout, maxAnswer = MAX_ANSWER } = options
+    const { timeout, maxResponseBytes = MAX_RESPONSE_BYTES } = options
     const sent = options.body?.length ?? 0
     if (!this.#memory.take(cluster, sent))
       throw new Error('the outbound calls of this cluster exceed their memory limit')
@@ -157,22 +157,22 @@ export class DialPools {
     let held = 0
     let leave: ReleaseCall | undefined
     try {
-      leave = await this.#turn(cluster, over.signal)
+      leave = await this.#acquireSlot(cluster, over.signal)
       const route = await resolveRoute(options.destination, services)
       over.signal.throwIfAborted()
       const trust = this.#trusts.get(options.caBundle, options.client)
       const take = (bytes: number) => {
-        if (held + bytes > maxAnswer || !this.#memory.take(cluster, bytes)) return false
+        if (held + bytes > maxResponseBytes || !this.#memory.take(cluster, bytes)) return false
         held += bytes
         return true
       }
       for (let first = true; ; first = false) {
         const kept = this.#poolFor(cluster, route, trust, options.insecure === true, bounds, closed)
-        const reused = kept.answered
+        const reused = kept.hasResponded
         try {
-          const answer = await requestBuffered(kept.pool, requestOf(route, options), { signal: over.signal, take })
-          kept.answered = true
-          return answer
+          const response = await requestBuffered(kept.pool, requestOf(route, options), { signal: over.signal, take })
+          kept.hasResponded = true
+          return response
         } catch (error) {
           over.signal.throwIfAborted()
           if (error instanceof ResponseTooLargeError)
@@ -183,7 +183,7 @@ export class DialPools {
             REPEATABLE.has(options.method) &&
             held === 0 &&
             STALE.has((error as { code?: string }).code ?? '')
-          if (!stale) throw describeResponseFailure(error, maxAnswer)
+          if (!stale) throw describeResponseFailure(error, maxResponseBytes)
         }
       }
     } finally {
@@ -198,7 +198,7 @@ export class DialPools {
     cluster: string,
     { timeout, signal }: Pick<EndpointOptions, 'timeout' | 'signal'>,
     closed: AbortSignal,
-    make: (signal: AbortSignal) => Promise<Duplex>,
+    connect: (signal: AbortSignal) => Promise<Duplex>,
   ): Promise<Duplex> {
     closed.throwIfAborted()
     const open = this.#streams.get(cluster) ?? 0
@@ -211,7 +211,7 @@ export class DialPools {
     }
     const over = deadline(timeout, signal, closed)
     try {
-      const socket = await make(over.signal)
+      const socket = await connect(over.signal)
       socket.once('close', release)
       const stop = () => socket.destroy()
       closed.addEventListener('abort', stop, { once: true })
@@ -240,7 +240,7 @@ export class DialPools {
     return connectTls({ ...route, serverName: host, context, insecure, now: () => this.#clock.now() })
   }
 
-  async #turn(cluster: string, signal: AbortSignal): Promise<ReleaseCall> {
+  async #acquireSlot(cluster: string, signal: AbortSignal): Promise<ReleaseCall> {
     signal.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<undefined>()
     const leave = this.#lanes.enter(cluster, () => resolve(undefined))
@@ -279,7 +279,12 @@ export class DialPools {
     }
     if (kept === undefined) {
       this.#sweep(now)
-      kept = { pool: this.#makePool(route, trust, insecure, bounds, closed), since: now, used: now, answered: false }
+      kept = {
+        pool: this.#makePool(route, trust, insecure, bounds, closed),
+        since: now,
+        used: now,
+        hasResponded: false,
+      }
     }
     kept.used = now
     this.#kept.set(key, kept)

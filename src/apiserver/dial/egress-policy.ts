@@ -102,11 +102,11 @@ const CARRIERS = ['64:ff9b::', '::'].map((text) => parseAddress(text)!.bytes.sub
 /** Returns the IPv4 address that a gateway would translate an IPv6 address to. Other addresses are unchanged. */
 export function extractEmbeddedIPv4(bytes: Uint8Array): Uint8Array {
   if (bytes.length !== 16) return bytes
-  const carried = CARRIERS.some((head) => head.every((byte, i) => byte === bytes[i]))
+  const embedsIpv4 = CARRIERS.some((head) => head.every((byte, i) => byte === bytes[i]))
   const tail = bytes.subarray(12)
   // `::` and `::1` do not embed an IPv4 address.
   const own = tail[0] === 0 && tail[1] === 0 && tail[2] === 0 && tail[3]! <= 1
-  if (carried && !own) return tail
+  if (embedsIpv4 && !own) return tail
   // 6to4: 2002:AABB:CCDD::/48
   return bytes[0] === 0x20 && bytes[1] === 0x02 ? bytes.subarray(2, 6) : bytes
 }

@@ -53,8 +53,8 @@ export function createLookup(options: LookupOptions = {}): Lookup {
     const none = failed?.code === 'ENOTFOUND' || failed?.code === 'ENODATA' || failed?.code === 'EBADNAME'
     throw new Error(`lookup ${name}: ${none ? 'no such host' : 'i/o timeout'}`)
   }
-  return async (asked, allowsDns) => {
-    const name = asked.toLowerCase().replace(/\.$/, '')
+  return async (hostname, allowsDns) => {
+    const name = hostname.toLowerCase().replace(/\.$/, '')
     if (!allowsDns) {
       const own = await here(name)
       if (own === undefined) throw new Error(`lookup ${name}: no such host`)

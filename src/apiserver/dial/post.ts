@@ -17,24 +17,24 @@ export interface PostOptions {
   readonly timeout: number
   readonly signal?: AbortSignal
   /** Bytes. @default 8 MiB */
-  readonly maxAnswer?: number
+  readonly maxResponseBytes?: number
 }
 
 /** Numbers keep their exact text, so some are represented as objects. */
 const isObject = (value: unknown): value is Record<string, unknown> => jsonTypeOf(value) === 'object'
 
 /** Maximum bytes of a non-JSON response that an error quotes. */
-const SHOWN = 2048
+const MAX_ERROR_BODY_BYTES = 2048
 
 /**
  * @throws StatusError for an error response, as the server returned it; Error `Post "https://…": …` if there is no
  * response
  */
 export async function postJson(dialer: Dialer, options: PostOptions): Promise<Record<string, unknown>> {
-  const { caBundle, body, timeout, signal, maxAnswer } = options
+  const { caBundle, body, timeout, signal, maxResponseBytes } = options
   const destination = cleaned(options.destination)
   const query = `timeout=${Math.ceil(timeout / 1000)}s`
-  const answer = await dialer
+  const response = await dialer
     .call({
       destination,
       ...(caBundle === undefined ? {} : { caBundle }),
@@ -48,7 +48,7 @@ export async function postJson(dialer: Dialer, options: PostOptions): Promise<Re
       body,
       timeout,
       ...(signal === undefined ? {} : { signal }),
-      ...(maxAnswer === undefined ? {} : { maxAnswer }),
+      ...(maxResponseBytes === undefined ? {} : { maxResponseBytes }),
     })
     .catch((error: unknown) => {
       signal?.throwIfAborted()
@@ -56,13 +56,13 @@ export async function postJson(dialer: Dialer, options: PostOptions): Promise<Re
         cause: error,
       })
     })
-  const { status, headers } = answer
-  if (status < 200 || status > 206) throw refusal(status, headers['content-type'], answer.body)
-  if (answer.body.length === 0) {
+  const { status, headers } = response
+  if (status < 200 || status > 206) throw toStatusError(status, headers['content-type'], response.body)
+  if (response.body.length === 0) {
     const type = headers['content-type'] ?? 'application/json'
     throw new Error(`0-length response with status code: ${status} and content type: ${type}`)
   }
-  return parsed(answer.body)
+  return parsed(response.body)
 }
 
 /** Cleans the path like Go's `path.Join`: no repeated or trailing slashes. envtest sends two. */
@@ -97,11 +97,12 @@ export function noObject(value: unknown): string {
   return `couldn't get version/kind; json parse error: json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type ${HEAD}`
 }
 
-function refusal(status: number, type: string | undefined, body: Buffer): StatusError {
+function toStatusError(status: number, type: string | undefined, body: Buffer): StatusError {
   const given = statusIn(body)
   if (given !== undefined && given.status !== 'Success')
     return new StatusError({ ...given, code: given.code || status })
-  const text = type === undefined || !type.startsWith('text/') ? 'unknown' : body.toString('utf8', 0, SHOWN).trim()
+  const text =
+    type === undefined || !type.startsWith('text/') ? 'unknown' : body.toString('utf8', 0, MAX_ERROR_BODY_BYTES).trim()
   const [reason, message] = GENERIC.get(status) ?? [
     status >= 500 ? 'InternalError' : 'Unknown',
     status >= 500

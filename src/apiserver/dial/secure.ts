@@ -79,9 +79,9 @@ const ends = ({ address, localOnly }: Target, port: number) => ({
 })
 
 /** Builds the error for a failed connection. */
-function refusal(error: unknown, { address, localOnly }: Target, port: number): Error {
-  const elsewhere = localOnly && (error as { code?: string }).code === 'EADDRNOTAVAIL'
-  return elsewhere ? egressDenied(address, port) : connectFailure(error, joinHostPort(address, port))
+function toDialError(error: unknown, { address, localOnly }: Target, port: number): Error {
+  const isNotLocal = localOnly && (error as { code?: string }).code === 'EADDRNOTAVAIL'
+  return isNotLocal ? egressDenied(address, port) : connectFailure(error, joinHostPort(address, port))
 }
 
 export const egressDenied = (host: string, port: number): Error =>
@@ -97,7 +97,7 @@ function plainTo(target: Target, { port, signal }: PlainOptions): Promise<Socket
     reject(error)
   }
   const abort = () => fail(signal.reason as Error)
-  const failed = (error: Error) => fail(refusal(error, target, port))
+  const failed = (error: Error) => fail(toDialError(error, target, port))
   signal.addEventListener('abort', abort, { once: true })
   socket.once('error', failed)
   socket.once('connect', () => {
@@ -109,10 +109,10 @@ function plainTo(target: Target, { port, signal }: PlainOptions): Promise<Socket
 }
 
 const connectTo = (target: Target, options: SecureOptions): Promise<TLSSocket> =>
-  shake(ends(target, options.port), options, (error) => refusal(error, target, options.port))
+  shake(ends(target, options.port), options, (error) => toDialError(error, target, options.port))
 
 function shake(
-  way: ConnectionOptions,
+  connectOptions: ConnectionOptions,
   { serverName, context, insecure, signal, now }: Omit<SecureOptions, 'targets' | 'port'>,
   failure: (error: Error) => Error,
 ): Promise<TLSSocket> {
@@ -120,7 +120,7 @@ function shake(
   const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>()
   const name = isIP(serverName) === 0 ? serverName : ''
   const socket = connect({
-    ...way,
+    ...connectOptions,
     servername: name,
     secureContext: context,
     ALPNProtocols: ['http/1.1'],

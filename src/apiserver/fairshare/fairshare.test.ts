@@ -27,12 +27,12 @@ describe('fair share', () => {
   })
 
   test('rejects excess requests with 429', async () => {
-    const refused: string[] = []
+    const rejected: string[] = []
     const share = new FairShare({
       seats: 1,
       reserve: 0,
       queue: 1,
-      onRefuse: (cluster, why) => refused.push(`${cluster} ${why}`),
+      onRefuse: (cluster, why) => rejected.push(`${cluster} ${why}`),
     })
     const held = await share.admit('a')
     const waiting = share.admit('a')
@@ -41,7 +41,7 @@ describe('fair share', () => {
     held.release()
     ;(await waiting).release()
     ;(await other).release()
-    assert.deepEqual(refused, ['a queue-full'])
+    assert.deepEqual(rejected, ['a queue-full'])
   })
 
   test('who goes away does not keep its place', async () => {

@@ -67,7 +67,7 @@ export interface HeldSeat extends Seat {
 interface Waiter {
   readonly since: number
   admit(): void
-  refuse(error: unknown): void
+  reject(error: unknown): void
 }
 
 /** Defaults of the options. */
@@ -91,7 +91,7 @@ const HELPERS = { seats: Math.max(1, availableParallelism() - 1), reserve: 0, qu
 export class FairShare {
   readonly #options: FairShareOptions
   readonly #rounds: SeatScheduler<Waiter>
-  readonly #turns: TimeSlicer
+  readonly #timeSlicer: TimeSlicer
   readonly #clock: () => number
   /** Seats that there are. */
   readonly seats: number
@@ -108,7 +108,7 @@ export class FairShare {
     this.seats = seats
     this.#clientMemory = new ClientMemory(options.clientPoolBytes ?? (() => Infinity))
     this.#rounds = new SeatScheduler({ seats, queue, total, quantum, reserve })
-    this.#turns = new TimeSlicer(options.slice === undefined ? {} : { slice: options.slice })
+    this.#timeSlicer = new TimeSlicer(options.slice === undefined ? {} : { slice: options.slice })
   }
 
   /** Seats in use and requests waiting, now. */
@@ -120,29 +120,29 @@ export class FairShare {
    * Admits a request, immediately or after queueing.
    * @throws StatusError 429 with retryAfterSeconds when the queue is full or the wait times out; the signal's reason
    */
-  admit(cluster: string, asked: SeatRequest = {}): HeldSeat | Promise<HeldSeat> {
-    const { cost = 1, urgent = false } = asked
+  admit(cluster: string, request: SeatRequest = {}): HeldSeat | Promise<HeldSeat> {
+    const { cost = 1, urgent = false } = request
     // Lines of their own: requests of one kind do not keep those of the other from their seats.
     const line = urgent ? `${cluster}!` : cluster
     const seats = this.#rounds.seatsOf(cost)
     const held = new HeldSeats(this, cluster, line, seats, urgent)
     if (this.#rounds.enter(line, seats)) {
-      const turn = this.#turns.enter(cluster, urgent)
-      return turn === undefined ? held : turn.then(() => held)
+      const pause = this.#timeSlicer.enter(cluster, urgent)
+      return pause === undefined ? held : pause.then(() => held)
     }
-    return this.#queue(cluster, line, seats, asked.signal)
-      .then(() => this.#turns.enter(cluster, urgent))
+    return this.#queue(cluster, line, seats, request.signal)
+      .then(() => this.#timeSlicer.enter(cluster, urgent))
       .then(() => held)
   }
 
   /** Requests event-loop time: see {@link TimeSlicer.enter}. */
-  turn(cluster: string, urgent = false): Promise<void> | undefined {
-    return this.#turns.enter(cluster, urgent)
+  yieldIfDue(cluster: string, urgent = false): Promise<void> | undefined {
+    return this.#timeSlicer.enter(cluster, urgent)
   }
 
   /** Requests event-loop time for background work: see {@link TimeSlicer.follow}. */
   follow(cluster: string, inFlight: number): Promise<void> | undefined {
-    return this.#turns.follow(cluster, inFlight)
+    return this.#timeSlicer.follow(cluster, inFlight)
   }
 
   /** Takes seats as soon as there are some. @throws as {@link admit} */
@@ -161,7 +161,7 @@ export class FairShare {
         stop?.abort(ADMITTED)
         waiting.resolve()
       },
-      refuse: (error) => {
+      reject: (error) => {
         stop?.abort(ADMITTED)
         waiting.reject(error)
       },
@@ -173,7 +173,7 @@ export class FairShare {
     signal?.addEventListener(
       'abort',
       () => {
-        if (this.#rounds.withdraw(line, waiter)) waiter.refuse(signal.reason)
+        if (this.#rounds.withdraw(line, waiter)) waiter.reject(signal.reason)
         this.#advance()
       },
       { once: true, signal: stop!.signal },
@@ -273,7 +273,7 @@ export class FairShare {
       for (const { id, item } of late) {
         this.#rounds.withdraw(id, item)
         this.#options.onRefuse?.(clusterOf(id), 'time-out')
-        item.refuse(tooMany())
+        item.reject(tooMany())
       }
     }
     this.#advance()
@@ -301,8 +301,8 @@ class HeldSeats implements HeldSeat {
     this.#state = 'over'
   }
 
-  turn(): Promise<void> | undefined {
-    return this.#share.turn(this.#cluster, this.#urgent)
+  yieldIfDue(): Promise<void> | undefined {
+    return this.#share.yieldIfDue(this.#cluster, this.#urgent)
   }
 
   async without<T>(work: () => Promise<T>): Promise<T> {

@@ -43,7 +43,7 @@ export class SeatScheduler<T> {
   readonly #held = new Map<string, number>()
   /** Tenants whose first request may have come to fit their reserved seats since the last dispatch. */
   readonly #freed = new Set<string>()
-  #turn = 0
+  #sequence = 0
   #used = 0
   #waiting = 0
 
@@ -114,7 +114,7 @@ export class SeatScheduler<T> {
       this.#freed.delete(id)
     }
     while (this.#ring.length > 0) {
-      const tenant = this.#ring[this.#turn]!
+      const tenant = this.#ring[this.#sequence]!
       if (!tenant.served) {
         tenant.served = true
         tenant.deficit += this.#options.quantum
@@ -159,21 +159,21 @@ export class SeatScheduler<T> {
   #join(tenant: Tenant<T>): void {
     this.#tenants.set(tenant.id, tenant)
     // Insert last in the round, which is just before the current tenant.
-    this.#ring.splice(this.#turn, 0, tenant)
-    if (this.#ring.length > 1) this.#turn++
+    this.#ring.splice(this.#sequence, 0, tenant)
+    if (this.#ring.length > 1) this.#sequence++
   }
 
   #leave(tenant: Tenant<T>): void {
     this.#tenants.delete(tenant.id)
     const at = this.#ring.indexOf(tenant)
     this.#ring.splice(at, 1)
-    if (at < this.#turn) this.#turn--
-    if (this.#turn >= this.#ring.length) this.#turn = 0
+    if (at < this.#sequence) this.#sequence--
+    if (this.#sequence >= this.#ring.length) this.#sequence = 0
   }
 
   #pass(tenant: Tenant<T>): void {
     tenant.served = false
-    this.#turn = (this.#turn + 1) % this.#ring.length
+    this.#sequence = (this.#sequence + 1) % this.#ring.length
   }
 
   #take(tenant: Tenant<T>): void {

@@ -8,11 +8,11 @@ class Loop {
   now = 0
   readonly #later: (() => void)[] = []
   readonly #behind: (() => void)[] = []
-  readonly turns: TimeSlicer
+  readonly timeSlicer: TimeSlicer
   readonly log: string[] = []
 
   constructor(slice = 1, shared = slice) {
-    this.turns = new TimeSlicer({
+    this.timeSlicer = new TimeSlicer({
       slice,
       shared,
       grace: 0,
@@ -25,7 +25,7 @@ class Loop {
   /** Work of some pieces, each so long. */
   async work(id: string, pieces: number, each: number, urgent = false): Promise<void> {
     for (let i = 0; i < pieces; i++) {
-      const wait = this.turns.enter(id, urgent)
+      const wait = this.timeSlicer.enter(id, urgent)
       if (wait !== undefined) await wait
       this.log.push(`${id}${i}`)
       this.now += each
@@ -33,7 +33,7 @@ class Loop {
   }
 
   /** Simulates one I/O poll and runs the work that it releases. Returns false if nothing is waiting. */
-  async look(): Promise<boolean> {
+  async poll(): Promise<boolean> {
     await settle()
     this.log.push('|')
     const rounds = this.#later.splice(0)
@@ -57,28 +57,28 @@ describe('TimeSlicer', () => {
     assert.deepEqual(loop.log, ['big0', 'big1'])
     const small = loop.work('small', 1, 0.1)
     await small
-    await loop.look()
-    while (await loop.look());
+    await loop.poll()
+    while (await loop.poll());
     await big
     assert.deepEqual(loop.log.join(' '), 'big0 big1 small0 | big2 big3 | big4 big5 | |')
-    assert.equal(loop.turns.waiting, 0)
+    assert.equal(loop.timeSlicer.waiting, 0)
   })
 
   test('heavy background work yields only while another tenant is active', async () => {
     const loop = new Loop(1)
     /** Whether the last of three pieces has to wait. */
     const waits = async (id: string, inFlight = 64): Promise<boolean> => {
-      const turns = [0, 1, 2].map(() => {
-        const turn = loop.turns.follow(id, inFlight)
-        if (turn === undefined) loop.now += 1
-        return turn
+      const pauses = [0, 1, 2].map(() => {
+        const pause = loop.timeSlicer.follow(id, inFlight)
+        if (pause === undefined) loop.now += 1
+        return pause
       })
-      while (await loop.look());
-      return turns[2] !== undefined
+      while (await loop.poll());
+      return pauses[2] !== undefined
     }
     await loop.work('big', 1, 0.1)
     assert.equal(await waits('big'), false, 'beside its own requests')
-    assert.equal(loop.turns.follow('small', 1), undefined)
+    assert.equal(loop.timeSlicer.follow('small', 1), undefined)
     assert.equal(await waits('big'), true, 'beside who has little')
     assert.equal(await waits('big', 1), true, 'between two waves')
     loop.now += 100
@@ -95,7 +95,7 @@ describe('TimeSlicer', () => {
   test('a piece that cannot be cut is paid for', async () => {
     const loop = new Loop(1)
     const all = [loop.work('long', 2, 10), loop.work('b', 20, 1)]
-    for (let i = 0; i < 40; i++) await loop.look()
+    for (let i = 0; i < 40; i++) await loop.poll()
     await Promise.all(all)
     const between = loop.log.slice(loop.log.indexOf('long0'), loop.log.indexOf('long1'))
     assert.ok(between.filter((entry) => entry.startsWith('b')).length >= 9, loop.log.join(' '))
@@ -104,7 +104,7 @@ describe('TimeSlicer', () => {
   test('it is paid for with time that others had, not with rounds', async () => {
     const loop = new Loop(0.1)
     const all = [loop.work('long', 2, 5), loop.work('b', 20, 1)]
-    for (let i = 0; i < 400; i++) await loop.look()
+    for (let i = 0; i < 400; i++) await loop.poll()
     await Promise.all(all)
     const between = loop.log.slice(loop.log.indexOf('long0'), loop.log.indexOf('long1'))
     const had = between.filter((entry) => entry.startsWith('b')).length
@@ -114,11 +114,11 @@ describe('TimeSlicer', () => {
   test('what is urgent goes before the rest of its tenant', async () => {
     const loop = new Loop(1)
     const all = [...Array.from({ length: 5 }, (_, i) => loop.work('x', 1, 1 + i)), loop.work('x', 1, 0.25, true)]
-    assert.equal(loop.turns.waiting, 5)
+    assert.equal(loop.timeSlicer.waiting, 5)
     assert.equal(loop.now, 1)
-    await loop.look()
+    await loop.poll()
     assert.equal(loop.now, 3.25)
-    for (let i = 0; i < 40; i++) await loop.look()
+    for (let i = 0; i < 40; i++) await loop.poll()
     await Promise.all(all)
   })
 
@@ -135,12 +135,12 @@ describe('TimeSlicer', () => {
         const all = works.map(({ id, pieces, each, urgent }) => loop.work(id, pieces, each, urgent))
         for (let i = 0; i < 500; i++) {
           const before = loop.now
-          const going = await loop.look()
+          const going = await loop.poll()
           assert.ok(i === 0 || loop.now - before < 1 + 0.9 + 1e-9, `a round of ${loop.now - before}`)
           if (!going) break
         }
         await Promise.all(all)
-        assert.equal(loop.turns.waiting, 0)
+        assert.equal(loop.timeSlicer.waiting, 0)
       }),
       { numRuns: 40 },
     )

@@ -109,7 +109,7 @@ export class TimeSlicer {
   /** The time until which each tenant counts as busy. */
   readonly #busy = new Map<string, number>()
   /** When the previous round started. */
-  #looked = 0
+  #checkedAt = 0
   /** Unattributed milliseconds of this round. */
   #nobodys = 0
   /** Whether the callback that ends the current measurement is scheduled. */
@@ -147,10 +147,10 @@ export class TimeSlicer {
     if (!this.#open) this.#start()
     const now = this.#clock()
     this.#meet(id, now)
-    return this.#ask(id, urgent, now)
+    return this.#requestSlice(id, urgent, now)
   }
 
-  #ask(id: string, urgent: boolean, now: number): Promise<void> | undefined {
+  #requestSlice(id: string, urgent: boolean, now: number): Promise<void> | undefined {
     const tenant = this.#tenant(id)
     this.#charge(now)
     if (!this.#ending && this.#until === Infinity) {
@@ -187,7 +187,7 @@ export class TimeSlicer {
     }
     if (now >= (id === this.#last ? this.#together : this.#met + TOGETHER)) return undefined
     if (!this.#open) this.#start()
-    return this.#ask(id, false, this.#clock())
+    return this.#requestSlice(id, false, this.#clock())
   }
 
   /** Records that a tenant is active. */
@@ -221,7 +221,7 @@ export class TimeSlicer {
     this.#user = undefined
     this.#since = this.#clock()
     this.#nobodys = 0
-    this.#looked = this.#since
+    this.#checkedAt = this.#since
     this.#slice = this.#since < this.#together ? this.#shared : this.#alone
     this.#later(this.#round)
   }
@@ -283,9 +283,9 @@ export class TimeSlicer {
     this.#settle()
     this.#slice = this.#since < this.#together ? this.#shared : this.#alone
     // Time that other tenants had in the meantime reduces a tenant's debt to them.
-    const passed = this.#since - this.#looked
+    const passed = this.#since - this.#checkedAt
     const others = Math.max(1, this.#tenants.size - 1)
-    this.#looked = this.#since
+    this.#checkedAt = this.#since
     for (const tenant of this.#tenants.values()) {
       const had = (passed - tenant.used) / others
       tenant.spent = Math.max(0, tenant.spent - Math.max(this.#slice, had))

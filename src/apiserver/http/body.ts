@@ -38,8 +38,8 @@ async function bodyOf(reply: Reply, limit: number): Promise<Buffer> {
   if (bytes.length >= LARGE) {
     reply.large = true
     await reply.holdBody(bytes.length)
-    const turn = reply.seat?.turn()
-    if (turn !== undefined) await turn
+    const pause = reply.seat?.yieldIfDue()
+    if (pause !== undefined) await pause
   }
   return bytes
 }

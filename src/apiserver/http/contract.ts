@@ -77,7 +77,7 @@ export type Connector = (connection: Connection) => Promise<void>
 export interface HandlerOptions {
   readonly api: Api
   /** Authenticates the caller. Undefined results in 401. */
-  authenticate(exchange: Exchange, notes: TokenObserver): Promise<UserInfo | undefined> | UserInfo | undefined
+  authenticate(exchange: Exchange, observer: TokenObserver): Promise<UserInfo | undefined> | UserInfo | undefined
   /** The process-wide fair scheduler and this cluster's key in it. @default requests are never queued */
   readonly fairShare?: { readonly shares: FairShare; readonly cluster: string }
   readonly discovery: Documents
@@ -99,10 +99,10 @@ export interface HandlerOptions {
   readonly tunnels?: {
     has(path: string): boolean
     /** Serves an authorized request. @throws StatusError */
-    answer(path: string, user: UserInfo, reply: Reply): Promise<void>
+    serve(path: string, user: UserInfo, reply: Reply): Promise<void>
   }
   /** The resource metrics API for pods and nodes, if a source is available. @default none: 404 */
-  readonly usage?: Pick<UsageApi, 'has' | 'answer'>
+  readonly usage?: Pick<UsageApi, 'has' | 'serve'>
   /** Documents of the service account issuer. @default none: 404 */
   readonly issuer?: { readonly configuration: object; readonly jwks: object }
   readonly log: HttpLog

@@ -33,7 +33,7 @@ const VERSION = {
 export type Any = any
 
 /** The response received so far. */
-export interface Answer {
+export interface TestResponse {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: Buffer
@@ -43,7 +43,7 @@ export interface Answer {
 }
 
 export interface Sent {
-  readonly answer: Answer
+  readonly response: TestResponse
   /** Lines of a stream so far, as JSON. */
   readonly lines: Any[]
   /** Resolves when the exchange has ended. */
@@ -59,7 +59,7 @@ export interface Server extends TestCluster {
   readonly custom: CustomResources
   readonly logged: { msg: string; fields: Record<string, unknown> | undefined }[]
   send(method: string, path: string, body?: unknown, headers?: Record<string, string>): Sent
-  ask(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<Answer>
+  ask(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<TestResponse>
 }
 
 export async function testServer(
@@ -104,7 +104,7 @@ export async function testServer(
     async ask(method, path, body, headers) {
       const sent = send(method, path, body, headers)
       await sent.done
-      return sent.answer
+      return sent.response
     },
   }
 }
@@ -170,7 +170,7 @@ function exchange(
   const handled = handler(one)
   const text = () => Buffer.concat(pieces).toString('utf8')
   return {
-    get answer() {
+    get response() {
       return {
         ...state,
         body: Buffer.concat(pieces),

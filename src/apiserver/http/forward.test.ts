@@ -4,8 +4,8 @@ import type { ResponseStream } from '../exchange.ts'
 import { forwardResponse } from './forward.ts'
 import type { Reply } from './reply.ts'
 
-/** A reply whose tenant waits whenever `turn` returns a promise, and whose stream records all writes. */
-function replyOf(turn: () => Promise<void> | undefined) {
+/** A reply whose tenant waits whenever `pause` returns a promise, and whose stream records all writes. */
+function replyOf(pause: () => Promise<void> | undefined) {
   const came: string[] = []
   const stream: ResponseStream = {
     write: (piece) => void came.push(String(piece)),
@@ -14,25 +14,25 @@ function replyOf(turn: () => Promise<void> | undefined) {
     end: () => void came.push('end'),
     abort: () => void came.push('abort'),
   }
-  const reply = { seat: { turn }, forward: () => stream } as unknown as Reply
+  const reply = { seat: { yieldIfDue: pause }, forward: () => stream } as unknown as Reply
   return { reply, came }
 }
 
 test('each piece of a body waits for the tenant’s turn', async () => {
-  const turns: PromiseWithResolvers<void>[] = []
+  const pauses: PromiseWithResolvers<void>[] = []
   const { reply, came } = replyOf(() => {
-    const turn = Promise.withResolvers<void>()
-    turns.push(turn)
-    return turn.promise
+    const pause = Promise.withResolvers<void>()
+    pauses.push(pause)
+    return pause.promise
   })
   const done = forwardResponse(200, {}, pieces('a', 'b'), reply)
   const later = () => new Promise<void>((resolve) => setImmediate(resolve))
   await later()
-  assert.deepEqual([turns.length, came], [1, []])
-  turns[0]!.resolve()
+  assert.deepEqual([pauses.length, came], [1, []])
+  pauses[0]!.resolve()
   await later()
-  assert.deepEqual([turns.length, came], [2, ['a']])
-  turns[1]!.resolve()
+  assert.deepEqual([pauses.length, came], [2, ['a']])
+  pauses[1]!.resolve()
   await done
   assert.deepEqual(came, ['a', 'b', 'end'])
 })

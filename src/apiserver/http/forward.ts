@@ -59,8 +59,8 @@ export async function forwardBody(stream: ResponseStream, body: AsyncIterable<un
   try {
     for await (const piece of body) {
       // A fast backend could otherwise monopolize the event loop.
-      const turn = reply.seat?.turn()
-      if (turn !== undefined) await turn
+      const pause = reply.seat?.yieldIfDue()
+      if (pause !== undefined) await pause
       stream.write(piece as Buffer)
       if (stream.buffered > AHEAD) await stream.drained()
     }

@@ -84,9 +84,9 @@ describe('objects', () => {
     const server = await testServer()
     for (const name of ['a', 'b', 'c'])
       await server.ask('POST', MAPS, { ...configMap(name), metadata: { name, labels: { keep: String(name === 'c') } } })
-    const answer = await server.ask('DELETE', `${MAPS}?labelSelector=keep%3Dfalse`)
+    const response = await server.ask('DELETE', `${MAPS}?labelSelector=keep%3Dfalse`)
     const names = (list: Any) => list.items.map((i: Any) => i.metadata.name)
-    assert.deepEqual(names(answer.json), ['a', 'b'])
+    assert.deepEqual(names(response.json), ['a', 'b'])
     assert.deepEqual(names((await server.ask('GET', MAPS)).json), ['c'])
   })
 
@@ -163,8 +163,8 @@ describe('paths', () => {
   }
   for (const [method, path, status, text] of cases) {
     test(`${method} ${path}`, async () => {
-      const answer = await (await testServer()).ask(method, path)
-      assert.deepEqual([answer.status, answer.text], [status, text])
+      const response = await (await testServer()).ask(method, path)
+      assert.deepEqual([response.status, response.text], [status, text])
     })
   }
 
@@ -236,11 +236,11 @@ describe('paths', () => {
   })
 
   test('403 comes before 404', async () => {
-    const nobody: Authorizer = {
+    const denyAll: Authorizer = {
       authorize: () => ({ allowed: false, reason: '' }),
       rulesFor: () => ({ resourceRules: [], nonResourceRules: [], incomplete: false }),
     }
-    const { createHandlerWith } = await deniedServer(nobody)
+    const { createHandlerWith } = await deniedServer(denyAll)
     const unknown = await createHandlerWith('GET', '/apis/nope/v1/namespaces/a/things/b')
     assert.deepEqual(
       [unknown.status, unknown.json.message],
@@ -278,24 +278,24 @@ describe('forms', () => {
   test('tables, with what the query asks to include', async () => {
     const server = await testServer()
     await server.ask('POST', PODS, pod('a'))
-    const ask = (query: string, accept = `${TABLE},application/json`) =>
+    const getTable = (query: string, accept = `${TABLE},application/json`) =>
       server.ask('GET', `${PODS}${query}`, undefined, { accept })
-    const plain = (await ask('')).json
+    const plain = (await getTable('')).json
     assert.deepEqual(
       [plain.kind, plain.rows[0].cells.slice(0, 3), plain.rows[0].object.kind],
       ['Table', ['a', '0/1', 'Pending'], 'PartialObjectMetadata'],
     )
-    assert.equal((await ask('?includeObject=None')).json.rows[0].object, null)
-    assert.equal((await ask('?includeObject=Object')).json.rows[0].object.kind, 'Pod')
-    assert.equal((await ask('?includeObject=All')).status, 400)
-    assert.equal((await ask('', 'application/json;as=Table;v=v9;g=meta.k8s.io')).status, 406)
+    assert.equal((await getTable('?includeObject=None')).json.rows[0].object, null)
+    assert.equal((await getTable('?includeObject=Object')).json.rows[0].object.kind, 'Pod')
+    assert.equal((await getTable('?includeObject=All')).status, 400)
+    assert.equal((await getTable('', 'application/json;as=Table;v=v9;g=meta.k8s.io')).status, 406)
     const created = await server.ask('POST', PODS, pod('b'), { accept: TABLE })
     assert.deepEqual([created.status, created.json.kind], [201, 'Table'])
     const review = { spec: { nonResourceAttributes: { path: '/', verb: 'get' } } }
-    const refused = await server.ask('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review, {
+    const rejected = await server.ask('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review, {
       accept: TABLE,
     })
-    assert.equal(refused.status, 406)
+    assert.equal(rejected.status, 406)
   })
 
   test('metadata alone, of what is an answer only; a Status stays one', async () => {
@@ -347,17 +347,17 @@ describe('forms', () => {
 
 describe('watches', () => {
   /** Waits until a watch has started and has sent the given number of lines. */
-  const told = (watch: Sent, lines: number) =>
-    eventually(`${lines} lines`, () => watch.answer.status !== 0 && watch.lines.length >= lines)
+  const waitForLines = (watch: Sent, lines: number) =>
+    eventually(`${lines} lines`, () => watch.response.status !== 0 && watch.lines.length >= lines)
 
   test('events as they happen; watchers share the line of an event', async () => {
     const server = await testServer()
     const watches = [server.send('GET', `${PODS}?watch=true`), server.send('GET', `${PODS}?watch=1`)]
-    for (const watch of watches) await told(watch, 0)
-    assert.equal(watches[0]!.answer.status, 200)
+    for (const watch of watches) await waitForLines(watch, 0)
+    assert.equal(watches[0]!.response.status, 200)
     await server.ask('POST', PODS, pod('a'))
     await server.ask('DELETE', `${PODS}/a`)
-    for (const watch of watches) await told(watch, 2)
+    for (const watch of watches) await waitForLines(watch, 2)
     for (const watch of watches) {
       assert.deepEqual(
         watch.lines.map((l) => [l.type, l.object.kind, l.object.metadata.name]),
@@ -376,7 +376,7 @@ describe('watches', () => {
     await server.ask('POST', PODS, pod('a'))
     const query = 'watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true'
     const watch = server.send('GET', `${PODS}?${query}`)
-    await told(watch, 2)
+    await waitForLines(watch, 2)
     assert.deepEqual(
       watch.lines.map((l) => l.type),
       ['ADDED', 'BOOKMARK'],
@@ -384,17 +384,17 @@ describe('watches', () => {
     assert.deepEqual(watch.lines[1].object.metadata.annotations, { 'k8s.io/initial-events-end': 'true' })
     watch.leave()
     await watch.done
-    const refused = await server.ask('GET', `${PODS}?watch=1&sendInitialEvents=true`)
-    assert.equal(refused.status, 422)
+    const rejected = await server.ask('GET', `${PODS}?watch=1&sendInitialEvents=true`)
+    assert.equal(rejected.status, 422)
   })
 
   test('as tables: columns come with the first event only', async () => {
     const server = await testServer()
     const watch = server.send('GET', `${PODS}?watch=1`, undefined, { accept: TABLE })
-    await told(watch, 0)
+    await waitForLines(watch, 0)
     await server.ask('POST', PODS, pod('a'))
     await server.ask('POST', PODS, pod('b'))
-    await told(watch, 2)
+    await waitForLines(watch, 2)
     assert.deepEqual(
       watch.lines.map((l) => [l.object.kind, Array.isArray(l.object.columnDefinitions), l.object.rows[0].cells[0]]),
       [
@@ -412,19 +412,19 @@ describe('watches', () => {
     const watch = server.send('GET', `${PODS}?watch=1&timeoutSeconds=1`)
     await watch.done
     assert.ok(performance.now() - started >= 900)
-    assert.equal(watch.answer.text, '')
+    assert.equal(watch.response.text, '')
   })
 
   test('a client that does not read is cut off at the bound, others are not', async () => {
     const server = await testServer({ watchBuffer: 100_000 })
     const slow = server.send('GET', `${MAPS}?watch=1`)
     const fast = server.send('GET', `${MAPS}?watch=1`)
-    for (const watch of [slow, fast]) await told(watch, 0)
+    for (const watch of [slow, fast]) await waitForLines(watch, 0)
     slow.stall()
     const big = 'x'.repeat(200_000)
     for (let i = 0; i < 4; i++) {
       await server.ask('POST', MAPS, configMap(`m${i}`, { big }))
-      await told(fast, i + 1)
+      await waitForLines(fast, i + 1)
     }
     await slow.done
     assert.equal(fast.lines.length, 4)
@@ -437,7 +437,7 @@ describe('watches', () => {
     await server.ask('POST', PODS, pod('a'))
     await server.ask('POST', PODS, pod('b'))
     const watch = server.send('GET', '/api/v1/watch/namespaces/default/pods/b')
-    await told(watch, 1)
+    await waitForLines(watch, 1)
     assert.deepEqual(
       watch.lines.map((l) => l.object.metadata.name),
       ['b'],
@@ -450,16 +450,16 @@ describe('watches', () => {
 describe('around a request', () => {
   test('nobody: 401', async () => {
     const server = await testServer({ authenticate: () => undefined })
-    const answer = await server.ask('GET', PODS)
-    assert.deepEqual([answer.status, answer.json.reason], [401, 'Unauthorized'])
+    const response = await server.ask('GET', PODS)
+    assert.deepEqual([response.status, response.json.reason], [401, 'Unauthorized'])
   })
 
   test('a request that takes too long: 504', async () => {
     const server = await testServer()
     const never = { ...bound(server.api), get: () => new Promise<never>(() => undefined) }
     const late = await testServer({ api: never })
-    const answer = await late.ask('GET', `${PODS}/x?timeout=300ms`)
-    assert.deepEqual([answer.status, answer.json.reason], [504, 'Timeout'])
+    const response = await late.ask('GET', `${PODS}/x?timeout=300ms`)
+    assert.deepEqual([response.status, response.json.reason], [504, 'Timeout'])
     assert.equal((await late.ask('GET', `${PODS}/x?timeout=soon`)).status, 400)
   })
 
@@ -467,9 +467,9 @@ describe('around a request', () => {
     const server = await testServer()
     const broken = { ...bound(server.api), get: () => Promise.reject(new Error('secret')) }
     const failing = await testServer({ api: broken })
-    const answer = await failing.ask('GET', `${PODS}/x`)
-    assert.deepEqual([answer.status, answer.json.reason], [500, 'InternalError'])
-    assert.doesNotMatch(answer.text, /secret/)
+    const response = await failing.ask('GET', `${PODS}/x`)
+    assert.deepEqual([response.status, response.json.reason], [500, 'InternalError'])
+    assert.doesNotMatch(response.text, /secret/)
     assert.match(String(failing.logged[0]!.fields!['error']), /secret/)
   })
 
@@ -477,8 +477,8 @@ describe('around a request', () => {
     const shares = new FairShare({ seats: 1, queue: 0, reserve: 0 })
     const server = await testServer({ fairShare: { shares, cluster: 'a' } })
     const held = await shares.admit('other')
-    const answer = await server.ask('GET', PODS)
-    assert.deepEqual([answer.status, answer.headers['retry-after']], [429, '1'])
+    const response = await server.ask('GET', PODS)
+    assert.deepEqual([response.status, response.headers['retry-after']], [429, '1'])
     assert.equal((await server.ask('GET', '/livez')).status, 200)
     held.release()
     assert.equal((await server.ask('GET', PODS)).status, 200)
@@ -489,8 +489,8 @@ describe('around a request', () => {
     const server = await testServer({ metrics })
     await server.ask('GET', PODS)
     await server.ask('GET', '/apis/tenant-text/v1/evil')
-    const shown = metrics.render()
-    assert.match(shown, /^apiserver_request_total\{code="200",[^}]*resource="pods",[^}]*verb="LIST"/m)
-    assert.doesNotMatch(shown, /evil|tenant-text/)
+    const rendered = metrics.render()
+    assert.match(rendered, /^apiserver_request_total\{code="200",[^}]*resource="pods",[^}]*verb="LIST"/m)
+    assert.doesNotMatch(rendered, /evil|tenant-text/)
   })
 })

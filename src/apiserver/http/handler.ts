@@ -5,7 +5,7 @@
 import { goDuration } from '../../machinery/duration.ts'
 import { StatusError, errors } from '../../machinery/status.ts'
 import { StoreError } from '../../store/error.ts'
-import { attempted, triedBy } from '../audit/auditor.ts'
+import { describeAttemptedMethods, triedBy } from '../audit/auditor.ts'
 import { isUrgent } from '../flowcontrol/classifier.ts'
 import { SYNCER_USER } from '../authn/engine.ts'
 import { impersonate } from '../authn/impersonation.ts'
@@ -40,7 +40,7 @@ export function createHandler(options: HandlerOptions): Handler {
       const path = decodePath(exchange.path)
       if (isClean(path)) {
         info = parseRequest(exchange.method, path, query)
-        await answerInTime(options, info, query, reply)
+        await respondInTime(options, info, query, reply)
       } else {
         noSuchPath(path, reply)
       }
@@ -70,8 +70,8 @@ function countEnd(metrics: ClusterMetrics, { verb, resource }: RequestInfo, repl
   if (route === undefined) return
   // The client disconnected before a response was sent.
   if (code === 0) return metrics.requests.aborted(route)
-  route.done(code, took / 1000, (reply.elsewhere + waited) / 1000)
-  if (route.reads && resource?.legacyWatch !== true) route.answered(reply.sent)
+  route.done(code, took / 1000, (reply.externalMs + waited) / 1000)
+  if (route.reads && resource?.legacyWatch !== true) route.observeResponse(reply.sent)
   const body = received === undefined ? undefined : bodyVerb(verb)
   if (body !== undefined) route.received(body, received!)
 }
@@ -81,11 +81,11 @@ function countEnd(metrics: ClusterMetrics, { verb, resource }: RequestInfo, repl
  */
 function roughRoute(
   { api, metrics }: HandlerOptions,
-  { resource: asked, verb }: RequestInfo,
+  { resource: requested, verb }: RequestInfo,
 ): RouteMetrics | undefined {
-  if (metrics === undefined || asked === undefined) return undefined
-  const found = api.catalog.find(asked.group, asked.version, asked.resource)
-  return found === undefined ? undefined : plainRoute(metrics, found, asked, verb)
+  if (metrics === undefined || requested === undefined) return undefined
+  const found = api.catalog.find(requested.group, requested.version, requested.resource)
+  return found === undefined ? undefined : plainRoute(metrics, found, requested, verb)
 }
 
 async function fail(options: HandlerOptions, info: RequestInfo, reply: Reply, error: unknown): Promise<void> {
@@ -102,24 +102,24 @@ async function fail(options: HandlerOptions, info: RequestInfo, reply: Reply, er
 }
 
 /** Returns the request's timeout in milliseconds. @throws StatusError 400 for a malformed `timeout=` */
-function allowance(options: HandlerOptions, query: Query): number {
+function timeoutOf(options: HandlerOptions, query: Query): number {
   const limit = options.requestTimeout ?? TIMEOUT
-  const asked = query.get('timeout')
-  if (asked === undefined || asked === '') return limit
-  const duration = goDuration(asked)
+  const requested = query.get('timeout')
+  if (requested === undefined || requested === '') return limit
+  const duration = goDuration(requested)
   if (duration === undefined || duration < 0)
     throw errors.badRequest(
-      `invalid timeout specified in the request URL - time: invalid duration ${JSON.stringify(asked)}`,
+      `invalid timeout specified in the request URL - time: invalid duration ${JSON.stringify(requested)}`,
     )
   return duration === 0 ? limit : Math.min(duration, limit)
 }
 
-async function answerInTime(options: HandlerOptions, info: RequestInfo, query: Query, reply: Reply): Promise<void> {
-  if (isLongRunning(info)) return answer(options, info, query, reply, undefined)
-  const milliseconds = allowance(options, query)
+async function respondInTime(options: HandlerOptions, info: RequestInfo, query: Query, reply: Reply): Promise<void> {
+  if (isLongRunning(info)) return respond(options, info, query, reply, undefined)
+  const milliseconds = timeoutOf(options, query)
   const { promise: inTime, resolve, reject } = Promise.withResolvers<boolean>()
   const cancel = after(milliseconds, () => resolve(false))
-  const work = answer(options, info, query, reply, performance.now() + milliseconds)
+  const work = respond(options, info, query, reply, performance.now() + milliseconds)
   work.then(() => resolve(true), reject)
   try {
     if (await inTime) return
@@ -144,7 +144,7 @@ async function answerInTime(options: HandlerOptions, info: RequestInfo, query: Q
   throw errors.timeout('Timeout: request did not complete within the allotted timeout')
 }
 
-async function answer(
+async function respond(
   options: HandlerOptions,
   info: RequestInfo,
   query: Query,
@@ -167,12 +167,13 @@ async function answer(
     }
     const seats = many(info) ? LIST_COST : 1
     const flowing = flow === undefined ? undefined : options.metrics?.flow.flow(flow.schema, flow.level)
-    const asked = seat(options, info, exchange, seats, flow !== undefined && isUrgent(flow))
-    const held = asked instanceof Promise ? await waitForSeat(options, info, reply, asked, seats, flowing) : asked
+    const requested = seat(options, info, exchange, seats, flow !== undefined && isUrgent(flow))
+    const held =
+      requested instanceof Promise ? await waitForSeat(options, info, reply, requested, seats, flowing) : requested
     reply.seat = held
     // The syncer has its own limits, and would only relist if its watch were aborted.
     if (user !== SYNCER_USER) reply.cluster = options.fairShare?.cluster
-    flowing?.begin(seats, reply.waited === 0 ? undefined : reply.waited / 1000)
+    flowing?.start(seats, reply.waited === 0 ? undefined : reply.waited / 1000)
     // A long-running request holds its seat only during setup, which takes one event-loop tick.
     if (long) {
       const from = performance.now()
@@ -191,12 +192,12 @@ async function answer(
         await options.aggregation!.proxy(remote, user, reply)
       } else if (options.tunnels?.has(info.path) === true) {
         authorizeRequest(options, attributesOf(info, user), reply)
-        await options.tunnels.answer(info.path, user, reply)
+        await options.tunnels.serve(info.path, user, reply)
       } else if (options.usage?.has(info) === true) {
         authorizeRequest(options, attributesOf(info, user), reply)
-        await options.usage.answer(info, query, reply)
+        await options.usage.serve(info, query, reply)
       } else if (info.resource === undefined) await serveNonResource(options, info, query, user, reply)
-      else await serveResource({ options, info, asked: info.resource, query, user, reply, deadline })
+      else await serveResource({ options, info, resourceRequest: info.resource, query, user, reply, deadline })
     } finally {
       reply.releaseBody()
       if (!long) held?.release()
@@ -240,7 +241,7 @@ async function waitForSeat(
   options: HandlerOptions,
   info: RequestInfo,
   reply: Reply,
-  asked: Promise<HeldSeat>,
+  requested: Promise<HeldSeat>,
   seats: number,
   flowing: FlowSeries | undefined,
 ): Promise<HeldSeat> {
@@ -250,7 +251,7 @@ async function waitForSeat(
   flowing?.queued(seats)
   requests?.inQueue(mutating, 1)
   try {
-    const held = await asked
+    const held = await requested
     reply.waited = performance.now() - since
     return held
   } catch (error) {
@@ -310,9 +311,9 @@ const isProbe = (info: RequestInfo): boolean =>
 
 /** The request as authorization sees it. */
 function attributesOf(info: RequestInfo, user: UserInfo): Attributes {
-  const { verb, path, resource: asked } = info
-  if (asked === undefined) return { user, verb, path }
-  const { group, version, resource, subresource, namespace, name } = asked
+  const { verb, path, resource: requested } = info
+  if (requested === undefined) return { user, verb, path }
+  const { group, version, resource, subresource, namespace, name } = requested
   return { user, verb, group, version, resource, subresource, namespace, name }
 }
 
@@ -324,17 +325,17 @@ async function authenticateRequest(
   long: boolean,
 ): Promise<UserInfo> {
   const { exchange } = reply
-  const asking = await authenticated(options, reply)
-  const attributes = attributesOf(info, asking ?? nobody)
+  const requester = await authenticated(options, reply)
+  const attributes = attributesOf(info, requester ?? unknownUser)
   if (options.audit !== undefined) {
-    reply.audited(options.audit.begin(exchange, reply.headers['audit-id']!, attributes, asking !== undefined))
-    if (asking === undefined) reply.audit?.status({ message: attempted(exchange) })
+    reply.audited(options.audit.start(exchange, reply.headers['audit-id']!, attributes, requester !== undefined))
+    if (requester === undefined) reply.audit?.status({ message: describeAttemptedMethods(exchange) })
     else reply.audit?.stage('RequestReceived')
-    reply.announces = long || asking === undefined
+    reply.announces = long || requester === undefined
   }
-  if (asking === undefined) throw errors.unauthorized()
+  if (requester === undefined) throw errors.unauthorized()
   const as = impersonate(exchange.headers, attributes, options.api.authorizer, options.metrics?.access)
-  if (as === undefined) return asking
+  if (as === undefined) return requester
   reply.audit?.impersonated(as.user, as.constraint)
   return as.user
 }
@@ -345,17 +346,17 @@ async function authenticated({ authenticate, metrics }: HandlerOptions, reply: R
   if (metrics === undefined) return authenticate(exchange, reply)
   const { access } = metrics
   const since = access.sampler.isDue() ? performance.now() : undefined
-  const asked = authenticate(exchange, reply)
-  const waits = asked instanceof Promise
+  const requested = authenticate(exchange, reply)
+  const waits = requested instanceof Promise
   const from = since ?? (waits ? performance.now() : undefined)
-  const asking = waits ? await asked : asked
+  const requester = waits ? await requested : requested
   const took = from === undefined ? undefined : performance.now() - from
-  if (asking !== undefined) access.authenticated('success', asking.name, took)
+  if (requester !== undefined) access.authenticated('success', requester.name, took)
   else access.authenticated(triedBy(exchange).length > 0 ? 'error' : 'failure', '', took)
-  return asking
+  return requester
 }
 
-const nobody: UserInfo = { name: '', groups: [] }
+const unknownUser: UserInfo = { name: '', groups: [] }
 
 /** Emits the final audit event of a request. */
 function endAudit(reply: Reply, failure: unknown): void {
@@ -376,5 +377,5 @@ function endAudit(reply: Reply, failure: unknown): void {
     if (reply.announces) audit.stage('ResponseStarted')
   }
   // An unauthenticated request gets a single event, emitted when the response starts.
-  if (!audit.isRefusal) audit.stage('ResponseComplete')
+  if (!audit.isRejection) audit.stage('ResponseComplete')
 }

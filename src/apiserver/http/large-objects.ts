@@ -18,20 +18,20 @@ export class ManyItem {
 
   /** An item for a stored object. @param typed whether the item includes its kind */
   static stored(entry: Entry, typed: boolean, seat: Seat | undefined): ManyItem {
-    return new ManyItem((form) => rendered(entry, form, seat, typed ? 'typed' : 'bare'))
+    return new ManyItem((form) => renderStored(entry, form, seat, typed ? 'typed' : 'bare'))
   }
 
   /** An item derived from a stored object: a table row or PartialObjectMetadata. */
-  static made(entry: Entry, make: (object: KubeObject) => object, seat: Seat | undefined): ManyItem {
+  static buildItem(entry: Entry, build: (object: KubeObject) => object, seat: Seat | undefined): ManyItem {
     return new ManyItem(async (form) => {
       await loadLarge(entry, seat)
-      return renderedObject(make(objectOf(entry)), form, seat, 'typed')
+      return renderedObject(build(objectOf(entry)), form, seat, 'typed')
     })
   }
 }
 
 /** Renders a stored object in an output format, on its own or as a list item with or without its kind. */
-export function rendered(
+export function renderStored(
   entry: Entry,
   form: OutputFormat,
   seat: Seat | undefined,
@@ -57,6 +57,6 @@ async function renderedText(
   seat: Seat | undefined,
   item: 'typed' | 'bare' | undefined,
 ): Promise<Buffer> {
-  const made = await runOnWorker(seat, 'render', { text, form, ...(item !== undefined && { item }) })
-  return Buffer.from(made.buffer, made.byteOffset, made.byteLength)
+  const rendered = await runOnWorker(seat, 'render', { text, form, ...(item !== undefined && { item }) })
+  return Buffer.from(rendered.buffer, rendered.byteOffset, rendered.byteLength)
 }

@@ -15,7 +15,7 @@ test('clients that like protobuf best get lists in it, as they are now, and sing
     const { raw, kind, apiVersion } = decodeEnvelope(body)
     return { kind, apiVersion, ...decodeMessage(raw, typeTable.kind('', 'v1', 'ConfigMapList')!) }
   }
-  const shown = async () => (await ask('GET', MAPS)).json
+  const listAll = async () => (await ask('GET', MAPS)).json
   for (let i = 0; i < 100; i++) {
     const metadata = { name: `map-${i}`, annotations: { text: 'é'.repeat(i) } }
     const { status } = await ask('POST', MAPS, {
@@ -26,7 +26,7 @@ test('clients that like protobuf best get lists in it, as they are now, and sing
     })
     assert.equal(status, 201)
   }
-  assert.deepEqual(await list(), await shown())
+  assert.deepEqual(await list(), await listAll())
   await ask('PUT', `${MAPS}/map-7`, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -34,7 +34,7 @@ test('clients that like protobuf best get lists in it, as they are now, and sing
     data: { b: 'c' },
   })
   await ask('DELETE', `${MAPS}/map-8`)
-  const now = await shown()
+  const now = await listAll()
   assert.deepEqual(await list(), now)
   assert.deepEqual(await list(), now)
   assert.equal((await ask('GET', `${MAPS}/map-7`, undefined, BOTH)).headers['content-type'], 'application/json')

@@ -15,10 +15,10 @@ test('a large answer that cannot go on is cut off: its client does not wait for 
   }
   const exchange = { method: 'GET', headers: {}, signal: new AbortController().signal, stream: () => stream }
   const reply = new Reply(exchange as unknown as Exchange)
-  const refused = async (): Promise<never> => {
+  const rejected = async (): Promise<never> => {
     throw new Error('too many wait')
   }
-  reply.seat = { without: refused, turn: () => undefined, pack: (work) => work() } satisfies Seat
+  reply.seat = { without: rejected, yieldIfDue: () => undefined, pack: (work) => work() } satisfies Seat
   await assert.rejects(reply.bytes(200, Buffer.alloc(200_000)), /too many wait/)
   assert.deepEqual(did, ['write 65536', 'abort'])
 })

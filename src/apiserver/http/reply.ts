@@ -69,7 +69,7 @@ export class Reply {
   /** Milliseconds that the request waited for a seat. */
   waited = 0
   /** Milliseconds that the request waited for webhooks. */
-  elsewhere = 0
+  externalMs = 0
   /** Whether to emit a ResponseStarted audit event, as long-running requests do. */
   announces = false
   readonly #compresses: boolean
@@ -79,9 +79,9 @@ export class Reply {
   constructor(exchange: Exchange, compresses = true) {
     this.exchange = exchange
     this.#compresses = compresses
-    const asked = exchange.headers['audit-id']
+    const requested = exchange.headers['audit-id']
     this.headers = {
-      'audit-id': asked !== undefined && /^[\w.-]{1,64}$/.test(asked) ? asked : randomUUID(),
+      'audit-id': requested !== undefined && /^[\w.-]{1,64}$/.test(requested) ? requested : randomUUID(),
       'cache-control': 'no-cache, private',
     }
   }
@@ -121,7 +121,7 @@ export class Reply {
   #head(code: number, type: string, extra?: Record<string, string>): Record<string, string> {
     this.code = code
     this.releaseBody()
-    this.#begun(code)
+    this.#recordStart(code)
     const warning = warningHeader(this.warnings)
     return {
       ...this.headers,
@@ -133,7 +133,7 @@ export class Reply {
   }
 
   /** Records the start of the response in the audit log. */
-  #begun(code: number): void {
+  #recordStart(code: number): void {
     if (this.audit === undefined) return
     this.audit.code(code)
     if (this.announces) this.audit.stage('ResponseStarted')
@@ -156,7 +156,7 @@ export class Reply {
   bare(code: number, extra: Record<string, string> = {}): void {
     if (this.started) return
     this.code = code
-    this.#begun(code)
+    this.#recordStart(code)
     this.exchange.respond(code, { ...this.headers, ...extra }, '')
   }
 
@@ -188,8 +188,8 @@ export class Reply {
     const sink = plainSink(stream, this.seat)
     return this.#sendAll(stream, body.length, async () => {
       for (const chunk of cut(body)) {
-        const turn = this.seat?.turn()
-        if (turn !== undefined) await turn
+        const pause = this.seat?.yieldIfDue()
+        if (pause !== undefined) await pause
         if (this.exchange.signal.aborted) return stream.abort()
         await this.#write(sink, chunk)
       }
@@ -218,8 +218,8 @@ export class Reply {
 
   /** As upstream, browsers and curl get indented JSON unless `pretty` disables it. */
   #pretty(): boolean {
-    const asked = /(?:^|&)pretty(?:=([^&]*))?(?:&|$)/.exec(this.exchange.query)
-    if (asked !== null) return !['', '0', 'false'].includes((asked[1] ?? '').toLowerCase())
+    const requested = /(?:^|&)pretty(?:=([^&]*))?(?:&|$)/.exec(this.exchange.query)
+    if (requested !== null) return !['', '0', 'false'].includes((requested[1] ?? '').toLowerCase())
     return /^(curl|Wget|Mozilla)/.test(this.exchange.headers['user-agent'] ?? '')
   }
 
@@ -249,8 +249,8 @@ export class Reply {
       gathered.push(piece)
       size += piece.length
       // Small pieces can be expensive too: each table row requires decoding an object.
-      const turn = ++count % BETWEEN === 0 ? seat?.turn() : undefined
-      if (turn !== undefined) await turn
+      const pause = ++count % BETWEEN === 0 ? seat?.yieldIfDue() : undefined
+      if (pause !== undefined) await pause
       next = iterator.next()
     }
     if (next.done === true) return this.bytes(code, Buffer.concat(gathered, size), headers, encoding)
@@ -270,11 +270,11 @@ export class Reply {
         const full = chunks.add(next.value instanceof Promise ? await next.value : next.value)
         for (const chunk of full) {
           await this.#write(sink, chunk)
-          const turn = seat?.turn()
-          if (turn !== undefined) await turn
+          const pause = seat?.yieldIfDue()
+          if (pause !== undefined) await pause
         }
-        const turn = full.length === 0 && ++count % BETWEEN === 0 ? seat?.turn() : undefined
-        if (turn !== undefined) await turn
+        const yielded = full.length === 0 && ++count % BETWEEN === 0 ? seat?.yieldIfDue() : undefined
+        if (yielded !== undefined) await yielded
         if (full.length > 0 && this.exchange.signal.aborted) return stream.abort()
       }
       for (const chunk of chunks.rest()) await this.#write(sink, chunk)
@@ -325,14 +325,14 @@ export class Reply {
   /** Sends a backend's headers unchanged and returns the stream for the body. */
   forward(code: number, headers: Record<string, string>): ResponseStream {
     this.code = code
-    this.#begun(code)
+    this.#recordStart(code)
     return this.exchange.stream(code, { ...this.headers, ...headers })
   }
 
   /** Hijacks the connection of an upgrade request. The caller writes the status line with `code` itself. */
   takeOver(code: number): Duplex {
     this.code = code
-    this.#begun(code)
+    this.#recordStart(code)
     return this.exchange.upgrade!()
   }
 

@@ -70,11 +70,11 @@ function row(
   const internal = definition.internal?.(object) ?? object
   const cells = definition.cells(internal, options.now, siblings)
   const conditions = definition.conditions?.(internal)
-  const shown =
+  const result =
     options.include === 'None' ? null : options.include === 'Object' ? object : partial(internal, options.version)
   return conditions === undefined || conditions.length === 0
-    ? { cells, object: shown }
-    : { cells, conditions, object: shown }
+    ? { cells, object: result }
+    : { cells, conditions, object: result }
 }
 
 /** A Table of one object. */
@@ -90,7 +90,7 @@ export function table(resource: ServedResource, object: KubeObject, metadata: ob
 }
 
 /** One object in the negotiated form. */
-export function transformed(
+export function transformObject(
   resource: ServedResource,
   object: KubeObject,
   as: Negotiated,
@@ -132,8 +132,8 @@ export function transformedForm(
 }
 
 /** Derives a list item from a stored object. */
-function made(entry: Entry, seat: Seat | undefined, make: (object: KubeObject) => object): Item {
-  return entryHasManyMembers(entry) ? ManyItem.made(entry, make, seat) : make(objectOf(entry))
+function buildItem(entry: Entry, seat: Seat | undefined, build: (object: KubeObject) => object): Item {
+  return entryHasManyMembers(entry) ? ManyItem.buildItem(entry, build, seat) : build(objectOf(entry))
 }
 
 function* rows(
@@ -149,9 +149,10 @@ function* rows(
   }
   // Few tables need the other rows, and those tables are short.
   const siblings = definition.cells.length > 2 ? listed.entries.map(objectOf) : undefined
-  for (const entry of listed.entries) yield made(entry, seat, (object) => row(definition, object, options, siblings))
+  for (const entry of listed.entries)
+    yield buildItem(entry, seat, (object) => row(definition, object, options, siblings))
 }
 
 function* metas(resource: ServedResource, listed: Listed, as: Negotiated, seat: Seat | undefined): Generator<Item> {
-  for (const entry of listed.entries) yield made(entry, seat, (object) => metadataOf(resource, object, as.version))
+  for (const entry of listed.entries) yield buildItem(entry, seat, (object) => metadataOf(resource, object, as.version))
 }

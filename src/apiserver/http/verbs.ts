@@ -20,7 +20,7 @@ import { connectOptions } from './connect-options.ts'
 import type { HandlerOptions } from './contract.ts'
 import { resourceRoute, validationOf } from './metrics/counting.ts'
 import { entryHasManyMembers, loadLarge } from '../large/offload.ts'
-import { rendered } from './large-objects.ts'
+import { renderStored } from './large-objects.ts'
 import { jsonPieces, listForm, prettyPieces, yamlPieces } from './list-formats.ts'
 import { negotiate, negotiateWatch } from './negotiation.ts'
 import type { Negotiated } from './negotiation.ts'
@@ -31,7 +31,7 @@ import type { WriteOptions } from './parameters.ts'
 import type { Query } from './query.ts'
 import type { Reply } from './reply.ts'
 import type { RequestInfo, ResourceRequest } from './request.ts'
-import { hasTable, includeObject, transformed, transformedForm } from './transform.ts'
+import { hasTable, includeObject, transformObject, transformedForm } from './transform.ts'
 import type { TableOptions } from './transform.ts'
 import { serveWatch } from './watch.ts'
 
@@ -39,7 +39,7 @@ import { serveWatch } from './watch.ts'
 export interface Request {
   readonly options: HandlerOptions
   readonly info: RequestInfo
-  readonly asked: ResourceRequest
+  readonly resourceRequest: ResourceRequest
   readonly query: Query
   readonly user: UserInfo
   readonly reply: Reply
@@ -52,21 +52,23 @@ const WATCH_BUFFER = 8 * 1024 * 1024
 
 /** Serves a resource request. @throws StatusError */
 export async function serveResource(request: Request): Promise<void> {
-  const { asked, options } = request
-  const resource = options.api.catalog.find(asked.group, asked.version, asked.resource)
-  const known = resource !== undefined && (asked.subresource === '' || served(resource, asked.subresource))
-  if (!known || wrongScope(resource, asked)) return unknown(request)
+  const { resourceRequest, options } = request
+  const resource = options.api.catalog.find(resourceRequest.group, resourceRequest.version, resourceRequest.resource)
+  const known =
+    resource !== undefined && (resourceRequest.subresource === '' || served(resource, resourceRequest.subresource))
+  if (!known || wrongScope(resource, resourceRequest)) return unknown(request)
   const target: Target = {
     resource,
-    namespace: resource.info.namespaced ? asked.namespace : '',
-    name: asked.name,
-    ...(asked.subresource === '' ? {} : { subresource: asked.subresource }),
+    namespace: resource.info.namespaced ? resourceRequest.namespace : '',
+    name: resourceRequest.name,
+    ...(resourceRequest.subresource === '' ? {} : { subresource: resourceRequest.subresource }),
   }
-  if (asked.rest.length > 0 && !asked.legacyWatch && asked.subresource !== 'proxy') return unknown(request)
-  const connector = options.connectors?.[`${asked.resource}/${asked.subresource}`]
-  if (connector !== undefined && asked.group === '') return connect(request, target, connector)
+  if (resourceRequest.rest.length > 0 && !resourceRequest.legacyWatch && resourceRequest.subresource !== 'proxy')
+    return unknown(request)
+  const connector = options.connectors?.[`${resourceRequest.resource}/${resourceRequest.subresource}`]
+  if (connector !== undefined && resourceRequest.group === '') return connect(request, target, connector)
   // HEAD has no route of its own upstream.
-  if (!allows(target, asked, request.info.verb) || request.reply.exchange.method === 'HEAD') {
+  if (!allows(target, resourceRequest, request.info.verb) || request.reply.exchange.method === 'HEAD') {
     authorize(request)
     throw methodNotAllowed()
   }
@@ -78,21 +80,21 @@ function served(resource: ServedResource, subresource: string): boolean {
 }
 
 /** Whether the request names a namespaced object without a namespace, or a cluster-scoped resource with one. */
-function wrongScope(resource: ServedResource, asked: ResourceRequest): boolean {
-  if (resource.info.namespaced) return asked.namespace === '' && asked.named
-  return asked.namespace !== '' && asked.resource !== 'namespaces'
+function wrongScope(resource: ServedResource, resourceRequest: ResourceRequest): boolean {
+  if (resource.info.namespaced) return resourceRequest.namespace === '' && resourceRequest.named
+  return resourceRequest.namespace !== '' && resourceRequest.resource !== 'namespaces'
 }
 
 /** Responds 404, but only to authorized callers: with a Status for built-in groups, otherwise with plain text. */
 function unknown(request: Request): void {
   authorize(request)
-  if (isBuiltinGroup(request.asked.group)) throw errors.notFoundPath()
+  if (isBuiltinGroup(request.resourceRequest.group)) throw errors.notFoundPath()
   request.reply.noSuchPath()
 }
 
 /** @throws StatusError 403 */
-function authorize({ options, info, asked, user, reply, query }: Request, as = info.verb): void {
-  const { group, version, resource, subresource, namespace, name } = asked
+function authorize({ options, info, resourceRequest, user, reply, query }: Request, as = info.verb): void {
+  const { group, version, resource, subresource, namespace, name } = resourceRequest
   const attributes: Attributes = {
     user,
     verb: as,
@@ -108,33 +110,33 @@ function authorize({ options, info, asked, user, reply, query }: Request, as = i
 }
 
 /** Attributes the request to its route in the metrics. */
-function count({ options, info, asked, query, reply }: Request, target: Target, connects = false): void {
+function count({ options, info, resourceRequest, query, reply }: Request, target: Target, connects = false): void {
   const { metrics } = options
   const deprecated = deprecationOf(target.resource) !== undefined
   if (deprecated) reply.audit?.annotate('k8s.io/deprecated', 'true')
   if (metrics === undefined) return
   const contentType = reply.exchange.headers['content-type']
-  reply.route = resourceRoute(metrics, target, { info, asked, query, contentType, connects })
+  reply.route = resourceRoute(metrics, target, { info, resourceRequest, query, contentType, connects })
   if (deprecated) metrics.requests.deprecated(reply.route)
   if (query.has('fieldValidation')) metrics.requests.validated(validationOf(query))
 }
 
 /** Whether the resource supports the verb, and the request has a name exactly if the verb needs one. */
-function allows({ resource, ...target }: Target, asked: ResourceRequest, verb: string): boolean {
+function allows({ resource, ...target }: Target, resourceRequest: ResourceRequest, verb: string): boolean {
   const named = verb === 'get' || verb === 'update' || verb === 'patch' || verb === 'delete'
   const either = verb === 'watch'
   const nested = target.subresource !== undefined
   // Only list and watch work across all namespaces.
   const write = verb === 'create' || verb === 'deletecollection'
-  if (write && resource.info.namespaced && asked.namespace === '') return false
-  if (!either && asked.named !== (named || nested)) return false
+  if (write && resource.info.namespaced && resourceRequest.namespace === '') return false
+  if (!either && resourceRequest.named !== (named || nested)) return false
   const subresource = target.subresource === undefined ? undefined : resource.subresources.get(target.subresource)
   const verbs = subresource === undefined ? resource.info.verbs : subresource.verbs
   return verbs.includes(verb)
 }
 
 async function connect(request: Request, target: Target, connector: NonNullable<HandlerOptions['connectors']>[string]) {
-  const { reply, query, asked, info, options } = request
+  const { reply, query, resourceRequest, info, options } = request
   const { subresource = '' } = target
   const kind = target.resource.subresources.get(subresource)
   // Connections are opened by GET or POST; a proxy takes every method.
@@ -145,7 +147,7 @@ async function connect(request: Request, target: Target, connector: NonNullable<
   // A log is read, not connected to.
   const read = subresource === 'log' || kind === undefined
   if (!read && query.has('dryRun')) throw errors.badRequest('dryRun is not supported')
-  const subpath = subresource === 'proxy' ? subpathOf(asked.rest, info.path) : undefined
+  const subpath = subresource === 'proxy' ? subpathOf(resourceRequest.rest, info.path) : undefined
   const object = read ? { metadata: {} } : connectOptions(kind, query, subpath)
   if (!read) await options.api.admitConnection(call(request), target, object as KubeObject)
   if (!read && subresource !== 'proxy') mayCreate(request)
@@ -163,9 +165,9 @@ function subpathOf(rest: readonly string[], path: string): string {
  * Requires the `create` verb, because a connection opened by GET (WebSocket) also runs commands.
  * @throws StatusError 403
  */
-function mayCreate({ options, info, asked, user }: Request): void {
+function mayCreate({ options, info, resourceRequest, user }: Request): void {
   if (info.verb === 'create') return
-  const { group, version, resource, subresource, namespace, name } = asked
+  const { group, version, resource, subresource, namespace, name } = resourceRequest
   const attributes = { user, verb: 'create', group, version, resource, subresource, namespace, name }
   const { allowed, reason } = options.api.authorizer.authorize(attributes)
   if (!allowed) throw errors.forbidden({ group, resource }, name, reason)
@@ -266,7 +268,7 @@ function deprecationOf({ info, custom }: ServedResource): string | undefined {
   return `v1 ${info.kind} is deprecated in ${since}${instead}`
 }
 
-async function answer(
+async function respond(
   request: Request,
   target: Target,
   as: Negotiated,
@@ -275,20 +277,20 @@ async function answer(
 ) {
   const { reply, query, options } = request
   // One commit may have written many large objects, whose responses must not all be sent in the same tick.
-  const turn = reply.large ? reply.seat?.turn() : undefined
-  if (turn !== undefined) await turn
+  const pause = reply.large ? reply.seat?.yieldIfDue() : undefined
+  if (pause !== undefined) await pause
   const entry =
     'entry' in stored && stored.entry !== undefined && entryHasManyMembers(stored.entry) ? stored.entry : undefined
   if (entry !== undefined && as.as !== undefined) await loadLarge(entry, reply.seat)
   // A Status is never transformed.
   if (as.as !== undefined && !isStatus(stored.object)) {
-    const shown = { version: as.version, include: includeObject(query), now: options.now() }
-    const made = transformed(target.resource, stored.object, as, shown)
-    return entry === undefined ? reply.object(code, made, as.encoding) : reply.long(code, made, as.encoding)
+    const tableOptions = { version: as.version, include: includeObject(query), now: options.now() }
+    const result = transformObject(target.resource, stored.object, as, tableOptions)
+    return entry === undefined ? reply.object(code, result, as.encoding) : reply.long(code, result, as.encoding)
   }
   if (entry !== undefined && (as.encoding !== 'json' || reply.pretty)) {
     reply.audit?.responseBytes(entry.bytes)
-    const bytes = await rendered(entry, as.encoding === 'json' ? 'pretty' : as.encoding, reply.seat)
+    const bytes = await renderStored(entry, as.encoding === 'json' ? 'pretty' : as.encoding, reply.seat)
     return reply.bytes(code, bytes, undefined, as.encoding)
   }
   if (as.encoding !== 'json' || reply.pretty || !('entry' in stored) || stored.entry === undefined)
@@ -301,7 +303,7 @@ const isStatus = ({ kind, apiVersion }: KubeObject): boolean => kind === 'Status
 async function get(request: Request, target: Target): Promise<void> {
   const as = accepted(request, target)
   const at = request.query.get('resourceVersion')
-  await answer(request, target, as, 200, await request.options.api.get(call(request), target, at))
+  await respond(request, target, as, 200, await request.options.api.get(call(request), target, at))
 }
 
 async function list(request: Request, target: Target): Promise<void> {
@@ -310,25 +312,31 @@ async function list(request: Request, target: Target): Promise<void> {
   const parameters = listOptions(query)
   const include = as.as === 'Table' ? includeObject(query) : 'Metadata'
   const listed = await options.api.list(call(request), target, parameters)
-  await answerList(request, target, as, listed, { version: as.version, include, now: options.now() })
+  await respondWithList(request, target, as, listed, { version: as.version, include, now: options.now() })
 }
 
 /** Whole objects in compact JSON are spliced from the stored bytes. Other formats are rendered item by item. */
-async function answerList(request: Request, target: Target, as: Negotiated, listed: Listed, shown: TableOptions) {
+async function respondWithList(
+  request: Request,
+  target: Target,
+  as: Negotiated,
+  listed: Listed,
+  tableOptions: TableOptions,
+) {
   const { reply } = request
   if (as.as === undefined && as.encoding === 'json' && !reply.pretty)
     return reply.pieces(200, listPieces(target.resource, listed))
   const form =
     as.as === undefined
       ? listForm(target.resource, listed, reply.seat, as.encoding === 'protobuf')
-      : transformedForm(target.resource, listed, as, shown, reply.seat)
+      : transformedForm(target.resource, listed, as, tableOptions, reply.seat)
   if (as.encoding === 'yaml') return reply.pieces(200, yamlPieces(form), 'yaml')
   if (as.encoding === 'protobuf') return reply.pieces(200, protobufPieces(form), 'protobuf')
   return reply.pieces(200, reply.pretty ? prettyPieces(form) : jsonPieces(form))
 }
 
 async function watch(request: Request, target: Target): Promise<void> {
-  const { options, query, reply, asked } = request
+  const { options, query, reply, resourceRequest } = request
   const negotiated = negotiateWatch(reply.exchange.headers['accept'], {
     table: hasTable(target.resource, ''),
     metadata: target.resource.info.verbs.includes('get'),
@@ -336,7 +344,7 @@ async function watch(request: Request, target: Target): Promise<void> {
   })
   const parameters = watchOptions(query)
   // `/watch/…/pods/x` and GET of one object with watch=true watch that object.
-  const single = asked.named ? `metadata.name=${asked.name}` : undefined
+  const single = resourceRequest.named ? `metadata.name=${resourceRequest.name}` : undefined
   const selector = [parameters.fieldSelector, single].filter((s) => s !== undefined).join(',')
   await serveWatch(
     {
@@ -367,7 +375,7 @@ async function create(request: Request, target: Target): Promise<void> {
   const object = await objectBody(request.reply, target, write, bodyLimit(request), options.now())
   reply.audit?.requestObject(object)
   const written = await options.api.create(call(request, write), target, object)
-  await answer(request, target, as, written.created ? 201 : 200, written)
+  await respond(request, target, as, written.created ? 201 : 200, written)
 }
 
 async function update(request: Request, target: Target): Promise<void> {
@@ -377,7 +385,7 @@ async function update(request: Request, target: Target): Promise<void> {
   const object = await objectBody(request.reply, target, write, bodyLimit(request), options.now())
   reply.audit?.requestObject(object)
   const written = await options.api.update(call(request, write), target, object)
-  await answer(request, target, as, written.created ? 201 : 200, written)
+  await respond(request, target, as, written.created ? 201 : 200, written)
 }
 
 async function patch(request: Request, target: Target): Promise<void> {
@@ -388,7 +396,7 @@ async function patch(request: Request, target: Target): Promise<void> {
   const body = await patchBody(reply, type, write, bodyLimit(request))
   if (!(body instanceof UnreadablePatch)) reply.audit?.requestPatch(body)
   const written = await options.api.patch(call(request, write), target, type, body, write.force)
-  await answer(request, target, as, written.created ? 201 : 200, written)
+  await respond(request, target, as, written.created ? 201 : 200, written)
 }
 
 async function deletionBody({ reply, options }: Request): Promise<Record<string, unknown> | undefined> {
@@ -403,12 +411,12 @@ async function deletionBody({ reply, options }: Request): Promise<Record<string,
 async function remove(request: Request, target: Target): Promise<void> {
   const { query, reply, options } = request
   const as = accepted(request, target)
-  const asked = deleteOptions(query, await deletionBody(request))
-  const { dryRun, orphanDependents, ...rest } = asked
+  const resourceRequest = deleteOptions(query, await deletionBody(request))
+  const { dryRun, orphanDependents, ...rest } = resourceRequest
   const result = await options.api.delete(Object.assign(deleting(request), { dryRun }), target, rest)
   if (result.pending !== undefined)
-    return answer(request, target, as, orphanDependents === false ? 202 : 200, result.pending)
-  if (result.deleted?.last !== undefined) return answer(request, target, as, 200, result.deleted.last)
+    return respond(request, target, as, orphanDependents === false ? 202 : 200, result.pending)
+  if (result.deleted?.last !== undefined) return respond(request, target, as, 200, result.deleted.last)
   const { group, resource } = target.resource.info
   const details = { name: result.deleted?.name ?? target.name, ...(group === '' ? {} : { group }), kind: resource }
   const uid = result.deleted?.uid
@@ -424,8 +432,8 @@ async function removeAll(request: Request, target: Target): Promise<void> {
   const { query, options } = request
   const as = accepted(request, target)
   const parameters = listOptions(query)
-  const asked = deleteOptions(query, await deletionBody(request))
-  const { dryRun, orphanDependents: _orphan, ...rest } = asked
+  const resourceRequest = deleteOptions(query, await deletionBody(request))
+  const { dryRun, orphanDependents: _orphan, ...rest } = resourceRequest
   const entries = await options.api.deleteCollection(
     Object.assign(deleting(request), { dryRun }),
     target,
@@ -434,6 +442,6 @@ async function removeAll(request: Request, target: Target): Promise<void> {
   )
   const last = entries.reduce((newest, entry) => Math.max(newest, entry.revision), 0)
   const listed = { entries, resourceVersion: last === 0 ? '' : String(last) }
-  const shown = { version: as.version, include: includeObject(query), now: options.now() }
-  await answerList(request, target, as, listed, shown)
+  const tableOptions = { version: as.version, include: includeObject(query), now: options.now() }
+  await respondWithList(request, target, as, listed, tableOptions)
 }

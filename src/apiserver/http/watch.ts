@@ -163,9 +163,9 @@ class Feed {
       if (this.#isCut()) return stream.abort()
       if (this.#queue.length > 0) {
         // One event may wake thousands of watchers.
-        const turn = this.#request.seat?.turn()
-        if (turn !== undefined) {
-          await turn
+        const pause = this.#request.seat?.yieldIfDue()
+        if (pause !== undefined) {
+          await pause
           if (this.#isCut()) return stream.abort()
         }
         if (!this.#flush(stream)) return stream.end()
@@ -216,7 +216,7 @@ class Feed {
       try {
         line = this.#line(event)
       } catch (error) {
-        line = this.#made('ERROR', statusOf(error))
+        line = this.#encodeEvent('ERROR', statusOf(error))
         ok = false
       }
       lines.push(line)
@@ -251,9 +251,9 @@ class Feed {
       return this.#initial ? plainLine(event.type, event.entry.bytes) : eventLine(event.type, event.entry)
     }
     const object = objectOf(event.entry)
-    if (negotiated.as === undefined) return this.#made(event.type, object)
+    if (negotiated.as === undefined) return this.#encodeEvent(event.type, object)
     if (negotiated.as !== 'Table')
-      return this.#made(event.type, metadataOf(target.resource, object, negotiated.version))
+      return this.#encodeEvent(event.type, metadataOf(target.resource, object, negotiated.version))
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
     const options = this.#tableOptions()
     this.#headless = true
@@ -273,15 +273,15 @@ class Feed {
       ...(initialEventsEnd ? { annotations: { 'k8s.io/initial-events-end': 'true' } } : {}),
     }
     const bare = { kind: info.kind, apiVersion: apiVersionOf(info), metadata }
-    if (negotiated.as === undefined) return this.#made('BOOKMARK', bare)
+    if (negotiated.as === undefined) return this.#encodeEvent('BOOKMARK', bare)
     const meta = { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${negotiated.version}`, metadata }
-    if (negotiated.as !== 'Table') return this.#made('BOOKMARK', meta)
+    if (negotiated.as !== 'Table') return this.#encodeEvent('BOOKMARK', meta)
     const one = table(target.resource, bare, { resourceVersion }, this.#tableOptions())
     this.#headless = true
     return plainLine('BOOKMARK', JSON.stringify(one))
   }
 
-  #made(type: string, object: object): Buffer {
+  #encodeEvent(type: string, object: object): Buffer {
     return this.#request.negotiated.encoding === 'protobuf'
       ? protobufFrame(type, object)
       : plainLine(type, JSON.stringify(object))

@@ -139,7 +139,7 @@ export class FlowSeries {
   }
 
   /** Records a dispatched request. @param waited seconds in the queue; undefined if the request was not queued */
-  begin(seats: number, waited: number | undefined): void {
+  start(seats: number, waited: number | undefined): void {
     this.#dispatched.value++
     this.#executing[0].value++
     this.#executing[1].value += seats

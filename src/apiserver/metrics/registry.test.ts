@@ -92,14 +92,14 @@ test('unbounded label values from a tenant create a bounded number of series', (
         endless: false,
       })
       route.done(200, 0.1, 0)
-      route.answered(10)
+      route.observeResponse(10)
       route.received('create', 10)
       metrics.requests.terminated(route, 504)
       metrics.requests.aborted(route)
       metrics.requests.deprecated(route)
       metrics.requests.longRunning(route, 1)
       metrics.watches.of(info, 'cluster').sent(1, 10)
-      metrics.flow.flow(name, name).begin(1, 0.1)
+      metrics.flow.flow(name, name).start(1, 0.1)
       metrics.flow.flow(name, name).reject('time-out', 1)
       const { admission } = metrics
       const called = { name, type: 'admit', operation: 'CREATE', code: i, rejected: true, seconds: 1 } as const

@@ -253,7 +253,7 @@ export class RouteMetrics {
   }
 
   /** Records the size in bytes of a response to a read. */
-  answered(bytes: number): void {
+  observeResponse(bytes: number): void {
     ;(this.#sizes ??= this.#metrics.sizesAt(this.where)).observe(bytes)
   }
 

@@ -95,7 +95,7 @@ const LARGE = 64 * 1024
 /** Yields to other tenants between two steps of a write, if the object is large enough to make the steps slow. */
 export function yieldIfLarge(call: Call, entry?: Entry): Promise<void> | undefined {
   if (call.large !== true && (entry === undefined || entry.bytes.length < LARGE)) return undefined
-  return call.seat?.turn()
+  return call.seat?.yieldIfDue()
 }
 
 /** Releases the caller's seat while waiting for an external party, such as a webhook. */

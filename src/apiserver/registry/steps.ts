@@ -23,7 +23,7 @@ const SHORT = 2
  * Returns the result synchronously if the work is short, and otherwise a promise, yielding in between. With a seat, the
  * steps are charged to the tenant, and only one of its in-flight requests runs at a time.
  */
-export function runSteps<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Promise<T> {
+export function runSteps<T>(steps: Steps<T>, seat?: Pick<Seat, 'yieldIfDue'>): T | Promise<T> {
   const end = performance.now() + SHORT
   for (;;) {
     const step = steps.next()
@@ -36,7 +36,7 @@ export function runSteps<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Pro
 const PIECE = 0.4
 
 /** Like {@link runSteps}, within the tenant's time slices. */
-export async function runStepsForTenant<T>(seat: Pick<Seat, 'turn'> | undefined, steps: Steps<T>): Promise<T> {
+export async function runStepsForTenant<T>(seat: Pick<Seat, 'yieldIfDue'> | undefined, steps: Steps<T>): Promise<T> {
   if (seat === undefined) return runSteps(steps)
   for (;;) {
     const end = performance.now() + PIECE
@@ -44,7 +44,7 @@ export async function runStepsForTenant<T>(seat: Pick<Seat, 'turn'> | undefined,
       const step = steps.next()
       if (step.done === true) return step.value
     } while (performance.now() < end)
-    const pause = seat.turn()
+    const pause = seat.yieldIfDue()
     if (pause !== undefined) await pause
   }
 }

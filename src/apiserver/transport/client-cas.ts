@@ -15,8 +15,8 @@ export function certificatesOf(pem: string): X509Certificate[] {
 }
 
 /** Whether one of the CAs signed the certificate, or one above it in the chain that the client presented. */
-export function signedBy(shown: X509Certificate, authorities: readonly X509Certificate[]): boolean {
-  let certificate: X509Certificate | undefined = shown
+export function signedBy(presented: X509Certificate, authorities: readonly X509Certificate[]): boolean {
+  let certificate: X509Certificate | undefined = presented
   for (let i = 0; i < MAX_CHAIN && certificate !== undefined; i++) {
     const here: X509Certificate = certificate
     if (authorities.some((authority) => isIssuer(authority, here))) return true

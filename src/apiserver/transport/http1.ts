@@ -8,7 +8,7 @@ import { readBody, type BodyRead } from './body.ts'
 import type { Connection, ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
 import { NodeResponseStream } from './response-stream.ts'
-import { OpenExchange, bodiless, peerOf, sizeOf, type Peer, type RequestHead } from './request.ts'
+import { OpenExchange, isBodilessStatus, peerOf, sizeOf, type Peer, type RequestHead } from './request.ts'
 import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 
 const connections = new WeakMap<Duplex, Http1Connection>()
@@ -144,16 +144,16 @@ class Http1Exchange extends OpenExchange {
   }
 
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void {
-    if (!this.#begin(false)) return
-    const length = bodiless(status) ? {} : { 'content-length': String(sizeOf(body)) }
+    if (!this.#startResponse(false)) return
+    const length = isBodilessStatus(status) ? {} : { 'content-length': String(sizeOf(body)) }
     this.#response.writeHead(status, { ...headers, ...length })
-    this.#response.end(bodiless(status) ? undefined : body)
+    this.#response.end(isBodilessStatus(status) ? undefined : body)
     this.finished()
   }
 
   stream(status: number, headers: Record<string, string>): ResponseStream {
     const response = this.#response
-    if (this.#begin(true)) {
+    if (this.#startResponse(true)) {
       response.writeHead(status, headers)
       response.flushHeaders()
     }
@@ -178,9 +178,9 @@ class Http1Exchange extends OpenExchange {
     return source && readBody(source, limit, () => this.#request.complete)
   }
 
-  #begin(streaming: boolean): boolean {
-    if (this.answered) return false
-    this.began(streaming)
+  #startResponse(streaming: boolean): boolean {
+    if (this.responded) return false
+    this.onResponseStart(streaming)
     // Node would read an unread body to its end; the client may send for ever.
     if (!this.#request.complete) this.#response.shouldKeepAlive = false
     return !this.#response.destroyed
@@ -198,7 +198,7 @@ class UpgradeExchange extends OpenExchange {
   }
 
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void {
-    if (!this.#begin(false)) return
+    if (!this.#startResponse(false)) return
     this.#socket.end(
       Buffer.concat([head(status, { ...headers, 'content-length': String(sizeOf(body)) }), Buffer.from(body)]),
     )
@@ -206,7 +206,7 @@ class UpgradeExchange extends OpenExchange {
   }
 
   stream(status: number, headers: Record<string, string>): ResponseStream {
-    if (this.#begin(true)) this.#socket.write(head(status, headers))
+    if (this.#startResponse(true)) this.#socket.write(head(status, headers))
     return new NodeResponseStream(
       this.#socket,
       () => this.destroy(),
@@ -215,8 +215,8 @@ class UpgradeExchange extends OpenExchange {
   }
 
   upgrade(): Duplex {
-    if (this.answered) throw new Error('the response has already been sent')
-    this.began(true)
+    if (this.responded) throw new Error('the response has already been sent')
+    this.onResponseStart(true)
     this.#taken = true
     return this.#socket
   }
@@ -237,9 +237,9 @@ class UpgradeExchange extends OpenExchange {
     return undefined
   }
 
-  #begin(streaming: boolean): boolean {
-    if (this.answered) return false
-    this.began(streaming)
+  #startResponse(streaming: boolean): boolean {
+    if (this.responded) return false
+    this.onResponseStart(streaming)
     return !this.#socket.destroyed
   }
 }

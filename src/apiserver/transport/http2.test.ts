@@ -60,7 +60,7 @@ interface Frame {
 }
 
 /** The server's frames in response to these bytes, until one is the `last` or the connection closes. */
-async function answers(bytes: readonly Buffer[], last: (frame: Frame) => boolean): Promise<Frame[]> {
+async function collectFrames(bytes: readonly Buffer[], last: (frame: Frame) => boolean): Promise<Frame[]> {
   const socket = connect({ port: listener.port, host: '127.0.0.1', ca: ca.certificate, ALPNProtocols: ['h2'] })
   await once(socket, 'secureConnect')
   // In small pieces, as networks have them.
@@ -106,10 +106,10 @@ test('a protocol violation is reported and closes the connection', async () => {
     ],
   ]
   for (const [what, code, ...bytes] of broken) {
-    const { type, payload } = (await answers([...hello, ...bytes], () => false)).at(-1)!
+    const { type, payload } = (await collectFrames([...hello, ...bytes], () => false)).at(-1)!
     assert.deepEqual([type, readNumber(payload, 4)], [TYPE.goaway, code], what)
   }
-  assert.equal((await answers([Buffer.from('GET / HTTP/1.1\r\n\r\n')], () => false)).at(-1)!.type, TYPE.goaway)
+  assert.equal((await collectFrames([Buffer.from('GET / HTTP/1.1\r\n\r\n')], () => false)).at(-1)!.type, TYPE.goaway)
 })
 
 test('a request that is none ends alone', async () => {
@@ -122,7 +122,7 @@ test('a request that is none ends alone', async () => {
     ['no more of an answer', CODE.protocol, open(1), frame(TYPE.window, 0, 1, numbers(0))],
   ]
   for (const [what, code, ...bytes] of cases) {
-    const frames = await answers([...hello, ...bytes, request(3)], isEnd)
+    const frames = await collectFrames([...hello, ...bytes, request(3)], isEnd)
     const reset = frames.find(({ type }) => type === TYPE.reset)
     assert.ok(reset !== undefined, what)
     assert.deepEqual([reset.stream, readNumber(reset.payload, 0)], [1, code], what)
@@ -132,7 +132,7 @@ test('a request that is none ends alone', async () => {
 
 test('heads and bodies in pieces, with padding, priority and trailers', async () => {
   const list = head(['x', 'y'.repeat(3000)])
-  const frames = await answers(
+  const frames = await collectFrames(
     [
       ...hello,
       frame(
@@ -158,29 +158,29 @@ test('a body in many small pieces is the same', async () => {
   // Mostly one-byte chunks, with an occasional larger one.
   for (let at = 0, size = 1; at < body.length; at += size, size = at % 7 === 0 ? 3000 : 1)
     pieces.push(frame(TYPE.data, 0, 1, Buffer.from(body.slice(at, at + size))))
-  const frames = await answers([...hello, open(1), ...pieces, frame(TYPE.data, FLAG.endStream, 1)], isEnd)
+  const frames = await collectFrames([...hello, open(1), ...pieces, frame(TYPE.data, FLAG.endStream, 1)], isEnd)
   const got = frames.filter(({ type }) => type === TYPE.data).map(({ payload }) => payload.toString())
   assert.equal(got.join(''), body)
 })
 
 test('a client gets no more than it takes', async () => {
   const size = WINDOW + 1000
-  const ask = [request(1, [], `/?${size}`), request(3, [], '/?10')]
+  const requests = [request(1, [], `/?${size}`), request(3, [], '/?10')]
   const sent = (frames: readonly Frame[], stream: number): number =>
     frames.reduce((sum, one) => sum + (one.type === TYPE.data && one.stream === stream ? one.payload.length : 0), 0)
   const small = frame(TYPE.settings, 0, 0, setting(SETTING.window, 100))
   const ping = frame(TYPE.ping, 0, 0, Buffer.alloc(8))
   const isPong = ({ type }: Frame): boolean => type === TYPE.ping
-  const some = await answers(
-    [PREFACE, small, ...ask, frame(TYPE.window, 0, 1, numbers(50))],
+  const some = await collectFrames(
+    [PREFACE, small, ...requests, frame(TYPE.window, 0, 1, numbers(50))],
     (one) => one.stream === 3 && isEnd(one),
   )
   assert.ok(sent(some, 1) <= 150)
   assert.equal(sent(some, 3), 10)
-  assert.equal((await answers([...hello, ping], isPong)).at(-1)!.flags, FLAG.ack)
+  assert.equal((await collectFrames([...hello, ping], isPong)).at(-1)!.flags, FLAG.ack)
   // One whole response, once the connection window is widened too.
   const wide = frame(TYPE.settings, 0, 0, setting(SETTING.window, 2 * WINDOW))
-  const all = await answers([PREFACE, wide, ask[0]!, frame(TYPE.window, 0, 0, numbers(WINDOW))], isEnd)
+  const all = await collectFrames([PREFACE, wide, requests[0]!, frame(TYPE.window, 0, 0, numbers(WINDOW))], isEnd)
   assert.equal(sent(all, 1), size)
 })
 

@@ -142,7 +142,7 @@ export class Http2Connection implements Connection, StreamConnection {
     exchange.taken += size
     if (exchange.taken < STREAM_WINDOW / 2) return
     this.outbox.number(TYPE.window, exchange.id, exchange.taken)
-    exchange.room += exchange.taken
+    exchange.sendWindow += exchange.taken
     exchange.taken = 0
   }
 
@@ -247,11 +247,11 @@ export class Http2Connection implements Connection, StreamConnection {
     const exchange = this.#exchanges.get(id)
     const body = unpadded(flags, payload)
     if (exchange === undefined) return this.#goOn(payload.length)
-    if (exchange.whole || exchange.room < payload.length) {
+    if (exchange.whole || exchange.sendWindow < payload.length) {
       this.#goOn(payload.length)
       return this.#wrong(exchange, exchange.whole ? CODE.closed : CODE.flowControl)
     }
-    exchange.room -= payload.length
+    exchange.sendWindow -= payload.length
     if (payload.length > body.length) this.read(exchange, payload.length - body.length)
     if (body.length > 0) exchange.receive(body)
     if ((flags & FLAG.endStream) !== 0) this.#received(exchange)
@@ -307,9 +307,9 @@ export class Http2Connection implements Connection, StreamConnection {
     if (this.#exchanges.size >= limits.streams || this.#isFull()) return this.#refuse(id, CODE.refused)
     const head = list && parseRequestHeaders(list)
     if (list !== undefined && head === undefined) return this.#refuse(id, CODE.protocol)
-    const asked = head ?? { method: 'GET', target: '/', headers: {} }
-    const exchange = new Http2Exchange(this, id, asked, whole, this.#window, this.#peer, limits)
-    exchange.room = STREAM_WINDOW
+    const request = head ?? { method: 'GET', target: '/', headers: {} }
+    const exchange = new Http2Exchange(this, id, request, whole, this.#window, this.#peer, limits)
+    exchange.sendWindow = STREAM_WINDOW
     this.#exchanges.set(id, exchange)
     if (head === undefined) exchange.respond(431, {}, '')
     else this.#around.run(exchange)

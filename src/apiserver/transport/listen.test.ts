@@ -49,19 +49,19 @@ function session(listener: Listener, options: object = {}, of = one): ClientHttp
   return client
 }
 
-interface Answer {
+interface TestResponse {
   readonly status: number
   readonly headers: Record<string, unknown>
   readonly body: string
 }
 
-async function over2(client: ClientHttp2Session, headers: OutgoingHttpHeaders, body?: Buffer): Promise<Answer> {
+async function over2(client: ClientHttp2Session, headers: OutgoingHttpHeaders, body?: Buffer): Promise<TestResponse> {
   const stream = client.request(headers, { endStream: body === undefined })
   if (body !== undefined) stream.end(body)
-  return answerOf(stream)
+  return readResponse(stream)
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+async function readResponse(stream: ClientHttp2Stream): Promise<TestResponse> {
   const pieces: Buffer[] = []
   let headers: Record<string, unknown> = {}
   stream.on('response', (head) => (headers = head as Record<string, unknown>))
@@ -70,7 +70,7 @@ async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   return { status: Number(headers[':status']), headers, body: Buffer.concat(pieces).toString() }
 }
 
-async function over1(listener: Listener, options: https.RequestOptions, body?: Buffer): Promise<Answer> {
+async function over1(listener: Listener, options: https.RequestOptions, body?: Buffer): Promise<TestResponse> {
   const request = https.request({
     host: '127.0.0.1',
     port: listener.port,
@@ -125,9 +125,9 @@ function testListener(implementation: Http2Implementation): void {
 
     test('HTTP/2', async () => {
       const client = session(await serve(show), one.client)
-      const answer = await over2(client, { ':path': '/a%2Fb?c=d?e', ':authority': seen.host, 'x-a': ['1', '2'] })
-      assert.deepEqual(JSON.parse(answer.body), seen)
-      assert.equal(answer.headers['content-length'], String(answer.body.length))
+      const response = await over2(client, { ':path': '/a%2Fb?c=d?e', ':authority': seen.host, 'x-a': ['1', '2'] })
+      assert.deepEqual(JSON.parse(response.body), seen)
+      assert.equal(response.headers['content-length'], String(response.body.length))
       const head = await over2(client, { ':path': '/', ':method': 'HEAD' })
       assert.deepEqual([head.status, head.body], [200, ''])
       client.close()
@@ -139,8 +139,8 @@ function testListener(implementation: Http2Implementation): void {
       const headers = { host: seen.host, 'x-a': ['1', '2'] }
       // Another host than the one that is connected to.
       const checkServerIdentity = () => undefined
-      const answer = await over1(listener, { path, headers, checkServerIdentity, ...one.client })
-      assert.deepEqual(JSON.parse(answer.body), seen)
+      const response = await over1(listener, { path, headers, checkServerIdentity, ...one.client })
+      assert.deepEqual(JSON.parse(response.body), seen)
       assert.equal((await over1(listener, { path: `https://host${path}` })).status, 200)
       const head = await over1(listener, { method: 'HEAD' })
       assert.deepEqual([head.status, head.body], [200, ''])
@@ -175,8 +175,8 @@ function testListener(implementation: Http2Implementation): void {
 
     test('a serving certificate is no client certificate', async () => {
       const { cert, key } = one.credentials
-      const answer = await over1(await serve(show), { cert, key })
-      assert.match(answer.body, /"certificate":false,"certificateError":"/)
+      const response = await over1(await serve(show), { cert, key })
+      assert.match(response.body, /"certificate":false,"certificateError":"/)
     })
   })
 
@@ -247,8 +247,8 @@ function testListener(implementation: Http2Implementation): void {
       assert.equal((await over1(listener, { method: 'POST' }, Buffer.from(full))).body, full)
       assert.equal((await over2(client, post)).body, '')
       for (const size of [1001, 500_000]) {
-        const answer = await over2(client, post, Buffer.alloc(size))
-        assert.deepEqual([answer.status, answer.body], [413, large])
+        const response = await over2(client, post, Buffer.alloc(size))
+        assert.deepEqual([response.status, response.body], [413, large])
         const again = await over1(listener, { method: 'POST' }, Buffer.alloc(size))
         assert.deepEqual([again.status, again.body], [413, large])
       }
@@ -269,10 +269,10 @@ function testListener(implementation: Http2Implementation): void {
       })
       const client = session(listener)
       // Together, so that a head and the end of its body come in one piece.
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         Array.from({ length: 20 }, () => over2(client, { ':path': '/', ':method': 'DELETE' }, Buffer.alloc(0))),
       )
-      assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([200]))
+      assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([200]))
       client.close()
     })
 
@@ -282,16 +282,16 @@ function testListener(implementation: Http2Implementation): void {
       const stream = client.request({ ':path': '/', ':method': 'POST' })
       stream.on('error', () => undefined)
       stream.write('x')
-      const answer = await answerOf(stream)
-      assert.equal(answer.status, 504)
+      const response = await readResponse(stream)
+      assert.equal(response.status, 504)
       client.close()
     })
 
     test('of a client that goes away', async () => {
       let failed: unknown
-      const [begun, over] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+      const [started, over] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
       const listener = await serve(async (exchange) => {
-        begun.resolve()
+        started.resolve()
         await exchange.body(1000).catch((error: unknown) => (failed = error))
         assert.equal(exchange.signal.aborted, true)
         over.resolve()
@@ -300,7 +300,7 @@ function testListener(implementation: Http2Implementation): void {
       const stream = client.request({ ':path': '/', ':method': 'POST' })
       stream.on('error', () => undefined)
       stream.write('x')
-      await begun.promise
+      await started.promise
       client.destroy()
       await over.promise
       assert.ok(failed instanceof StatusError)
@@ -330,24 +330,24 @@ function testListener(implementation: Http2Implementation): void {
           source = response
           close = () => request.destroy()
         }
-        const answer = await started.promise
-        assert.equal(answer.buffered, 0)
-        await answer.drained()
+        const result = await started.promise
+        assert.equal(result.buffered, 0)
+        await result.drained()
         source.pause()
         const piece = Buffer.alloc(1024 * 1024)
         const pieces = 24
-        for (let i = 0; i < pieces; i++) answer.write(piece)
-        assert.ok(answer.buffered > 8 * piece.length, `${answer.buffered}`)
+        for (let i = 0; i < pieces; i++) result.write(piece)
+        assert.ok(result.buffered > 8 * piece.length, `${result.buffered}`)
         let drained = false
-        const draining = answer.drained().then(() => (drained = true))
+        const draining = result.drained().then(() => (drained = true))
         await sleep(20)
         assert.equal(drained, false)
         let received = 0
         source.on('data', (data: Buffer) => (received += data.length))
         source.resume()
         await draining
-        assert.equal(answer.buffered, 0)
-        answer.end()
+        assert.equal(result.buffered, 0)
+        result.end()
         await once(source, 'end')
         assert.equal(received, pieces * piece.length)
         close()
@@ -356,9 +356,9 @@ function testListener(implementation: Http2Implementation): void {
 
     test('aborting is an error for the client', async () => {
       const listener = await serve((exchange) => {
-        const answer = exchange.stream(200, {})
-        answer.write('half')
-        setTimeout(() => answer.abort(), 20)
+        const response = exchange.stream(200, {})
+        response.write('half')
+        setTimeout(() => response.abort(), 20)
       })
       const client = session(listener)
       const stream = client.request({ ':path': '/' }).resume()
@@ -385,7 +385,7 @@ function testListener(implementation: Http2Implementation): void {
 
   describe('upgrades', () => {
     /** Reads until the response ends with `last`. */
-    const ask = async (listener: Listener, upgrade: string, last = 'ping'): Promise<string> => {
+    const sendUpgrade = async (listener: Listener, upgrade: string, last = 'ping'): Promise<string> => {
       const socket = tls.connect({ host: '127.0.0.1', port: listener.port, ca: one.ca.certificate })
       await once(socket, 'secureConnect')
       socket.write(`GET /exec HTTP/1.1\r\nhost: a\r\nconnection: Upgrade\r\nupgrade: ${upgrade}\r\n\r\nping`)
@@ -403,21 +403,21 @@ function testListener(implementation: Http2Implementation): void {
         socket.write('HTTP/1.1 101 Switching Protocols\r\n\r\n')
         socket.pipe(socket)
       })
-      assert.equal(await ask(listener, 'SPDY/3.1'), 'HTTP/1.1 101 Switching Protocols\r\n\r\nping')
-      assert.match(await ask(listener, 'websocket'), /ping$/)
+      assert.equal(await sendUpgrade(listener, 'SPDY/3.1'), 'HTTP/1.1 101 Switching Protocols\r\n\r\nping')
+      assert.match(await sendUpgrade(listener, 'websocket'), /ping$/)
     })
 
     test('may be rejected', async () => {
       const listener = await serve((exchange) => exchange.respond(403, { 'x-a': 'b' }, 'no'))
       assert.match(
-        await ask(listener, 'websocket', 'no'),
+        await sendUpgrade(listener, 'websocket', 'no'),
         /^HTTP\/1\.1 403 Forbidden\r\n.*\r\nx-a: b\r\n.*\r\n\r\nno$/s,
       )
     })
 
     test('to other protocols are ignored', async () => {
       const listener = await serve((exchange) => exchange.respond(200, {}, String(exchange.upgrade)))
-      assert.match(await ask(listener, 'h2c', 'undefined'), /^HTTP\/1\.1 200 OK\r\n.*undefined/s)
+      assert.match(await sendUpgrade(listener, 'h2c', 'undefined'), /^HTTP\/1\.1 200 OK\r\n.*undefined/s)
     })
   })
 
@@ -436,8 +436,8 @@ function testListener(implementation: Http2Implementation): void {
       const client = session(listener)
       // The bound holds once the client has confirmed it; 64 KiB hold until then.
       assert.equal((await over2(client, { ':path': '/' })).status, 200)
-      const answer = await over2(client, { ':path': '/', ...headers }).catch((error: unknown) => error)
-      assert.ok(answer instanceof Error || (answer as Answer).status !== 200)
+      const response = await over2(client, { ':path': '/', ...headers }).catch((error: unknown) => error)
+      assert.ok(response instanceof Error || (response as TestResponse).status !== 200)
       client.destroy()
     })
 
@@ -494,8 +494,8 @@ function testListener(implementation: Http2Implementation): void {
     })
 
     test('old connections accept no more requests, and running requests continue', async () => {
-      const answers: ResponseStream[] = []
-      const listener = await serve((exchange) => void answers.push(exchange.stream(200, {})), { age: 500 })
+      const responses: ResponseStream[] = []
+      const listener = await serve((exchange) => void responses.push(exchange.stream(200, {})), { age: 500 })
       // One that is old before its first request comes is left for another, as by every client.
       for (let body: string | undefined; body !== 'more';) {
         const client = session(listener)
@@ -507,9 +507,9 @@ function testListener(implementation: Http2Implementation): void {
         })
         if (!taken) continue
         await old
-        answers.at(-1)!.write('more')
-        answers.at(-1)!.end()
-        ;({ body } = await answerOf(stream))
+        responses.at(-1)!.write('more')
+        responses.at(-1)!.end()
+        ;({ body } = await readResponse(stream))
         assert.equal(body, 'more')
       }
     })
@@ -523,8 +523,8 @@ function testListener(implementation: Http2Implementation): void {
       const listener = await serve(
         async (exchange) => {
           if (exchange.path === '/watch') {
-            const answer = exchange.stream(200, {})
-            exchange.signal.addEventListener('abort', () => answer.end())
+            const response = exchange.stream(200, {})
+            exchange.signal.addEventListener('abort', () => response.end())
           } else {
             if (++arrived === 2) both.resolve()
             await held.promise
@@ -540,7 +540,7 @@ function testListener(implementation: Http2Implementation): void {
       const slow1 = over1(listener, { path: '/slow' })
       await both.promise
       const closing = listener.close()
-      await answerOf(watch)
+      await readResponse(watch)
       held.resolve()
       assert.equal((await slow).body, 'done false')
       assert.equal((await slow1).body, 'done false')

@@ -159,7 +159,7 @@ class ClusterListener implements Listener, ConnectionContext {
   }
 
   run(exchange: OpenExchange): void {
-    void this.#answer(exchange)
+    void this.#respond(exchange)
   }
 
   closed(connection: Connection): void {
@@ -170,7 +170,7 @@ class ClusterListener implements Listener, ConnectionContext {
     return (this.#closing ??= this.#close())
   }
 
-  async #answer(exchange: OpenExchange): Promise<void> {
+  async #respond(exchange: OpenExchange): Promise<void> {
     try {
       await this.#handler(exchange)
     } catch (error) {

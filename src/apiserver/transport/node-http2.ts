@@ -10,7 +10,7 @@ import { readBody, type BodyRead } from './body.ts'
 import type { Connection, ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
 import { NodeResponseStream } from './response-stream.ts'
-import { OpenExchange, bodiless, peerOf, sizeOf, type Peer } from './request.ts'
+import { OpenExchange, isBodilessStatus, peerOf, sizeOf, type Peer } from './request.ts'
 import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 
 /** Loaded at the first connection, because most processes never use it. */
@@ -138,14 +138,14 @@ class NodeHttp2Exchange extends OpenExchange {
   }
 
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void {
-    if (!this.#begin(false)) return
+    if (!this.#startResponse(false)) return
     const size = sizeOf(body)
     const stream = this.#stream
-    const silent = size === 0 || this.method === 'HEAD' || bodiless(status)
+    const silent = size === 0 || this.method === 'HEAD' || isBodilessStatus(status)
     // Node takes a flat list of names and values without copying it.
     const list = [':status', String(status)]
     for (const name of Object.keys(headers)) list.push(name, headers[name]!)
-    if (!bodiless(status)) list.push('content-length', String(size))
+    if (!isBodilessStatus(status)) list.push('content-length', String(size))
     stream.respond(list, silent ? ENDED : OPEN)
     if (!silent) stream.end(body)
     this.finished()
@@ -154,7 +154,8 @@ class NodeHttp2Exchange extends OpenExchange {
 
   stream(status: number, headers: Record<string, string>): ResponseStream {
     const stream = this.#stream
-    if (this.#begin(true)) stream.respond({ ...headers, ':status': status }, { endStream: this.method === 'HEAD' })
+    if (this.#startResponse(true))
+      stream.respond({ ...headers, ':status': status }, { endStream: this.method === 'HEAD' })
     return new NodeResponseStream(
       stream,
       () => this.destroy(),
@@ -187,9 +188,9 @@ class NodeHttp2Exchange extends OpenExchange {
     return !this.#stream.aborted && this.#stream.rstCode === NO_ERROR && !this.#stream.destroyed
   }
 
-  #begin(streaming: boolean): boolean {
-    if (this.answered) return false
-    this.began(streaming)
+  #startResponse(streaming: boolean): boolean {
+    if (this.responded) return false
+    this.onResponseStart(streaming)
     return !this.#stream.destroyed && !this.#stream.closed
   }
 

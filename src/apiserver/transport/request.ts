@@ -16,15 +16,15 @@ export interface Peer {
 }
 
 export function peerOf(socket: TLSSocket, authorities: ClientCas | undefined): Peer {
-  const shown = socket.getPeerX509Certificate()
-  const verified = socket.authorized ? shown : undefined
+  const presented = socket.getPeerX509Certificate()
+  const verified = socket.authorized ? presented : undefined
   const isProxy = verified !== undefined && authorities !== undefined && signedBy(verified, authorities.proxy)
   // Both may be the same CA, in which case a proxy's certificate is also a valid client certificate.
   const isClient = !isProxy || signedBy(verified, authorities.client)
   return {
     certificate: isClient ? verified?.raw : undefined,
     proxyCertificate: isProxy ? verified.raw : undefined,
-    certificateError: socket.authorized || shown === undefined ? undefined : String(socket.authorizationError),
+    certificateError: socket.authorized || presented === undefined ? undefined : String(socket.authorizationError),
     address: socket.remoteAddress ?? '',
   }
 }
@@ -45,13 +45,13 @@ export abstract class OpenExchange implements Exchange {
   readonly certificateError?: string
   readonly remoteAddress: string
   protected readonly limits: Limits
-  protected answered = false
+  protected responded = false
   /** Whether the response is a stream, which only the two ends can finish. */
   #streaming = false
   #controller: AbortController | undefined
   #gone = false
   #reading: { body: BodyRead; since: number } | undefined
-  #answeredAt: number | undefined
+  #respondedAt: number | undefined
 
   constructor(peer: Peer, head: RequestHead, limits: Limits) {
     const mark = head.target.indexOf('?')
@@ -96,7 +96,7 @@ export abstract class OpenExchange implements Exchange {
 
   /** The handler is through: an exchange it forgot must not hang. */
   settled(): void {
-    if (!this.answered) this.respond(500, { 'content-type': 'text/plain; charset=utf-8' }, 'internal error\n')
+    if (!this.responded) this.respond(500, { 'content-type': 'text/plain; charset=utf-8' }, 'internal error\n')
   }
 
   get streaming(): boolean {
@@ -112,18 +112,18 @@ export abstract class OpenExchange implements Exchange {
   sweep(now: number): void {
     if (this.#reading !== undefined && now - this.#reading.since > this.limits.body)
       this.#reading.body.fail(bodyTimeout())
-    if (this.#answeredAt !== undefined && now - this.#answeredAt > this.limits.answer) this.destroy()
+    if (this.#respondedAt !== undefined && now - this.#respondedAt > this.limits.answer) this.destroy()
   }
 
-  protected began(streaming: boolean): void {
-    this.answered = true
+  protected onResponseStart(streaming: boolean): void {
+    this.responded = true
     this.#streaming = streaming
   }
 
   /** The whole response has been queued. The client has a bounded time to read it. */
   protected finished(): void {
     this.#streaming = false
-    this.#answeredAt = monotonic()
+    this.#respondedAt = monotonic()
   }
 }
 
@@ -133,6 +133,6 @@ export function sizeOf(body: Buffer | string): number {
 }
 
 /** Whether a response with this status never has a body. */
-export function bodiless(status: number): boolean {
+export function isBodilessStatus(status: number): boolean {
   return status === 204 || status === 304
 }

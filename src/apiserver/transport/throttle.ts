@@ -23,14 +23,14 @@ let looking = false
 export function exceedsTickBudget(size: number): boolean {
   if (size < LEAST) return false
   passed += size
-  if (!looking) look()
+  if (!looking) check()
   return passed > MOST
 }
 
 /** Resumes the transfer after the next I/O poll, or a later one. */
 export function resumeLater(one: Waiting): void {
   waiting.add(one)
-  if (!looking) look()
+  if (!looking) check()
 }
 
 /** It is not to be resumed. */
@@ -38,7 +38,7 @@ export function cancelResume(one: Waiting): void {
   waiting.delete(one)
 }
 
-function look(): void {
+function check(): void {
   looking = true
   setImmediate(goOn)
 }
@@ -52,5 +52,5 @@ function goOn(): void {
     waiting.delete(one)
     one.resume()
   }
-  if (waiting.size > 0 && !looking) look()
+  if (waiting.size > 0 && !looking) check()
 }

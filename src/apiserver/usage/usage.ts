@@ -74,8 +74,8 @@ export class UsageApi {
   }
 
   /** @throws StatusError */
-  async answer({ verb, resource: asked }: RequestInfo, query: Query, reply: Reply): Promise<void> {
-    const { resource = '', namespace = '', name = '', named = false, subresource = '' } = asked ?? {}
+  async serve({ verb, resource: resourceRequest }: RequestInfo, query: Query, reply: Reply): Promise<void> {
+    const { resource = '', namespace = '', name = '', named = false, subresource = '' } = resourceRequest ?? {}
     const found = RESOURCES.find(({ info }) => info.resource === resource)
     if (found === undefined || subresource !== '') return reply.noSuchPath()
     if (!found.info.verbs.includes(verb)) throw errors.methodNotAllowed({ group: GROUP, resource }, verb)
@@ -88,8 +88,8 @@ export class UsageApi {
     for (const [i, entry] of this.#range
       .list(`core/${resource}/${namespace === '' ? '' : `${namespace}/`}`)
       .entries.entries()) {
-      const turn = i % BETWEEN === 0 ? reply.seat?.turn() : undefined
-      if (turn !== undefined) await turn
+      const pause = i % BETWEEN === 0 ? reply.seat?.yieldIfDue() : undefined
+      if (pause !== undefined) await pause
       const { metadata } = objectOf(entry)
       if (named ? metadata.name === name : selection.matches(entry))
         about.push({ namespace: metadata.namespace ?? '', name: metadata.name!, labels: metadata.labels })

@@ -1,5 +1,5 @@
 /** A writer of the kill test. It owns one object at a time and applies each client operation to it in sequence. */
-import type { Answer, Session } from '../../support/session.ts'
+import type { SessionResponse, Session } from '../../support/session.ts'
 import type { Subject } from './subject.ts'
 
 /** What a step does; `delete` comes last, so that the next one creates again. */
@@ -23,10 +23,10 @@ export interface Writer {
   readonly subject: Subject
 }
 
-function send(session: Session, { name, subject }: Writer, step: number): Promise<Answer> {
+function send(session: Session, { name, subject }: Writer, step: number): Promise<SessionResponse> {
   const path = `${subject.collection}/${name}`
   const mark = { step: String(step), filler: fillerOf(name, step) }
-  const patch = (to: string, type: string, body: unknown): Promise<Answer> =>
+  const patch = (to: string, type: string, body: unknown): Promise<SessionResponse> =>
     session.send(to, { method: 'PATCH', body: JSON.stringify(body), type: `application/${type}`, keep: true })
   switch (actOf(step)) {
     case 'create':
@@ -56,7 +56,7 @@ function send(session: Session, { name, subject }: Writer, step: number): Promis
 }
 
 /** Reads, changes and writes back the whole, as clients do. */
-async function update(session: Session, path: string, change: object): Promise<Answer> {
+async function update(session: Session, path: string, change: object): Promise<SessionResponse> {
   const read = await session.send(path, { keep: true })
   const object = parsed(read.text)
   if (read.status !== 200 || object === undefined) return read
@@ -75,7 +75,7 @@ export async function write(
   done: (acknowledged: Acknowledged) => void,
 ): Promise<void> {
   for (let step = 0; ; step++) {
-    let response: Answer
+    let response: SessionResponse
     try {
       response = await send(session, writer, step)
     } catch {

@@ -20,17 +20,17 @@ export interface RequestResult {
   readonly asked?: readonly unknown[]
 }
 
-export const answersFile = new URL('answers.oracle.json', import.meta.url)
+export const resultsFile = new URL('answers.oracle.json', import.meta.url)
 
-export function readAnswers(): readonly RequestResult[] {
-  return JSON.parse(readFileSync(answersFile, 'utf8')) as RequestResult[]
+export function readResults(): readonly RequestResult[] {
+  return JSON.parse(readFileSync(resultsFile, 'utf8')) as RequestResult[]
 }
 
 const BASE = '/apis/admissionregistration.k8s.io/v1'
 
-type Send = (line: string, body?: unknown, headers?: Record<string, string>) => Promise<Answered>
+type Send = (line: string, body?: unknown, headers?: Record<string, string>) => Promise<CallResult>
 
-interface Answered {
+interface CallResult {
   readonly code: number
   readonly warnings: string | undefined
   readonly body: unknown
@@ -49,41 +49,41 @@ export async function runStory(options: StoryOptions): Promise<readonly RequestR
   const { hooks, settle } = options
   const dials = new DialPools()
   const { send, close } = sender(options.kubeconfig, dials)
-  const told: RequestResult[] = []
+  const results: RequestResult[] = []
   try {
     await prepare(send)
     await sleep(settle * 4)
     for (const scene of SCENES) {
       if (options.only !== undefined && !scene.name.includes(options.only)) continue
-      const made = await configure(send, scene, hooks)
-      if (made.length > 0) await sleep(settle)
+      const created = await configure(send, scene, hooks)
+      if (created.length > 0) await sleep(settle)
       hooks.taken()
-      for (const [ask, body, headers] of scene.asks) {
-        const { code, warnings, body: answer } = await send(ask, body, headers)
-        const asked = inOrder(hooks.taken().map(({ path, headers: sent, review }) => ({ path, sent, review })))
-        told.push({
+      for (const [requestLine, body, headers] of scene.asks) {
+        const { code, warnings, body: response } = await send(requestLine, body, headers)
+        const calls = inOrder(hooks.taken().map(({ path, headers: sent, review }) => ({ path, sent, review })))
+        results.push({
           scene: scene.name,
-          ask,
+          ask: requestLine,
           code,
           ...(warnings === undefined ? {} : { warnings }),
-          body: steady(answer, hooks),
-          ...(asked.length === 0 ? {} : { asked: steady(asked, hooks) as unknown[] }),
+          body: steady(response, hooks),
+          ...(calls.length === 0 ? {} : { asked: steady(calls, hooks) as unknown[] }),
         })
       }
-      for (const path of made) await send(`DELETE ${path}`)
-      if (made.length > 0) await sleep(settle)
+      for (const path of created) await send(`DELETE ${path}`)
+      if (created.length > 0) await sleep(settle)
     }
   } finally {
     await close()
   }
-  return told
+  return results
 }
 
 /** Validating webhooks are called concurrently, so their calls are sorted last, by address. */
-function inOrder<T extends { readonly path: string }>(asked: readonly T[]): readonly T[] {
-  const validating = asked.filter(({ path }) => path.startsWith('/validating/'))
+function inOrder<T extends { readonly path: string }>(calls: readonly T[]): readonly T[] {
+  const validating = calls.filter(({ path }) => path.startsWith('/validating/'))
   return [
-    ...asked.filter(({ path }) => !path.startsWith('/validating/')),
+    ...calls.filter(({ path }) => !path.startsWith('/validating/')),
     ...validating.toSorted((a, b) => (a.path < b.path ? -1 : 1)),
   ]
 }
@@ -96,7 +96,7 @@ function sender(kubeconfig: string, dials: DialPools): { send: Send; close(): Pr
     async send(line, body, headers) {
       const [method, path] = line.split(' ') as [string, string]
       const mark = path.indexOf('?')
-      const answer = await dialer.call({
+      const response = await dialer.call({
         destination: { url: `${server}${mark < 0 ? path : path.slice(0, mark)}` },
         ...(mark < 0 ? {} : { query: path.slice(mark + 1) }),
         ...(ca === undefined ? {} : { caBundle: ca }),
@@ -106,10 +106,10 @@ function sender(kubeconfig: string, dials: DialPools): { send: Send; close(): Pr
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
         timeout: 30_000,
       })
-      const text = answer.body.toString('utf8')
+      const text = response.body.toString('utf8')
       return {
-        code: answer.status,
-        warnings: answer.headers['warning'],
+        code: response.status,
+        warnings: response.headers['warning'],
         body: text.startsWith('{') ? JSON.parse(text) : text,
       }
     },
@@ -154,7 +154,7 @@ async function prepare(send: Send): Promise<void> {
 
 /** Returns the paths of the created objects. */
 async function configure(send: Send, scene: Scene, server: WebhookServer): Promise<string[]> {
-  const made: string[] = []
+  const created: string[] = []
   for (const [list, kind, plural] of [
     [scene.mutating, 'MutatingWebhookConfiguration', 'mutatingwebhookconfigurations'],
     [scene.validating, 'ValidatingWebhookConfiguration', 'validatingwebhookconfigurations'],
@@ -171,9 +171,9 @@ async function configure(send: Send, scene: Scene, server: WebhookServer): Promi
       webhooks,
     })
     if (code !== 201) throw new Error(`${scene.name}: ${JSON.stringify(body)}`)
-    made.push(`${BASE}/${plural}/scene`)
+    created.push(`${BASE}/${plural}/scene`)
   }
-  return made
+  return created
 }
 
 const stranger = createCa({ commonName: 'stranger', now: Date.now() }).certificate

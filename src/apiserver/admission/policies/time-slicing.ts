@@ -47,7 +47,7 @@ async function rest<T>(
   let spent = before
   let wait = first
   for (;;) {
-    await (wait ?? seat?.turn() ?? setImmediate())
+    await (wait ?? seat?.yieldIfDue() ?? setImmediate())
     wait = undefined
     signal?.throwIfAborted()
     const start = performance.now()

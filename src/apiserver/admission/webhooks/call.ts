@@ -17,7 +17,7 @@ export interface WebhookCallerOptions {
 }
 
 /** Maximum response size in bytes: a base64 patch as large as the largest object, plus the envelope. */
-const MAX_ANSWER = 5 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 5 * 1024 * 1024
 
 export class WebhookCaller {
   readonly #options: WebhookCallerOptions
@@ -31,7 +31,7 @@ export class WebhookCaller {
    * @throws StatusError when the webhook denies the request or does not support dry runs; WebhookCallError; the
    * signal's reason
    */
-  async ask(hook: Hook, view: RequestView, matched: ServedResource, mutating: boolean): Promise<WebhookResponse> {
+  async call(hook: Hook, view: RequestView, matched: ServedResource, mutating: boolean): Promise<WebhookResponse> {
     const { call } = view.request
     if (call.dryRun === true && !hook.dryRun) throw dryRunUnsupported(hook.name)
     const { version } = hook
@@ -62,7 +62,7 @@ export class WebhookCaller {
         ...(hook.caBundle === undefined ? {} : { caBundle: hook.caBundle }),
         body: encodeAdmissionReview(expected.version, expected.uid, view, matched),
         timeout: this.#timeout(hook, view),
-        maxAnswer: MAX_ANSWER,
+        maxResponseBytes: MAX_RESPONSE_BYTES,
         ...(signal === undefined ? {} : { signal }),
       })
     } catch (error) {

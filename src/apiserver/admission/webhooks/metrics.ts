@@ -16,7 +16,7 @@ export async function recordWebhookCall<T>(
   const since = performance.now()
   const end = (code: number, rejected: boolean): WebhookCallResult => {
     const milliseconds = performance.now() - since
-    if (call.latency !== undefined) call.latency.elsewhere += milliseconds
+    if (call.latency !== undefined) call.latency.externalMs += milliseconds
     const called: WebhookCallResult = { name, type, operation, code, rejected, seconds: milliseconds / 1000 }
     metrics.called(called)
     return called

@@ -135,7 +135,7 @@ class Run {
   /** Returns whether the object changed. @throws WebhookCallError, StatusError */
   async #change(hook: Hook, matched: ServedResource, place: string): Promise<boolean> {
     await this.#view.ready(matched)
-    const callWebhook = () => this.#caller.ask(hook, this.#view, matched, true)
+    const callWebhook = () => this.#caller.call(hook, this.#view, matched, true)
     const { seat } = this.#request.call
     const verdict = await (seat === undefined ? callWebhook() : seat.without(callWebhook))
     if (verdict.patch.length === 0) return false

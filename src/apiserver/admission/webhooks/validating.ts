@@ -67,7 +67,7 @@ async function callWebhook(
   index: number,
 ): Promise<void> {
   try {
-    await recordWebhookCall(view.request, hook, 'validating', () => caller.ask(hook, view, matched, false))
+    await recordWebhookCall(view.request, hook, 'validating', () => caller.call(hook, view, matched, false))
   } catch (error) {
     if (!(error instanceof WebhookCallError)) throw error
     if (!hook.ignore) throw failedClosed(error)

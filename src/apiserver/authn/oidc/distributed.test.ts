@@ -4,14 +4,14 @@ import { DistributedClaim } from './distributed.ts'
 
 const claims = (rest: object) => ({ sub: 'x', ...rest })
 
-function claim(answer: { status: number; body: string }, asked: unknown[] = []) {
+function claim(response: { status: number; body: string }, calls: unknown[] = []) {
   return new DistributedClaim({
     claim: 'groups',
     audiences: ['one'],
     dialer: {
       call: (options) => {
-        asked.push([options.destination, options.query, options.headers])
-        return Promise.resolve({ status: answer.status, headers: {}, body: Buffer.from(answer.body) })
+        calls.push([options.destination, options.query, options.headers])
+        return Promise.resolve({ status: response.status, headers: {}, body: Buffer.from(response.body) })
       },
     },
     now: () => 0,
@@ -20,8 +20,8 @@ function claim(answer: { status: number; body: string }, asked: unknown[] = []) 
 }
 
 test('claims that stand in the token are the answer, without a call', () => {
-  const asked: unknown[] = []
-  const distributed = claim({ status: 200, body: '' }, asked)
+  const calls: unknown[] = []
+  const distributed = claim({ status: 200, body: '' }, calls)
   for (const each of [
     claims({}),
     claims({ groups: [], _claim_names: { groups: 'a' } }),
@@ -29,7 +29,7 @@ test('claims that stand in the token are the answer, without a call', () => {
     claims({ _claim_names: { groups: 'a' }, _claim_sources: { a: { JWT: 'x' } } }),
   ])
     assert.equal(distributed.expand(each), each)
-  assert.deepEqual(asked, [])
+  assert.deepEqual(calls, [])
 })
 
 test('what is malformed is refused in upstream’s words', () => {
@@ -47,15 +47,15 @@ test('what is malformed is refused in upstream’s words', () => {
 })
 
 test('an endpoint is called with its token; what it answers must be one', async () => {
-  const asked: unknown[] = []
+  const calls: unknown[] = []
   const at = (distributed: DistributedClaim, endpoint: string) => async () =>
     distributed.expand(
       claims({ _claim_names: { groups: 'a' }, _claim_sources: { a: { endpoint, access_token: 'open\r\nX: y' } } }),
     )
-  await assert.rejects(at(claim({ status: 200, body: 'text' }, asked), 'https://h/p?q=1'), {
+  await assert.rejects(at(claim({ status: 200, body: 'text' }, calls), 'https://h/p?q=1'), {
     message: 'getting untrusted issuer from endpoint https://h/p?q=1 failed for claim "groups": malformed token',
   })
-  assert.deepEqual(asked, [[{ url: 'https://h/p?q=1' }, 'q=1', { authorization: 'Bearer openX: y' }]])
+  assert.deepEqual(calls, [[{ url: 'https://h/p?q=1' }, 'q=1', { authorization: 'Bearer openX: y' }]])
   await assert.rejects(at(claim({ status: 404, body: '' }), 'https://h/'), {
     message: 'while getting distributed claim "groups": error while getting distributed claim JWT: 404',
   })

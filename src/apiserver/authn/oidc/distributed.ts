@@ -106,18 +106,18 @@ export class DistributedClaim {
   async #get(url: string, accessToken: string): Promise<string> {
     const { dialer, ca } = this.#options
     if (!URL.canParse(url)) throw new Error(`Get ${JSON.stringify(url)}: unsupported protocol scheme ""`)
-    const answer = await dialer.call({
+    const response = await dialer.call({
       destination: { url },
       ...(ca !== undefined && { caBundle: ca }),
       method: 'GET',
       query: new URL(url).search.slice(1),
       headers: accessToken === '' ? {} : { authorization: `Bearer ${accessToken.replaceAll(/[^\x20-\x7e]/g, '')}` },
       timeout: TIMEOUT,
-      maxAnswer: MAX_TOKEN,
+      maxResponseBytes: MAX_TOKEN,
     })
-    if (answer.status < 200 || answer.status > 226)
-      throw new Error(`error while getting distributed claim JWT: ${answer.status}`)
-    return answer.body.toString('utf8')
+    if (response.status < 200 || response.status > 226)
+      throw new Error(`error while getting distributed claim JWT: ${response.status}`)
+    return response.body.toString('utf8')
   }
 
   #keysOf(issuer: string): IssuerKeys {

@@ -21,8 +21,8 @@ export class IssuerKeys {
   readonly #dialer: Pick<Dialer, 'call'>
   readonly #steady: () => number
   #keys: readonly PublicKey[] | undefined
-  #asked = -Infinity
-  #asking: Promise<string | undefined> | undefined
+  #fetchedAt = -Infinity
+  #fetching: Promise<string | undefined> | undefined
   #problem: string | undefined
 
   constructor(place: IssuerPlace, dialer: Pick<Dialer, 'call'>, steady: () => number) {
@@ -38,17 +38,17 @@ export class IssuerKeys {
   }
 
   async #again(token: IdToken): Promise<string | undefined> {
-    if (this.#asking === undefined && this.#steady() - this.#asked >= PAUSE) {
-      this.#asked = this.#steady()
-      this.#asking = this.#ask().finally(() => (this.#asking = undefined))
+    if (this.#fetching === undefined && this.#steady() - this.#fetchedAt >= PAUSE) {
+      this.#fetchedAt = this.#steady()
+      this.#fetching = this.#fetchKeys().finally(() => (this.#fetching = undefined))
     }
-    if (this.#asking !== undefined) this.#problem = await this.#asking
+    if (this.#fetching !== undefined) this.#problem = await this.#fetching
     if (this.#keys === undefined) return `fetching keys ${this.#problem ?? 'failed'}`
     return isSigned(token, this.#keys) ? undefined : 'failed to verify signature: failed to verify id token signature'
   }
 
   /** Fetches the keys. Returns the reason for a failure, or undefined on success. */
-  async #ask(): Promise<string | undefined> {
+  async #fetchKeys(): Promise<string | undefined> {
     const { issuer, discoveryUrl } = this.#place
     try {
       const url = discoveryUrl ?? `${issuer.replace(/\/+$/, '')}/.well-known/openid-configuration`
@@ -67,15 +67,15 @@ export class IssuerKeys {
 
   async #get(url: string): Promise<string> {
     const { ca } = this.#place
-    const answer = await this.#dialer.call({
+    const response = await this.#dialer.call({
       destination: { url },
       ...(ca !== undefined && { caBundle: ca }),
       method: 'GET',
       headers: { accept: 'application/json' },
       timeout: TIMEOUT,
-      maxAnswer: MAX_DOCUMENT,
+      maxResponseBytes: MAX_DOCUMENT,
     })
-    if (answer.status !== 200) throw new Error(`GET ${url}: ${answer.status}`)
-    return answer.body.toString('utf8')
+    if (response.status !== 200) throw new Error(`GET ${url}: ${response.status}`)
+    return response.body.toString('utf8')
   }
 }

@@ -67,8 +67,8 @@ export interface Recorded {
 }
 
 /** Removes the fields that differ between runs. */
-export function stable(answer: Any): Any {
-  if (answer?.metadata === undefined || answer.kind === 'Status') return answer
-  const { managedFields: _f, creationTimestamp: _t, uid: _u, resourceVersion: _v, ...metadata } = answer.metadata
-  return { ...answer, metadata }
+export function stable(response: Any): Any {
+  if (response?.metadata === undefined || response.kind === 'Status') return response
+  const { managedFields: _f, creationTimestamp: _t, uid: _u, resourceVersion: _v, ...metadata } = response.metadata
+  return { ...response, metadata }
 }

@@ -7,15 +7,20 @@ import { DEFINITIONS, merge } from './requests.ts'
 // oxlint-disable-next-line typescript/no-explicit-any -- manifests of any shape
 type Any = any
 
-export interface Answered {
+export interface ScenarioResponse {
   readonly code: number
   readonly warnings: readonly string[]
   readonly answer: Any
 }
 
 /** The server under test. */
-export interface Asked {
-  ask(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Answered>
+export interface RequestSender {
+  ask(
+    method: string,
+    path: string,
+    body?: unknown,
+    headers?: Readonly<Record<string, string>>,
+  ): Promise<ScenarioResponse>
   /** Resolves when the server has observed the last change of a CRD. */
   settled(definition: string, path: string): Promise<void>
 }
@@ -67,7 +72,7 @@ function definitionOf(scenario: Scenario, plural: string): Any {
 }
 
 /** Normalizes the names that differ between scenarios. */
-function comparable(step: string, { code, warnings, answer }: Answered, plural: string): Outcome {
+function comparable(step: string, { code, warnings, answer: response }: ScenarioResponse, plural: string): Outcome {
   const text = (value: unknown): Any =>
     JSON.parse(
       JSON.stringify(value ?? null)
@@ -76,54 +81,54 @@ function comparable(step: string, { code, warnings, answer }: Answered, plural: 
         .replaceAll(/selfType\d+/g, 'selfType'),
     ) as unknown
   const base = { step, code, ...(warnings.length === 0 ? {} : { warnings: text(warnings) as string[] }) }
-  if (answer?.kind === 'Status') {
-    return { ...base, message: text(answer.message) as string, causes: text(answer.details?.causes) }
+  if (response?.kind === 'Status') {
+    return { ...base, message: text(response.message) as string, causes: text(response.details?.causes) }
   }
-  if (answer?.kind === 'Table') {
+  if (response?.kind === 'Table') {
     return {
       ...base,
       shown: {
-        columns: answer.columnDefinitions.map((c: Any) => [c.name, c.type, c.format, c.priority]),
-        rows: answer.rows.map((r: Any) => r.cells),
+        columns: response.columnDefinitions.map((c: Any) => [c.name, c.type, c.format, c.priority]),
+        rows: response.rows.map((r: Any) => r.cells),
       },
     }
   }
-  if (answer?.items !== undefined) return { ...base, shown: answer.items.map((i: Any) => i.metadata.name) }
-  if (answer?.kind === 'CustomResourceDefinition') return { ...base, shown: text(answer.status?.storedVersions) }
-  if (typeof answer !== 'object') return { ...base, shown: answer }
-  const { metadata, apiVersion, ...rest } = answer
+  if (response?.items !== undefined) return { ...base, shown: response.items.map((i: Any) => i.metadata.name) }
+  if (response?.kind === 'CustomResourceDefinition') return { ...base, shown: text(response.status?.storedVersions) }
+  if (typeof response !== 'object') return { ...base, shown: response }
+  const { metadata, apiVersion, ...rest } = response
   const { generation, labels, finalizers } = metadata
   const managers = (metadata.managedFields ?? []).map(({ time: _time, ...entry }: Any) => entry)
   const managedFields = step.startsWith('apply') ? managers : undefined
   return { ...base, shown: text({ apiVersion, generation, labels, finalizers, managedFields, ...rest }) }
 }
 
-export async function runScenario(server: Asked, scenario: Scenario, number: number): Promise<Outcome[]> {
+export async function runScenario(server: RequestSender, scenario: Scenario, number: number): Promise<Outcome[]> {
   const plural = `things${String(number).padStart(3, '0')}s`
   const body = definitionOf(scenario, plural)
   const at = `${DEFINITIONS}/${body.metadata.name}`
   const objects = (version = 'v1') => `/apis/${GROUP}/${version}/namespaces/default/${plural}`
   const out: Outcome[] = []
-  const made = await server.ask('POST', DEFINITIONS, body)
-  out.push(comparable('definition', made, plural))
-  if (made.code !== 201) return out
+  const created = await server.ask('POST', DEFINITIONS, body)
+  out.push(comparable('definition', created, plural))
+  if (created.code !== 201) return out
   await server.settled(at, objects())
-  const redefine = async (change: (definition: Any) => Any): Promise<Answered> => {
-    const { answer } = await server.ask('GET', at)
-    const answered = await server.ask('PUT', at, change(answer))
-    if (answered.code === 200) await server.settled(at, objects())
-    return answered
+  const redefine = async (change: (definition: Any) => Any): Promise<ScenarioResponse> => {
+    const { answer: response } = await server.ask('GET', at)
+    const updated = await server.ask('PUT', at, change(response))
+    if (updated.code === 200) await server.settled(at, objects())
+    return updated
   }
   const object = (content: Any, version = 'v1'): Any =>
     merge({ apiVersion: `${GROUP}/${version}`, kind: `Kind${plural}`, metadata: { name: 'a' } }, content)
-  const update = async (version: string, content: Any): Promise<Answered> => {
-    const { answer } = await server.ask('GET', `${objects(version)}/a`)
-    const { spec: _spec, ...rest } = answer
+  const update = async (version: string, content: Any): Promise<ScenarioResponse> => {
+    const { answer: response } = await server.ask('GET', `${objects(version)}/a`)
+    const { spec: _spec, ...rest } = response
     return server.ask('PUT', `${objects(version)}/a`, { ...rest, ...content })
   }
-  const apply = (manager: string, body: Any, force = false, version = 'v1'): Promise<Answered> =>
+  const apply = (manager: string, body: Any, force = false, version = 'v1'): Promise<ScenarioResponse> =>
     server.ask('PATCH', `${objects(version)}/a?fieldManager=${manager}&force=${force}`, body, APPLY)
-  const verbs: Readonly<Record<string, (value: Any) => Promise<Answered>>> = {
+  const verbs: Readonly<Record<string, (value: Any) => Promise<ScenarioResponse>>> = {
     create: (spec) => server.ask('POST', objects(), object({ spec })),
     object: (content) => server.ask('POST', objects(), object(content)),
     update: (spec) => update('v1', { spec }),

@@ -37,7 +37,7 @@ const PATHS: ReadonlyMap<string, string> = new Map([
 /** The request properties that determine its route. */
 export interface Routed {
   readonly info: RequestInfo
-  readonly asked: ResourceRequest
+  readonly resourceRequest: ResourceRequest
   readonly query: Query
   readonly contentType: string | undefined
   /** Whether the request is a connect request. */
@@ -46,9 +46,9 @@ export interface Routed {
 
 /** The route of a resource request. */
 export function resourceRoute(metrics: ClusterMetrics, { resource }: Target, routed: Routed): RouteMetrics {
-  const { query, asked } = routed
+  const { query, resourceRequest: request } = routed
   const dryRun = query.has('dryRun') ? (query.all('dryRun').every((value) => value === 'All') ? 'All' : 'invalid') : ''
-  return metrics.requests.route(resource, routeOf(resource, asked, verbOf(routed), routed.info.verb), dryRun)
+  return metrics.requests.route(resource, routeOf(resource, request, verbOf(routed), routed.info.verb), dryRun)
 }
 
 /** Returns the `verb` label. */
@@ -60,9 +60,9 @@ function verbOf({ info: { verb }, query, contentType, connects }: Routed): strin
   return VERBS[verb] ?? 'other'
 }
 
-function routeOf({ info }: ServedResource, asked: ResourceRequest, verb: string, kind: string): Route {
-  const { subresource } = asked
-  return { info, verb, subresource, scope: scopeOf(asked, verb), endless: kind === 'watch' }
+function routeOf({ info }: ServedResource, request: ResourceRequest, verb: string, kind: string): Route {
+  const { subresource } = request
+  return { info, verb, subresource, scope: scopeOf(request, verb), endless: kind === 'watch' }
 }
 
 /** Returns the `scope` label: resource, namespace or cluster. */
@@ -75,12 +75,12 @@ function scopeOf({ named, namespace, resource }: ResourceRequest, verb: string):
 export function plainRoute(
   metrics: ClusterMetrics,
   resource: ServedResource,
-  asked: ResourceRequest,
+  request: ResourceRequest,
   verb: string,
 ): RouteMetrics {
   const { subresources } = resource
-  const subresource = subresources.has(asked.subresource) ? asked.subresource : ''
-  return metrics.requests.route(resource, routeOf(resource, { ...asked, subresource }, VERBS[verb] ?? 'other', verb))
+  const subresource = subresources.has(request.subresource) ? request.subresource : ''
+  return metrics.requests.route(resource, routeOf(resource, { ...request, subresource }, VERBS[verb] ?? 'other', verb))
 }
 
 /** Returns undefined for a path that is not counted. */
@@ -94,9 +94,9 @@ const VALIDATIONS: ReadonlySet<string> = new Set(['Ignore', 'Warn', 'Strict'])
 
 /** Returns the label for the requested field validation. */
 export function validationOf(query: Query): string {
-  const asked = query.all('fieldValidation')
-  if (asked.length !== 1) return 'invalid'
-  return VALIDATIONS.has(asked[0]!) ? asked[0]! : 'invalid'
+  const request = query.all('fieldValidation')
+  if (request.length !== 1) return 'invalid'
+  return VALIDATIONS.has(request[0]!) ? request[0]! : 'invalid'
 }
 
 /** Returns the verb's label in the body size metric, or undefined for a verb without a body. */

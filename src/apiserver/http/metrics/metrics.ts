@@ -37,8 +37,8 @@ export function contentType(accept = ''): string {
   for (const part of accept.split(',', 16)) {
     const [type = '', ...parameters] = part.split(';').map((word) => word.trim().toLowerCase())
     if (type !== 'text/plain') continue
-    const asked = parameters.find((word) => word.startsWith('escaping='))?.slice('escaping='.length)
-    if (asked !== undefined && ESCAPINGS.has(asked)) escaping = asked
+    const requested = parameters.find((word) => word.startsWith('escaping='))?.slice('escaping='.length)
+    if (requested !== undefined && ESCAPINGS.has(requested)) escaping = requested
     break
   }
   return `text/plain; version=0.0.4; charset=utf-8; escaping=${escaping}`

@@ -28,7 +28,7 @@ export async function deleteObjects(
     call.signal?.throwIfAborted()
     for (let bytes = 0; end < entries.length && end - i < PARALLEL && bytes < PARALLEL_BYTES; end++)
       bytes += entries[end]!.bytes.length
-    const pause = call.seat?.turn()
+    const pause = call.seat?.yieldIfDue()
     if (pause !== undefined) await pause
     const results = await Promise.allSettled(
       entries.slice(i, end).map(async (entry) => {

@@ -123,7 +123,7 @@ async function whole(page: Page): Promise<Listed> {
   if (wait !== undefined) await waitWithoutSeat(call, wait)
   const entries: Entry[] = []
   for (const entry of result.entries) {
-    const pause = entries.length % CHUNK === 0 ? call.seat?.turn() : undefined
+    const pause = entries.length % CHUNK === 0 ? call.seat?.yieldIfDue() : undefined
     if (pause !== undefined) await pause
     entries.push(viewEntry(entry, resource))
   }
@@ -146,7 +146,7 @@ async function selected(page: Page): Promise<Listed> {
     const wait = waitForConversion(result.entries, resource, result)
     if (wait !== undefined) await waitWithoutSeat(call, wait)
     for (const [i, entry] of result.entries.entries()) {
-      const pause = i % BETWEEN === BETWEEN - 1 ? call.seat?.turn() : undefined
+      const pause = i % BETWEEN === BETWEEN - 1 ? call.seat?.yieldIfDue() : undefined
       if (pause !== undefined) await pause
       if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
       const view = viewEntry(entry, resource)

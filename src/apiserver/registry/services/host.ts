@@ -100,7 +100,7 @@ class HostReservation implements Reservation {
       take(specOf(service), given.spec)
       for (const text of given.warnings) warn(call, text)
     } finally {
-      if (call.latency !== undefined) call.latency.elsewhere += performance.now() - since
+      if (call.latency !== undefined) call.latency.externalMs += performance.now() - since
     }
   }
 

@@ -4,7 +4,7 @@ import { errors, type StatusError } from '../../../machinery/status.ts'
 import type { ResponseStream } from '../../exchange.ts'
 import { tooLarge, type BodyRead } from '../body.ts'
 import type { Limits } from '../limits.ts'
-import { OpenExchange, bodiless, type Peer, type RequestHead } from '../request.ts'
+import { OpenExchange, isBodilessStatus, type Peer, type RequestHead } from '../request.ts'
 import { CODE } from './error.ts'
 import type { SendQueue, SendingStream } from './send-queue.ts'
 
@@ -56,7 +56,7 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
   /** Whether the whole request body has arrived. */
   whole: boolean
   /** The stream's remaining receive window, and the consumed bytes that no WINDOW_UPDATE has announced yet. */
-  room = 0
+  sendWindow = 0
   taken = 0
   #reader: Reader | undefined
   #source: Readable | undefined
@@ -67,7 +67,7 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
   ending = false
   window: number
   /** Whether the end of the response has been queued. */
-  #answeredAll = false
+  #responseComplete = false
   #over = false
   #drained: (() => void)[] = []
 
@@ -93,11 +93,11 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
   }
 
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void {
-    if (!this.#begin(false)) return
+    if (!this.#startResponse(false)) return
     const bytes = typeof body === 'string' ? Buffer.from(body) : body
-    const silent = bytes.length === 0 || this.method === 'HEAD' || bodiless(status)
+    const silent = bytes.length === 0 || this.method === 'HEAD' || isBodilessStatus(status)
     const list = listOf(headers)
-    if (!bodiless(status)) list.push('content-length', String(bytes.length))
+    if (!isBodilessStatus(status)) list.push('content-length', String(bytes.length))
     this.#line.outbox.head(this.id, status, list, silent)
     this.finished()
     if (silent) return this.ended()
@@ -108,17 +108,17 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
   }
 
   stream(status: number, headers: Record<string, string>): ResponseStream {
-    if (this.#begin(true)) {
+    if (this.#startResponse(true)) {
       const silent = this.method === 'HEAD'
       this.#line.outbox.head(this.id, status, listOf(headers), silent)
       if (silent) this.ended()
     }
-    return new Http2Answer(this)
+    return new Http2ResponseStream(this)
   }
 
-  #begin(streaming: boolean): boolean {
-    if (this.answered) return false
-    this.began(streaming)
+  #startResponse(streaming: boolean): boolean {
+    if (this.responded) return false
+    this.onResponseStart(streaming)
     return !this.#over
   }
 
@@ -126,14 +126,14 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
 
   /** @param done called when the bytes are not needed any more */
   write(bytes: Buffer, done?: () => void): void {
-    if (this.#over || this.ending || this.#answeredAll || bytes.length === 0) return
+    if (this.#over || this.ending || this.#responseComplete || bytes.length === 0) return
     this.#pieces.push({ bytes, done })
     this.waiting += bytes.length
     this.#line.outbox.send(this)
   }
 
   end(): void {
-    if (this.#over || this.ending || this.#answeredAll) return
+    if (this.#over || this.ending || this.#responseComplete) return
     this.ending = true
     this.finished()
     this.#line.outbox.send(this)
@@ -166,7 +166,7 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
   }
 
   ended(): void {
-    this.#answeredAll = true
+    this.#responseComplete = true
     if (this.whole) this.#line.over(this)
     // The client need not send the rest of a discarded body.
     else this.#line.reset(this, CODE.none)
@@ -216,7 +216,7 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
     this.whole = true
     if (this.#reader !== undefined) this.#give()
     else if (this.#source !== undefined) this.#feed()
-    if (this.#answeredAll) this.#line.over(this)
+    if (this.#responseComplete) this.#line.over(this)
   }
 
   protected read(limit: number): BodyRead | undefined {
@@ -308,7 +308,7 @@ function dateNow(): string {
   return date
 }
 
-class Http2Answer implements ResponseStream {
+class Http2ResponseStream implements ResponseStream {
   readonly #exchange: Http2Exchange
 
   constructor(exchange: Http2Exchange) {

@@ -139,8 +139,8 @@ export class HpackDecoder {
     const to = from + size
     if (to > this.#bytes.length) throw new ConnectionError(CODE.compression, 'truncated header block')
     this.#at = to
-    const room = packed ? Math.ceil((size * 8) / 5) : size
-    if (room > this.#text.length) this.#text = Buffer.allocUnsafeSlow(2 * room)
+    const capacity = packed ? Math.ceil((size * 8) / 5) : size
+    if (capacity > this.#text.length) this.#text = Buffer.allocUnsafeSlow(2 * capacity)
     if (packed) return this.#text.toString('latin1', 0, decodeHuffman(this.#bytes, from, to, this.#text))
     this.#text.set(this.#bytes.subarray(from, to))
     return this.#text.toString('latin1', 0, size)

@@ -62,7 +62,7 @@ export class SendQueue {
     const most = headerBlockSize(list) + 1
     const flags = end ? FLAG.endStream : 0
     if (most > FRAME) return this.#longHead(stream, status, list, flags, most)
-    const bytes = this.#room(HEADER + most)
+    const bytes = this.#reserve(HEADER + most)
     const from = this.#size
     const to = this.#writeHead(bytes, from + HEADER, status, list)
     writeFrame(bytes, from, to - from - HEADER, TYPE.headers, flags | FLAG.endHeaders, stream)
@@ -88,7 +88,7 @@ export class SendQueue {
 
   /** Sends a control frame immediately. */
   frame(type: number, flags: number, stream: number, payload: Uint8Array): void {
-    const bytes = this.#room(HEADER + payload.length)
+    const bytes = this.#reserve(HEADER + payload.length)
     const at = writeFrame(bytes, this.#size, payload.length, type, flags, stream)
     bytes.set(payload, at)
     this.#size = at + payload.length
@@ -96,7 +96,7 @@ export class SendQueue {
 
   /** Sends a frame with one number. */
   number(type: number, stream: number, number: number): void {
-    const bytes = this.#room(HEADER + 4)
+    const bytes = this.#reserve(HEADER + 4)
     this.#size = writeNumber(bytes, writeFrame(bytes, this.#size, 4, type, 0, stream), number)
   }
 
@@ -119,7 +119,7 @@ export class SendQueue {
   }
 
   /** Reserves this many bytes after the queued data. */
-  #room(size: number): Buffer {
+  #reserve(size: number): Buffer {
     if (this.#size + size > CHUNK) this.#push()
     this.#schedule()
     return (this.#chunk ??= free.pop() ?? Buffer.allocUnsafeSlow(CHUNK))
@@ -142,10 +142,10 @@ export class SendQueue {
   #fill(): boolean {
     for (const stream of this.#sending) {
       const bytes = (this.#chunk ??= free.pop() ?? Buffer.allocUnsafeSlow(CHUNK))
-      const room = CHUNK - this.#size - HEADER
-      if (room <= 0) return true
+      const available = CHUNK - this.#size - HEADER
+      if (available <= 0) return true
       const { waiting } = stream
-      const size = Math.min(waiting, room, FRAME, this.window, stream.window)
+      const size = Math.min(waiting, available, FRAME, this.window, stream.window)
       const end = stream.ending && size === waiting
       this.#sending.delete(stream)
       if (size <= 0 && !end) {
