@@ -94,7 +94,7 @@ suite('calls for tenants', () => {
     const spec = { group: 'aggregated.example.com', version: 'v1', groupPriorityMinimum: 100, versionPriority: 1 }
     await client.create(apiservices, { metadata: { name }, spec: { ...spec, service, caBundle } })
     try {
-      await eventually('the availability check is refused', async () => {
+      await eventually('the availability check is denied', async () => {
         const { status } = await client.get(apiservices, name)
         assert.match(status.conditions[0].message, /this cluster may not connect to this address/)
         return true
@@ -123,7 +123,7 @@ suite('calls for tenants', () => {
         conversion: { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } },
       },
     })
-    await eventually('it is served', () =>
+    await eventually('the CRD is served', () =>
       world.tenant.client.raw('GET', '/apis/example.com/v1').catch(() => undefined),
     )
     const thing = { group: 'example.com', version: 'v2', resource: 'things', kind: 'Thing', namespaced: true }
@@ -136,13 +136,13 @@ suite('calls for tenants', () => {
   })
 })
 
-suite('addresses that nobody is called at for a tenant', () => {
+suite('addresses that are never dialled for a tenant', () => {
   for (const [what, addresses] of Object.entries({
     'the machine itself': ['127.0.0.1', '127.255.255.254', '0.0.0.0', '::1', '::', '::ffff:127.0.0.1'],
     'metadata services of clouds': ['169.254.169.254', '169.254.170.2', '100.100.100.200', 'fd00:ec2::254'],
     'the link of the machine': ['169.254.1.1', 'fe80::1'],
     'many at once': ['224.0.0.1', '255.255.255.255', 'ff02::1'],
-    'IPv4 by way of a gateway': [
+    'IPv4 through a gateway': [
       '64:ff9b::7f00:1',
       '64:ff9b::a9fe:a9fe',
       '2002:7f00:1::',

@@ -129,7 +129,7 @@ suite('nodes of the host and others', () => {
   })
 
   test('an address that the tenant wrote is never dialled', async () => {
-    const [api, only] = ['/api/v1', /only the tunnel of its node leads there/]
+    const [api, only] = ['/api/v1', /reachable only through the tunnel of its node/]
     for (const path of [
       `nodes/${taken}/proxy/healthz`,
       `nodes/${taken}:80/proxy/`,

@@ -16,7 +16,7 @@ import { longestTick, slowness, spent } from '../../src/machinery/time-fixture.t
 const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const MI = 1024 * 1024
-/** Seconds for which API servers wait for a webhook at most. */
+/** The maximum webhook timeout in seconds. */
 const LONGEST = 30
 
 interface CallResult {
@@ -113,10 +113,10 @@ suite('hostile webhooks', () => {
       const { running, waiting } = runtime.dials.load
       return running === 64 && waiting >= 100
     })
-    // There are 64 seats in all, and more requests of one tenant wait than that: none of them has one.
+    // There are 64 seats in total, and more requests of one tenant wait for webhooks. None of them holds a seat.
     assert.ok(runtime.fairShare.load.seats < 8, `${runtime.fairShare.load.seats} seats`)
     const underLoad = await measure('beside')
-    assert.equal(ended, 0, 'nobody has waited for one of them')
+    assert.equal(ended, 0, 'no request has waited for a hanging webhook')
     assert.ok(underLoad < Math.max(20, 5 * alone), `${underLoad} ms, ${alone} ms alone`)
     assert.equal((await hostile('GET', '/api/v1/namespaces/default')).code, 200)
     assert.ok(runtime.dials.load.running > 0, 'its own reads go on')
@@ -159,7 +159,7 @@ suite('hostile webhooks', () => {
     )
     const why = 'failed calling webhook "h\\d.example.com": failed to call webhook: Post "https:.*'
     const one = await sendRaw('POST', MAPS, map('one'))
-    assert.match(one.body.message!, new RegExp(`${why}the answer has more than \\d+ bytes`))
+    assert.match(one.body.message!, new RegExp(`${why}the response is larger than \\d+ bytes`))
     globalThis.gc?.()
     const before = process.memoryUsage().rss
     let most = before
@@ -168,10 +168,13 @@ suite('hostile webhooks', () => {
     clearInterval(timer)
     for (const { code, body } of responses) {
       assert.equal(code, 500)
-      // On a busy machine their time ends before so many bytes have come.
-      assert.match(body.message!, new RegExp(`${why}(the answer has more than \\d+ bytes|context deadline exceeded)`))
+      // On a busy machine, the calls time out before that many bytes arrive.
+      assert.match(
+        body.message!,
+        new RegExp(`${why}(the response is larger than \\d+ bytes|context deadline exceeded)`),
+      )
     }
-    t.diagnostic(`128 endless answers: ${((most - before) / MI).toFixed(0)} MiB more`)
+    t.diagnostic(`128 endless responses: ${((most - before) / MI).toFixed(0)} MiB more`)
     assert.ok(most - before < 400 * MI, `${(most - before) / MI} MiB`)
   })
 
@@ -207,7 +210,7 @@ suite('hostile webhooks', () => {
       const { result, longest } = await longestTick(() => sendRaw('POST', `${MAPS}?dryRun=All`, map('patched')))
       const { code, body } = result
       t.diagnostic(
-        `${name}: ${code} ${(body.message ?? 'applied').slice(0, 140)}; longest turn ${longest.toFixed(0)} ms`,
+        `${name}: ${code} ${(body.message ?? 'applied').slice(0, 140)}; longest tick ${longest.toFixed(0)} ms`,
       )
       if (name === '/proto') {
         assert.equal(code, 201)
@@ -235,7 +238,7 @@ suite('hostile webhooks', () => {
       assert.equal((await good('POST', MAPS, map('quick'))).code, 201)
       await Promise.all(many)
     })
-    t.diagnostic(`longest turn ${longest.toFixed(0)} ms`)
+    t.diagnostic(`longest tick ${longest.toFixed(0)} ms`)
     assert.ok(longest < 250 * slowness(), `${longest} ms`)
   })
 })

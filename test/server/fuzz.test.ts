@@ -80,7 +80,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
    */
   async function letGo(start: Stats): Promise<void> {
     const failures: string[] = []
-    await eventually('what requests took is given back', async () => {
+    await eventually('the memory of the requests is released', async () => {
       const now = await stats()
       failures.push(...now.failures)
       if (now.memory - start.memory <= GROWTH) return true

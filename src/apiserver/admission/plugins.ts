@@ -47,7 +47,7 @@ import { validatingWebhooks } from './webhooks/validating.ts'
 export interface PluginOptions {
   /** Resolves the rules of roles for the escalation check. @default no check: only for clusters without RBAC */
   readonly rules?: RuleSource
-  /** Whether the controller that takes storage finalizers off is running. @default false */
+  /** Whether the controller that removes storage finalizers is running. @default false */
   readonly storageProtection?: boolean
   /** The dialer for webhook calls. @default webhooks are not called */
   readonly dialer?: Dialer

@@ -34,7 +34,7 @@ export interface AggregatorOptions {
   readonly catalog: LiveCatalog
   readonly api: Pick<Api, 'update'>
   readonly dialer: Dialer
-  /** Shows aggregated servers that requests come from this server. */
+  /** The client certificate that identifies this server to aggregated servers. */
   readonly client: ProxyClient
   readonly log: HttpLog
   /** Milliseconds since the epoch. */
@@ -163,7 +163,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     const [, root, ...rest] = path.split('/', 7)
     if (root === 'apis') return this.#services.find(rest[0] ?? '', rest[1] ?? '')
     if (root === 'api') return this.#services.find('', rest[0] ?? '')
-    // The document of a remote group version is its server's, if it has one.
+    // Serves a remote group version's document from its server, if that server has one.
     if (root !== 'openapi' || rest[0] !== 'v3' || rest[1] !== 'apis' || rest.length !== 4) return undefined
     const remote = this.#services.find(rest[2]!, rest[3]!)
     if (remote === undefined || this.#openapi.converted(remote) !== undefined) return undefined
@@ -174,17 +174,17 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     return proxyRequest(this.#backends, remote, user, reply, () => this.#scheduleCheck(remote.name, false))
   }
 
-  /** A cluster's discovery with what is remote. */
+  /** Merges the remote group versions into a cluster's discovery. */
   discovery(inner: Documents): Documents {
     return mergedDiscovery(inner, this, this.#options.catalog)
   }
 
-  /** A cluster's OpenAPI with what is remote. */
+  /** Merges the remote documents into a cluster's OpenAPI. */
   openapi(inner: OpenApiDocuments): Documents {
     return mergedOpenApi(inner, this)
   }
 
-  /** Resolves when what was known at the call has been worked on. */
+  /** Resolves when all changes known at the time of the call have been processed. */
   async idle(): Promise<void> {
     await this.#services.idle()
     if (this.#working > 0 || this.#due.size > 0) await new Promise<void>((resolve) => void this.#idle.push(resolve))
@@ -220,7 +220,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     for (const listener of this.#listeners) listener()
   }
 
-  /** From the first remote APIService on. */
+  /** Started with the first remote APIService. */
   #startWatches(): void {
     const { range } = this.#options
     const follow = (prefix: string, nameOf: (object: KubeObject) => string | undefined): void => {
@@ -272,7 +272,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
 
   async #work(): Promise<void> {
     this.#working++
-    // A burst of events is one look.
+    // A burst of events results in one check.
     await new Promise(setImmediate)
     for (let next = this.#take(); next !== undefined; next = this.#take()) {
       try {
@@ -305,7 +305,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     const failures = (this.#failures.get(name) ?? 0) + 1
     this.#failures.set(name, failures)
     const pause = RETRY * 2 ** Math.min(failures - 1, 16)
-    // The regular look comes soon enough.
+    // The periodic check follows soon enough.
     if (pause < PERIOD) this.#later(pause, () => this.#scheduleCheck(name, documents))
   }
 

@@ -14,16 +14,16 @@ export interface ProxyClient {
 /** The identity of the aggregator's own requests. */
 const AGGREGATOR = { 'x-remote-user': 'system:kube-aggregator', 'x-remote-group': 'system:masters' }
 
-/** Milliseconds for a connection. */
+/** Connection timeout in milliseconds. */
 const CONNECT = 10_000
-/** Connections that stay open between requests, for each service, and for how many milliseconds. */
+/** The number of idle connections kept per Service, and their idle timeout in milliseconds. */
 const IDLE = 8
 const IDLE_FOR = 60_000
 
 export class Backends {
   readonly #dialer: Dialer
   readonly #client: ProxyClient
-  /** By name of the APIService: trust is its own. */
+  /** Keyed by APIService name, because each APIService has its own TLS settings. */
   readonly #agents = new Map<string, DialedAgent>()
 
   constructor(dialer: Dialer, client: ProxyClient) {
@@ -61,7 +61,7 @@ export class Backends {
     return openStreamed(agent, request)
   }
 
-  /** Closes what is kept open for a service. */
+  /** Closes the idle connections to a Service. */
   forget(name: string): void {
     this.#agents.get(name)?.destroy()
     this.#agents.delete(name)
@@ -94,7 +94,7 @@ export class Backends {
   }
 }
 
-/** Header values are bytes: text goes as UTF-8. */
+/** Header values are bytes, so strings are sent as UTF-8. */
 const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1')
 
 const TOKEN = /[A-Za-z0-9!#$&'*+.^_`|~-]/

@@ -34,11 +34,11 @@ export interface ProxyTarget {
   readonly clientHost: string
 }
 
-/** Milliseconds for a connection. */
+/** Connection timeout in milliseconds. */
 const CONNECT = 30_000
 const NAMED_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
-/** @throws StatusError 400 for an address that proxies may not reach; Error in Go's words */
+/** @throws StatusError 400 for an address that proxies may not reach; Error with Go's message */
 export async function dialLocation(
   { dialer, kubeletClient, tunnels }: ProxyContext,
   place: ConnectLocation,
@@ -48,7 +48,7 @@ export async function dialLocation(
   const through = place.on && tunnels?.to(place.on, place.kubelet ? undefined : { host: place.host, port })
   if (place.tunnelled === true && through === undefined)
     throw errors.serviceUnavailable(
-      'only the tunnel of its node leads there: "tenantry node-token --tunnel" has nodes hold one',
+      'this address is reachable only through the tunnel of its node, and the node has none: join the node with "tenantry node-token --tunnel"',
     )
   return dialer.dial({
     host: place.host,

@@ -135,9 +135,9 @@ const gauge = (version: string, name: string, spec: object, extra: object = {}):
   spec,
 })
 
-const until = (holds: () => boolean): Promise<true> => eventually('it happens', () => holds() || undefined)
+const until = (holds: () => boolean): Promise<true> => eventually('the condition holds', () => holds() || undefined)
 
-test('every verb speaks the version that it is asked in; what is stored is in the storage version', async (t) => {
+test('every verb uses the requested version, and objects are stored in the storage version', async (t) => {
   const { server, hook } = await setup(t)
   const created = await server.ask('POST', path('v2'), gauge('v2', 'a', { amount: 5 }))
   assert.equal(created.status, 201, created.text)
@@ -265,7 +265,7 @@ test('an update that changes nothing writes nothing', async (t) => {
   assert.equal(again.json.metadata.resourceVersion, created.json.metadata.resourceVersion)
 })
 
-test('a list is converted in pieces, and only once', async (t) => {
+test('a list is converted in batches, and only once', async (t) => {
   const { server, hook } = await setup(t)
   for (let i = 0; i < 1200; i++) {
     await server.ask('POST', path('v1'), gauge('v1', `g${String(i).padStart(4, '0')}`, { size: i % 100 }))
@@ -297,7 +297,7 @@ test('a list is converted in pieces, and only once', async (t) => {
   )
 })
 
-test('a watch keeps its order while the webhook is slow; watchers share what it makes', async (t) => {
+test('a watch keeps its order while the webhook is slow, and watchers share converted objects', async (t) => {
   const { server, hook } = await setup(t)
   await server.ask('POST', path('v1'), gauge('v1', 'first', { size: 1 }))
   hook.delay = 20
@@ -332,7 +332,7 @@ test('a watch keeps its order while the webhook is slow; watchers share what it 
   for (const watch of watches) watch.leave()
 })
 
-test('a selected watch sees objects come and go by fields of its version', async (t) => {
+test('a watch with a field selector uses the fields of its version', async (t) => {
   const { server } = await setup(t)
   const watch = server.send('GET', `${path('v2')}?watch=1&fieldSelector=spec.amount%3D5`)
   await until(() => watch.response.status === 200)
@@ -348,7 +348,7 @@ test('a selected watch sees objects come and go by fields of its version', async
   watch.leave()
 })
 
-test('a broken webhook: clear errors, a watch that ends with one, and the storage version works on', async (t) => {
+test('a broken webhook causes clear errors and ends watches, while the storage version keeps working', async (t) => {
   const { server, hook } = await setup(t)
   await server.ask('POST', path('v1'), gauge('v1', 'a', { size: 1 }))
   const watch = server.send('GET', `${path('v2')}?watch=1`)
@@ -391,7 +391,7 @@ test('a broken webhook: clear errors, a watch that ends with one, and the storag
   assert.equal((await server.ask('GET', AT)).status, 404, 'a definition goes without its webhook')
 })
 
-test('answers of a webhook are checked as upstream checks them', async (t) => {
+test('webhook responses are validated like upstream', async (t) => {
   const { server, hook } = await setup(t)
   await server.ask('POST', path('v1'), gauge('v1', 'a', { size: 1 }, { labels: { a: 'b' } }))
   const of = 'conversion webhook for example.com/v1, Kind=Gauge'
@@ -478,7 +478,7 @@ test('managers of other versions keep and lose their fields through the webhook'
   assert.deepEqual((await server.ask('GET', path('v1', 'a'))).json.spec, { replicas: 2 })
 })
 
-test('after a change of the storage version, old objects are still read and are stored anew when they change', async (t) => {
+test('after the storage version changes, old objects stay readable and are rewritten on update', async (t) => {
   const { server, hook } = await setup(t)
   await server.ask('POST', path('v1'), gauge('v1', 'a', { size: 1 }))
   const { json } = await server.ask('GET', AT)

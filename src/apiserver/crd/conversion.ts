@@ -117,7 +117,7 @@ class WebhookConversion implements Conversion {
       throw errors.unknown(`conversion webhook for ${kind} failed: ${why}`)
     }
     if (this.#version === undefined) throw errors.unknown('no supported conversion review versions')
-    if (this.#destination === undefined) return fail('no destination')
+    if (this.#destination === undefined) return fail('the CRD has no webhook client configuration')
     const head = `{"kind":"ConversionReview","apiVersion":"${GROUP}/${this.#version}","request":{"uid":"${uid}","desiredAPIVersion":${JSON.stringify(apiVersion)},"objects":[`
     const parts: Buffer[] = [Buffer.from(head)]
     for (const [i, { bytes }] of objects.entries()) {

@@ -41,7 +41,7 @@ async function define(server: Server, body: Any): Promise<TestResponse> {
   return response
 }
 
-test('names of JavaScript are names like others, in schemas and in objects', async () => {
+test('JavaScript property names are ordinary names in schemas and objects', async () => {
   const server = await testServer()
   const text = `{"type":"object","properties":{"__proto__":{"type":"integer","maximum":5},"constructor":{"type":"string","default":"c"},"hasOwnProperty":{"type":"object","additionalProperties":{"type":"string"}}},"x-kubernetes-validations":[{"rule":"!has(self.constructor) || self.constructor != 'x'"}]}`
   const body = JSON.stringify(trap({})).replace('"properties":{"spec":{}}', `"properties":{"spec":${text}}`)
@@ -84,7 +84,7 @@ function deepText(depth: number): string {
   return JSON.stringify(trap({})).replace('"properties":{"spec":{}}', `"properties":{"spec":${schema}}`)
 }
 
-test('thousands of rules are compiled in turns, and evaluated in turns', async () => {
+test('thousands of rules are compiled and evaluated in time slices', async () => {
   const server = await testServer()
   const properties: Any = {}
   for (let i = 0; i < 1500; i++)
@@ -114,7 +114,7 @@ test('an object has a budget for all its rules', async () => {
   assert.ok(longest < 600 * slowness(), `${longest} ms`)
 })
 
-test('an answer names a thousand problems at most', async () => {
+test('a response lists at most a thousand problems', async () => {
   const server = await testServer()
   await define(server, trap({ type: 'object', properties: { l: { type: 'array', items: { type: 'string' } } } }))
   const { status, json } = await server.ask('POST', OBJECTS, object({ l: Array.from({ length: 300_000 }, () => 1) }))

@@ -19,7 +19,7 @@ async function define(server: Server, body: object = definition()) {
   return response
 }
 
-test('a deleted definition takes its instances along, waits for their finalizers, and ends their watches', async () => {
+test('deleting a CRD deletes its objects, waits for their finalizers, and ends their watches', async () => {
   const server = await testServer()
   await define(server)
   await server.ask('POST', OBJECTS, widget('free'))
@@ -69,7 +69,7 @@ test('names that are taken are not served until they are free', async () => {
   assert.equal((await server.ask('GET', '/apis/example.com/v1/gizmos')).status, 200)
 })
 
-test('versions show the same objects; a version that is not served any more is gone', async () => {
+test('all versions serve the same objects, and an unserved version disappears', async () => {
   const server = await testServer()
   const body = definition()
   body.spec.versions.push({
@@ -113,7 +113,7 @@ test('tables have the printer columns of the version', async () => {
   )
 })
 
-test('what was stored before a schema changed is shown as the schema wants it now', async () => {
+test('objects stored before a schema change are served according to the current schema', async () => {
   const server = await testServer()
   await define(server)
   const sent = (name: string) => ({ ...widget(name), spec: { size: 1, color: 'red' } })
@@ -144,7 +144,7 @@ test('what was stored before a schema changed is shown as the schema wants it no
   assert.equal(unchanged.metadata.resourceVersion, again.metadata.resourceVersion)
 })
 
-test('an object has the defaults of the version that is stored, and the fields of the one that is asked for', async () => {
+test('an object has the defaults of the storage version and the fields of the requested version', async () => {
   const server = await testServer()
   const body = definition()
   const other = { ...structuredClone(body.spec.versions[0]), name: 'v2', storage: false }
@@ -161,7 +161,7 @@ test('an object has the defaults of the version that is stored, and the fields o
   }
 })
 
-test('a watch ends when the definition changes, not when it is deleted', async () => {
+test('a watch ends when the CRD changes, but not when it is marked for deletion', async () => {
   const server = await testServer()
   await define(server)
   await server.ask('POST', OBJECTS, widget('a'))
@@ -186,7 +186,7 @@ test('a watch ends when the definition changes, not when it is deleted', async (
   )
 })
 
-test('a definition whose webhook has no readable authority is not served until it has', async () => {
+test('a CRD whose webhook has an invalid CA bundle is not served until that is fixed', async () => {
   const server = await testServer()
   const body = definition()
   const webhook = { conversionReviewVersions: ['v1'], clientConfig: { url: 'https://example.com', caBundle: 'eHg=' } }
@@ -202,7 +202,7 @@ test('a definition whose webhook has no readable authority is not served until i
   assert.equal((await established()).status, 'True')
 })
 
-test('fields that can be selected by are published', async () => {
+test('selectable fields are published', async () => {
   const server = await testServer()
   const body = definition()
   body.spec.versions[0].selectableFields = [{ jsonPath: '.spec.color' }]

@@ -63,7 +63,7 @@ test('a URL is called with its path and query, and connections are kept', async 
     assert.equal(response.body.toString(), 'done')
   }
   assert.equal(seen[0], `POST /a%20b/?timeout=10s 127.0.0.1:${server.port} {}`)
-  // A call that follows at once may find the connection still busy with the end of the one before.
+  // An immediate next call may find the connection still finishing the previous one.
   assert.ok(sockets.size <= 2)
 })
 
@@ -111,7 +111,7 @@ test('a Service that is not dialed directly is reached through its tunnel', asyn
   await assert.rejects(dialer.connect({ destination, timeout: 5000 }), { message: 'the node has no tunnel' })
 })
 
-test('a server that also speaks HTTP/2 is spoken to in HTTP/1.1', async (t) => {
+test('the dialer uses HTTP/1.1 with a server that also supports HTTP/2', async (t) => {
   const authority = createCa({ commonName: 'ca', now: Date.now() })
   const leaf = { commonName: 's', usage: 'server', ips: ['127.0.0.1'], now: Date.now() } as const
   const { certificate: cert, key } = issueCertificate(authority, leaf)
@@ -126,7 +126,7 @@ test('a server that also speaks HTTP/2 is spoken to in HTTP/1.1', async (t) => {
   assert.equal(result.body.toString(), '1.1')
 })
 
-test('certificates are checked as by Go, and errors have its words', async (t) => {
+test('certificates are verified as in Go, with its error messages', async (t) => {
   const server = await httpsServer(t, (_, response) => response.end('ok'))
   const old = await httpsServer(t, (_, response) => response.end('ok'), { now: Date.parse('2020-01-01'), days: 1 })
   const other = createCa({ commonName: 'other', now: Date.now() }).certificate
@@ -154,7 +154,7 @@ test('certificates are checked as by Go, and errors have its words', async (t) =
   await assert.rejects(call(server.url), unknown)
 })
 
-test('a client certificate is shown', async (t) => {
+test('the dialer presents a client certificate', async (t) => {
   const clients = createCa({ commonName: 'clients', now: Date.now() })
   const server = await httpsServer(
     t,
@@ -236,8 +236,8 @@ test('responses are limited in size and in total memory per cluster', async (t) 
   const dialer = createDialer(t)
   const call = (maxResponseBytes: number) =>
     dialer.call(post({ destination: { url: flood.url }, insecure: true, maxResponseBytes }))
-  await assert.rejects(call(150_000), /the answer has more than \d+ bytes/)
-  await assert.rejects(call(1e9), /the answer has more than \d+ bytes/)
+  await assert.rejects(call(150_000), /the response is larger than \d+ bytes/)
+  await assert.rejects(call(1e9), /the response is larger than \d+ bytes/)
   await eventually('the connections are closed', () => open === 0)
   assert.ok(sent < 20e6)
   const headers = await httpsServer(t, (_, response) => response.writeHead(200, { 'x-a': 'a'.repeat(64_000) }).end())
@@ -245,7 +245,7 @@ test('responses are limited in size and in total memory per cluster', async (t) 
   await assert.rejects(dialer.call(post({ destination, insecure: true })), /server response headers exceeded/)
 })
 
-test('what is no HTTP is an error', async (t) => {
+test('a response that is not HTTP is an error', async (t) => {
   const server = await httpsServer(t, (request) => request.socket.end('garbage\r\n\r\n'))
   const shut = await httpsServer(t, (request) => request.socket.destroy())
   const dialer = pools()(t)
@@ -322,7 +322,7 @@ test('addresses are checked after names are resolved, for URLs and for Services'
     await assert.rejects(call({ url: `https://${host}:${denied.port}/` }), rejected)
   await assert.rejects(call({ service: { namespace: 'ns', name: 'denied' } }), rejected)
   assert.equal(calls, 0)
-  // Of several addresses, those that are allowed are used.
+  // Only the allowed addresses of a name are used.
   assert.equal((await call({ url: `https://two.example:${server.port}/` })).status, 200)
 })
 
@@ -346,7 +346,7 @@ test('simulated addresses are not dialed, and local-only calls reach this machin
   await assert.rejects(empty.dial({ host: '127.0.0.1', port: server.port, timeout: 1000 }), { message })
 })
 
-test('a connection is given out for what is spliced', async (t) => {
+test('connect returns a connection for spliced traffic', async (t) => {
   const server = await httpsServer(t, (request, response) => response.end(request.url))
   const shared = new DialPools({ streams: 1 })
   const dialer = shared.createDialer({ cluster: 'a', services: { resolve: () => ({ host: '', port: 0 }) } })

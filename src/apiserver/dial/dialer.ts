@@ -62,7 +62,7 @@ interface Bounds {
 }
 
 const MAX_RESPONSE_BYTES = 8 * 1024 * 1024
-/** Milliseconds that a connection is kept for the next call. */
+/** Idle timeout of a pooled connection in milliseconds. */
 const IDLE = 30_000
 /** Connection timeout in milliseconds. The calls that wait for the connection may time out earlier. */
 const CONNECT = 30_000
@@ -176,7 +176,7 @@ export class DialPools {
         } catch (error) {
           over.signal.throwIfAborted()
           if (error instanceof ResponseTooLargeError)
-            throw new Error(`the answer has more than ${held} bytes`, { cause: error })
+            throw new Error(`the response is larger than ${held} bytes`, { cause: error })
           const stale =
             first &&
             reused &&

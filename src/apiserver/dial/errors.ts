@@ -109,7 +109,7 @@ function wrongName(names: string | undefined, subject: string | undefined, wante
 export function describeResponseFailure(error: unknown, limit: number): Error {
   const { code = '', message } = error as Coded
   const text = ((): string => {
-    if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `the answer has more than ${limit} bytes`
+    if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `the response is larger than ${limit} bytes`
     if (code === 'UND_ERR_HEADERS_OVERFLOW') return 'net/http: server response headers exceeded 16384 bytes; aborted'
     if (code.startsWith('HPE_') || (error as Error).name === 'HTTPParserError')
       return 'net/http: HTTP/1.x transport connection broken: malformed HTTP response'

@@ -20,7 +20,7 @@ export interface LookupOptions {
 
 /** Milliseconds for which a result is cached. */
 const FRESH = 10_000
-/** Names remembered. */
+/** Maximum number of cached names. */
 const MAX = 1024
 
 interface Known {
@@ -28,7 +28,7 @@ interface Known {
   readonly addresses: Promise<readonly string[]>
 }
 
-/** One for all clusters of a process. */
+/** All clusters of a process share one resolver. */
 export function createLookup(options: LookupOptions = {}): Lookup {
   const { hosts: file = '/etc/hosts', clock = () => performance.now() } = options
   const resolver = new Resolver({ timeout: 2000, tries: 2 })

@@ -88,7 +88,7 @@ test('CallLimiter keeps its limits, protects reserved slots and never queues a c
   )
 })
 
-test('the meter: a cluster holds what is its own, and more while there is', () => {
+test('the memory limiter grants a cluster its reserve, and more while shared memory is free', () => {
   const meter = new MemoryLimiter({ own: 10, each: 30, shared: 25 })
   assert.equal(meter.take('a', 30), true)
   assert.equal(meter.take('a', 1), false)
@@ -100,7 +100,7 @@ test('the meter: a cluster holds what is its own, and more while there is', () =
   assert.equal(meter.take('c', 20), true)
 })
 
-test('names are found in the hosts file, and localhost without anybody', async (t) => {
+test('names are resolved from the hosts file, and localhost without a DNS server', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'webhooks-hosts-'))
   t.after(() => rm(folder, { recursive: true }))
   const hosts = join(folder, 'hosts')
@@ -113,7 +113,7 @@ test('names are found in the hosts file, and localhost without anybody', async (
   await assert.rejects(lookup('two.example', false), { message: 'lookup two.example: no such host' })
 })
 
-test('a Service is a ready endpoint of its port', async () => {
+test('a Service resolves to a ready endpoint of its port', async () => {
   const service = (spec: object): KubeObject => ({ metadata: { name: 'hook', namespace: 'ns' }, spec })
   const slice = (name: string, more: object): KubeObject => ({
     metadata: { name: `${name}-1`, namespace: 'ns', labels: { 'kubernetes.io/service-name': name } },

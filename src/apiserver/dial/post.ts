@@ -83,7 +83,7 @@ function parsed(body: Buffer): Record<string, unknown> {
   try {
     ;({ value } = decodeJsonBytes(body))
   } catch {
-    // To upstream it is YAML then: a text.
+    // Upstream then parses the body as YAML, which yields a string.
     value = ''
   }
   if (isObject(value)) return value

@@ -2,7 +2,7 @@
 import type { AgentOptions, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 
-/** Not imported: Node reads every export of an imported module, and one of this one's loads what is not used. */
+/** Not imported, because Node evaluates every export of an imported module, and one of these loads unused code. */
 const http = process.getBuiltinModule('node:http')
 
 export interface StreamedRequest {
@@ -51,7 +51,7 @@ export function openStreamed(
       request.end()
       return
     }
-    // A body that breaks off must not look whole.
+    // A truncated body must not appear complete.
     body.once('error', (error) => request.destroy(error))
     body.once('close', () => {
       if (!body.readableEnded) request.destroy(new Error('unexpected EOF'))

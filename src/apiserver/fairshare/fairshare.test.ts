@@ -44,7 +44,7 @@ describe('fair share', () => {
     assert.deepEqual(rejected, ['a queue-full'])
   })
 
-  test('who goes away does not keep its place', async () => {
+  test('a cancelled request leaves the queue', async () => {
     const share = new FairShare({ seats: 1, reserve: 0 })
     const held = await share.admit('a')
     const controller = new AbortController()
@@ -77,7 +77,7 @@ describe('fair share', () => {
     }
   })
 
-  test('a seat is lent while its request waits for others', async () => {
+  test('a request releases its seat while it waits for an external service', async () => {
     const share = new FairShare({ seats: 1, reserve: 0 })
     const held = await share.admit('a')
     const outside = Promise.withResolvers<string>()

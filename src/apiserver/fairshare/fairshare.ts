@@ -27,7 +27,7 @@ export interface FairShareOptions {
   readonly total?: number
   /** Seats that a cluster gets each round. @default 4 */
   readonly quantum?: number
-  /** Seats that each cluster may have whatever others hold; as many again for what is urgent. @default 8 */
+  /** Seats reserved for each cluster, and as many again for its urgent requests. @default 8 */
   readonly reserve?: number
   /** The time slice: milliseconds for which a cluster may use the event loop before others run. @default 0.5 */
   readonly slice?: number
@@ -45,14 +45,14 @@ export interface FairShareOptions {
   readonly clock?: () => number
 }
 
-/** Gives back what was counted. Calling it again does nothing. */
+/** Releases the counted resource. Calling it again does nothing. */
 export type Release = () => void
 
 /** The seats that a request needs. */
 export interface SeatRequest {
   /** Seats: 1 for one object, more for lists. @default 1 */
   readonly cost?: number
-  /** Whether it goes before its tenant's other requests. @default false */
+  /** Whether the request precedes its tenant's other requests. @default false */
   readonly urgent?: boolean
   /** Aborts the wait. Read only if the request has to wait. */
   readonly signal?: AbortSignal
@@ -60,7 +60,7 @@ export interface SeatRequest {
 
 /** The seat of an admitted request. */
 export interface HeldSeat extends Seat {
-  /** Gives its seats back. Calling it again does nothing. */
+  /** Releases the seats. Calling it again does nothing. */
   release(): void
 }
 
@@ -93,7 +93,7 @@ export class FairShare {
   readonly #rounds: SeatScheduler<Waiter>
   readonly #timeSlicer: TimeSlicer
   readonly #clock: () => number
-  /** Seats that there are. */
+  /** The total number of seats. */
   readonly seats: number
   /** Only clusters that have some. */
   readonly #long = new Map<string, number>()
@@ -122,7 +122,7 @@ export class FairShare {
    */
   admit(cluster: string, request: SeatRequest = {}): HeldSeat | Promise<HeldSeat> {
     const { cost = 1, urgent = false } = request
-    // Lines of their own: requests of one kind do not keep those of the other from their seats.
+    // Urgent and normal requests have separate queues, so that neither can starve the other.
     const line = urgent ? `${cluster}!` : cluster
     const seats = this.#rounds.seatsOf(cost)
     const held = new HeldSeats(this, cluster, line, seats, urgent)
@@ -145,7 +145,7 @@ export class FairShare {
     return this.#timeSlicer.follow(cluster, inFlight)
   }
 
-  /** Takes seats as soon as there are some. @throws as {@link admit} */
+  /** Acquires seats as soon as they are free. @throws as {@link admit} */
   async take(cluster: string, line: string, seats: number): Promise<void> {
     if (!this.#rounds.enter(line, seats)) await this.#queue(cluster, line, seats, undefined)
   }
@@ -193,7 +193,7 @@ export class FairShare {
     }
   }
 
-  /** Gives seats back. */
+  /** Releases seats. */
   give(line: string, seats: number): void {
     this.#rounds.release(line, seats)
     this.#advance()
@@ -306,7 +306,7 @@ class HeldSeats implements HeldSeat {
   }
 
   async without<T>(work: () => Promise<T>): Promise<T> {
-    // Within another wait, or after its end, there is nothing to lend.
+    // In a nested wait, or after the request has ended, no seat is held that could be released.
     if (this.#state !== 'held') return work()
     this.#state = 'lent'
     this.#share.give(this.#line, this.#seats)
@@ -328,7 +328,7 @@ class HeldSeats implements HeldSeat {
     else this.#state = 'held'
   }
 
-  /** It may be released while it waits. */
+  /** The seat may be released during the wait. */
   #isOver(): boolean {
     return this.#state === 'over'
   }

@@ -19,7 +19,7 @@ function order(rounds: SeatScheduler<string>, seats: number): string[] {
 }
 
 describe('rounds', () => {
-  test('a tenant alone has everything', () => {
+  test('a single tenant may use all seats', () => {
     const rounds = new SeatScheduler<string>({ seats: 4, queue: 10, total: 10, quantum: 1 })
     for (let i = 0; i < 4; i++) assert.equal(rounds.enter('x', 1), true)
     assert.equal(rounds.enter('x', 1), false)
@@ -27,7 +27,7 @@ describe('rounds', () => {
     assert.equal(rounds.enter('x', 1), true)
   })
 
-  test('the small one does not wait behind the greedy one', () => {
+  test('a light tenant does not wait behind a greedy one', () => {
     const rounds = new SeatScheduler<string>({ seats: 1, queue: 100, total: 1000, quantum: 1 })
     rounds.enter('x', 1)
     for (let i = 0; i < 6; i++) rounds.queue('greedy', 1, `g${i}`)
@@ -36,7 +36,7 @@ describe('rounds', () => {
     assert.deepEqual(order(rounds, 1), ['g0', 's0', 'g1', 's1', 'g2', 'g3', 'g4', 'g5'])
   })
 
-  test('a large request counts as many', () => {
+  test('a large request takes several seats', () => {
     const rounds = new SeatScheduler<string>({ seats: 4, queue: 100, total: 1000, quantum: 1 })
     rounds.enter('x', 4)
     for (let i = 0; i < 3; i++) rounds.queue('lists', 4, `L${i}`)
@@ -45,7 +45,7 @@ describe('rounds', () => {
     assert.ok(got.indexOf('L1') > got.indexOf('g4'), got.join(' '))
   })
 
-  test('bounds: of one tenant and of all', () => {
+  test('queues are bounded per tenant and in total', () => {
     const rounds = new SeatScheduler<string>({ seats: 1, queue: 2, total: 3, quantum: 1 })
     rounds.enter('x', 1)
     assert.deepEqual(
@@ -54,7 +54,7 @@ describe('rounds', () => {
     )
   })
 
-  test('who holds everything for long does not keep others out', () => {
+  test('a tenant that holds all seats for long does not starve others', () => {
     const rounds = new SeatScheduler<string>({ seats: 4, queue: 9, total: 99, quantum: 1, reserve: 2 })
     for (let i = 0; i < 4; i++) assert.equal(rounds.enter('slow', 1), true)
     assert.equal(rounds.queue('slow', 1, 's4'), true)
@@ -67,7 +67,7 @@ describe('rounds', () => {
     assert.equal(rounds.next(), undefined)
   })
 
-  test('whatever happens: seats are kept, nothing is lost, each tenant is served in order', () => {
+  test('for any workload, seat limits hold, no request is lost, and each tenant is served in order', () => {
     const step = fc.oneof(
       fc.record({
         do: fc.constant('ask' as const),
@@ -117,10 +117,10 @@ describe('rounds', () => {
           for (const id of ['a', 'b', 'c']) {
             const mine = running.filter((each) => each.id === id).reduce((sum, each) => sum + each.seats, 0)
             const first = waiting.find((each) => each.id === id)
-            assert.ok(first === undefined || mine + first.seats > reserve, 'somebody waits for a seat of its own')
+            assert.ok(first === undefined || mine + first.seats > reserve, 'a request waits for a reserved seat')
           }
           assert.equal(rounds.waiting, waiting.length)
-          assert.ok(waiting.length === 0 || used > 0, 'somebody waits though all is free')
+          assert.ok(waiting.length === 0 || used > 0, 'a request waits although all seats are free')
         }
         while (running.length > 0) {
           const { id, seats: back } = running.shift()!

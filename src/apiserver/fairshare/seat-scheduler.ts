@@ -14,7 +14,7 @@ export interface SeatSchedulerOptions {
   readonly total: number
   /** Seats that a tenant is given each round. */
   readonly quantum: number
-  /** Seats that each tenant may have whatever the others hold. @default 0 */
+  /** Seats reserved for each tenant. @default 0 */
   readonly reserve?: number
 }
 
@@ -29,13 +29,13 @@ interface Tenant<T> {
   /** The index of the queue's head. Earlier entries have left the queue. */
   head: number
   deficit: number
-  /** Whether the running round has given it its quantum. */
+  /** Whether the tenant has received its quantum in the current round. */
   served: boolean
 }
 
 export class SeatScheduler<T> {
   readonly #options: SeatSchedulerOptions
-  /** Only tenants with something waiting. */
+  /** Only tenants with queued requests. */
   readonly #tenants = new Map<string, Tenant<T>>()
   /** The same tenants in round-robin order. */
   #ring: Tenant<T>[] = []
@@ -61,7 +61,7 @@ export class SeatScheduler<T> {
     return this.#waiting
   }
 
-  /** Seats that a request of this cost takes: never more than there are. */
+  /** The seats that a request of this cost takes, capped at the total. */
   seatsOf(cost: number): number {
     return Math.max(1, Math.min(cost, this.#options.seats))
   }
@@ -83,7 +83,7 @@ export class SeatScheduler<T> {
     this.#held.set(id, (this.#held.get(id) ?? 0) + seats)
   }
 
-  /** Lets a request wait for {@link next}; false: too many wait already. */
+  /** Queues a request for {@link next}. Returns false if the queue is full. */
   queue(id: string, cost: number, item: T): boolean {
     const seats = this.seatsOf(cost)
     const tenant = this.#tenants.get(id)
@@ -96,7 +96,7 @@ export class SeatScheduler<T> {
     return true
   }
 
-  /** Gives seats back. */
+  /** Releases seats. */
   release(id: string, seats: number): void {
     this.#used -= seats
     const left = this.#held.get(id)! - seats
@@ -138,7 +138,7 @@ export class SeatScheduler<T> {
     return { id: tenant.id, item, seats: cost }
   }
 
-  /** Takes a waiting request out. Whether it was there. */
+  /** Removes a queued request. Returns whether it was queued. */
   withdraw(id: string, item: T): boolean {
     const tenant = this.#tenants.get(id)
     const at = tenant?.queue.findIndex((waiting, i) => i >= tenant.head && waiting.item === item) ?? -1

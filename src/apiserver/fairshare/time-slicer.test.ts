@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { TimeSlicer } from './time-slicer.ts'
 
-/** A loop by hand: time passes only by `work`, rounds come only by `look`. */
+/** A manual event loop: only `work` advances the time, and only `poll` starts a round. */
 class Loop {
   now = 0
   readonly #later: (() => void)[] = []
@@ -22,7 +22,7 @@ class Loop {
     })
   }
 
-  /** Work of some pieces, each so long. */
+  /** Runs work in pieces of the given duration. */
   async work(id: string, pieces: number, each: number, urgent = false): Promise<void> {
     for (let i = 0; i < pieces; i++) {
       const wait = this.timeSlicer.enter(id, urgent)
@@ -50,7 +50,7 @@ class Loop {
 const settle = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))
 
 describe('TimeSlicer', () => {
-  test('who does little never waits; who does much, after its slice', async () => {
+  test('a light tenant never waits, and a heavy one waits after its time slice', async () => {
     const loop = new Loop(1)
     const big = loop.work('big', 6, 0.5)
     await settle()
@@ -77,22 +77,22 @@ describe('TimeSlicer', () => {
       return pauses[2] !== undefined
     }
     await loop.work('big', 1, 0.1)
-    assert.equal(await waits('big'), false, 'beside its own requests')
+    assert.equal(await waits('big'), false, 'with its own requests')
     assert.equal(loop.timeSlicer.follow('small', 1), undefined)
-    assert.equal(await waits('big'), true, 'beside who has little')
+    assert.equal(await waits('big'), true, 'with a light tenant')
     assert.equal(await waits('big', 1), true, 'between two waves')
     loop.now += 100
     assert.equal(await waits('other'), false)
-    assert.equal(await waits('big'), false, 'beside who has much, too')
+    assert.equal(await waits('big'), false, 'with another heavy tenant')
     await loop.work('small', 1, 0.1)
     await loop.work('big', 1, 0.1)
-    assert.equal(await waits('big'), true, 'beside requests of others')
+    assert.equal(await waits('big'), true, 'with requests of other tenants')
     loop.now += 1000
     await loop.work('small', 1, 0.1)
     assert.equal(await waits('big', 1), false, 'with little again')
   })
 
-  test('a piece that cannot be cut is paid for', async () => {
+  test('an indivisible step that overruns its slice is charged', async () => {
     const loop = new Loop(1)
     const all = [loop.work('long', 2, 10), loop.work('b', 20, 1)]
     for (let i = 0; i < 40; i++) await loop.poll()
@@ -101,7 +101,7 @@ describe('TimeSlicer', () => {
     assert.ok(between.filter((entry) => entry.startsWith('b')).length >= 9, loop.log.join(' '))
   })
 
-  test('it is paid for with time that others had, not with rounds', async () => {
+  test('an overrun is repaid with the time that other tenants ran, not with rounds', async () => {
     const loop = new Loop(0.1)
     const all = [loop.work('long', 2, 5), loop.work('b', 20, 1)]
     for (let i = 0; i < 400; i++) await loop.poll()
@@ -111,7 +111,7 @@ describe('TimeSlicer', () => {
     assert.ok(had >= 4 && had <= 8, loop.log.join(' '))
   })
 
-  test('what is urgent goes before the rest of its tenant', async () => {
+  test("urgent work precedes its tenant's other work", async () => {
     const loop = new Loop(1)
     const all = [...Array.from({ length: 5 }, (_, i) => loop.work('x', 1, 1 + i)), loop.work('x', 1, 0.25, true)]
     assert.equal(loop.timeSlicer.waiting, 5)
@@ -122,7 +122,7 @@ describe('TimeSlicer', () => {
     await Promise.all(all)
   })
 
-  test('whatever tenants do: all ends, time is shared, rounds are short', async () => {
+  test('for any workload, all work finishes, time is shared and rounds are short', async () => {
     const one = fc.record({
       id: fc.constantFrom('a', 'b', 'c'),
       pieces: fc.integer({ min: 1, max: 12 }),

@@ -89,7 +89,7 @@ export function eventLine(type: EventType, entry: Entry): Buffer {
   return line
 }
 
-/** The line of an event that is not worth keeping: initial state, tables, metadata. */
+/** Encodes an event without caching the line: initial state, tables and metadata. */
 export function plainLine(type: string, object: Buffer | string): Buffer {
   return Buffer.concat([
     Buffer.from(`{"type":${JSON.stringify(type)},"object":`),

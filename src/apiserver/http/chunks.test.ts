@@ -11,7 +11,7 @@ function gather(given: readonly Buffer[]): Chunk[] {
 }
 
 describe('chunks', () => {
-  test('what comes out is what went in, in few writes', () => {
+  test('Chunks preserves the bytes and needs few writes', () => {
     for (const lengths of [[], [0], [1, 2, 3], [CHUNK], [1, CHUNK], [CHUNK, 1], [1, CHUNK + 1, 1], [CHUNK * 3, 5]]) {
       const given = pieces(lengths)
       const out = gather(given)
@@ -21,7 +21,7 @@ describe('chunks', () => {
     assert.equal(small.length, Math.ceil(100 / Math.floor(CHUNK / 4000)))
   })
 
-  test('memory is used again when it is given back, and not before', () => {
+  test('a chunk is reused only after it is released', () => {
     const [first] = gather(pieces([10, 20]))
     const [second] = gather(pieces([30]))
     assert.notEqual(first!.bytes.buffer, second!.bytes.buffer)
@@ -31,7 +31,7 @@ describe('chunks', () => {
     assert.ok(second!.bytes.equals(Buffer.alloc(30, 1)))
   })
 
-  test('a large piece is cut and not copied, and is not given back', () => {
+  test('a large piece is sliced instead of copied, and is not pooled', () => {
     const given = Buffer.alloc(CHUNK + 1)
     const cut = gather([given])
     assert.deepEqual(

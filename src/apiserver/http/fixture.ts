@@ -154,14 +154,14 @@ function exchange(
     signal: controller.signal,
     body: () => Promise.resolve(encode(body)),
     respond(status, sent, content) {
-      if (state.status !== 0) throw new Error('answered twice')
+      if (state.status !== 0) throw new Error('responded twice')
       state.status = status
       state.headers = sent
       take(content)
       ended.resolve()
     },
     stream(status, sent) {
-      if (state.status !== 0) throw new Error('answered twice')
+      if (state.status !== 0) throw new Error('responded twice')
       state.status = status
       state.headers = sent
       return stream

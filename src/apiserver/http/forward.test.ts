@@ -18,7 +18,7 @@ function replyOf(pause: () => Promise<void> | undefined) {
   return { reply, came }
 }
 
-test('each piece of a body waits for the tenant’s turn', async () => {
+test('each chunk of a body waits for the tenant’s time slice', async () => {
   const pauses: PromiseWithResolvers<void>[] = []
   const { reply, came } = replyOf(() => {
     const pause = Promise.withResolvers<void>()
@@ -37,7 +37,7 @@ test('each piece of a body waits for the tenant’s turn', async () => {
   assert.deepEqual(came, ['a', 'b', 'end'])
 })
 
-test('a body that breaks off is not ended', async () => {
+test('a truncated body aborts the response', async () => {
   const { reply, came } = replyOf(() => undefined)
   await forwardResponse(200, {}, pieces('a', new Error('gone')), reply)
   assert.deepEqual(came, ['a', 'abort'])

@@ -58,7 +58,7 @@ describe('objects', () => {
     assert.equal((await server.ask('GET', `${MAPS}/x`)).status, 404)
   })
 
-  test('a deletion that waits answers the object; options come from the body or from the query', async () => {
+  test('a pending deletion returns the object; options come from the body or the query', async () => {
     const server = await testServer()
     const held = { ...configMap('x'), metadata: { name: 'x', finalizers: ['example.com/hold'] } }
     const { metadata } = (await server.ask('POST', MAPS, held)).json
@@ -90,7 +90,7 @@ describe('objects', () => {
     assert.deepEqual(names((await server.ask('GET', MAPS)).json), ['c'])
   })
 
-  test('bodies in YAML; answers in YAML', async () => {
+  test('request and response bodies can be YAML', async () => {
     const server = await testServer()
     const yaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: from-yaml}\ndata: {a: "1"}\n'
     const created = await server.ask('POST', MAPS, yaml, {
@@ -101,7 +101,7 @@ describe('objects', () => {
     assert.deepEqual((load(created.text) as { data: object }).data, { a: '1' })
   })
 
-  test('field validation: strict refuses, warn warns, ignore is silent', async () => {
+  test('field validation: Strict rejects, Warn warns, Ignore is silent', async () => {
     const server = await testServer()
     const body = '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"},"nope":1,"data":{"a":"1","a":"2"}}'
     const strict = await server.ask('POST', `${MAPS}?fieldValidation=Strict`, body)
@@ -124,7 +124,7 @@ describe('objects', () => {
     )
   })
 
-  test('what can not be decoded, or comes in a strange type', async () => {
+  test('undecodable bodies and unsupported media types are rejected', async () => {
     const server = await testServer()
     assert.equal((await server.ask('POST', MAPS, '{')).json.reason, 'BadRequest')
     const cbor = await server.ask('POST', MAPS, 'x', { 'content-type': 'application/cbor' })
@@ -168,13 +168,13 @@ describe('paths', () => {
     })
   }
 
-  test('broken escapes and names with slashes stay in their place', async () => {
+  test('invalid escapes and names with slashes cannot leave their path segment', async () => {
     const server = await testServer()
     assert.equal((await server.ask('GET', `${PODS}/%zz`)).status, 400)
     assert.equal((await server.ask('GET', `${PODS}/a%2F..%2Fb`)).status, 404)
   })
 
-  test('deprecated resources say so also where they refuse', async () => {
+  test('deprecation warnings are also sent with error responses', async () => {
     const server = await testServer()
     const warned = async (method: string, path: string, headers?: Record<string, string>) =>
       (await server.ask(method, path, undefined, headers)).headers['warning']
@@ -191,7 +191,7 @@ describe('paths', () => {
     assert.equal(status.json.message, 'componentstatus "absent" not found')
   })
 
-  test('methods that a resource does not have', async () => {
+  test('unsupported methods are rejected', async () => {
     const server = await testServer()
     for (const [method, path] of [
       ['POST', `${PODS}/x`],
@@ -275,7 +275,7 @@ function bound<T extends object>(api: T): T {
 }
 
 describe('forms', () => {
-  test('tables, with what the query asks to include', async () => {
+  test('tables include what the query requests', async () => {
     const server = await testServer()
     await server.ask('POST', PODS, pod('a'))
     const getTable = (query: string, accept = `${TABLE},application/json`) =>
@@ -298,7 +298,7 @@ describe('forms', () => {
     assert.equal(rejected.status, 406)
   })
 
-  test('metadata alone, of what is an answer only; a Status stays one', async () => {
+  test('a metadata-only response applies to objects, not to a Status', async () => {
     const reviewers = new Map([
       ['authorization.k8s.io/selfsubjectaccessreviews', async (_call: unknown, object: KubeObject) => object],
     ])
@@ -415,7 +415,7 @@ describe('watches', () => {
     assert.equal(watch.response.text, '')
   })
 
-  test('a client that does not read is cut off at the bound, others are not', async () => {
+  test('a client that does not read is disconnected at the buffer limit, and others are not', async () => {
     const server = await testServer({ watchBuffer: 100_000 })
     const slow = server.send('GET', `${MAPS}?watch=1`)
     const fast = server.send('GET', `${MAPS}?watch=1`)
@@ -432,7 +432,7 @@ describe('watches', () => {
     await fast.done
   })
 
-  test('the old prefix still watches', async () => {
+  test('the deprecated /watch prefix still works', async () => {
     const server = await testServer()
     await server.ask('POST', PODS, pod('a'))
     await server.ask('POST', PODS, pod('b'))
@@ -484,7 +484,7 @@ describe('around a request', () => {
     assert.equal((await server.ask('GET', PODS)).status, 200)
   })
 
-  test('what is counted has labels from the catalog only', async () => {
+  test('metric labels come only from the catalog', async () => {
     const metrics = new ClusterMetrics()
     const server = await testServer({ metrics })
     await server.ask('GET', PODS)

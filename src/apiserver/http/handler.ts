@@ -59,7 +59,7 @@ function unwritten({ code }: StoreError): StatusError {
   if (code === 'unknown')
     return errors.timeout('Timeout: the database has not confirmed the write, which may still take effect')
   if (code === 'unavailable') return errors.serviceUnavailable('the database is unavailable; try again later', 1)
-  const why = code === 'full' ? 'has no room' : code === 'failed' ? 'cannot write to its disk' : 'takes nothing'
+  const why = code === 'full' ? 'is full' : code === 'failed' ? 'cannot write to its disk' : 'is not accepting writes'
   return errors.serviceUnavailable(`the store ${why}; try again later`, 1)
 }
 
@@ -97,7 +97,7 @@ async function fail(options: HandlerOptions, info: RequestInfo, reply: Reply, er
   try {
     await reply.failure(error)
   } catch (again) {
-    options.log.warn('answer failed', { path: reply.exchange.path, error: String(again) })
+    options.log.warn('failed to send the response', { path: reply.exchange.path, error: String(again) })
   }
 }
 
@@ -136,7 +136,7 @@ async function respondInTime(options: HandlerOptions, info: RequestInfo, query: 
     () => late('ok'),
     (error: unknown) => {
       late('error')
-      options.log.warn('failed after its deadline', { path: info.path, error: String(error) })
+      options.log.warn('request failed after its deadline', { path: info.path, error: String(error) })
     },
   )
   const route = reply.route ?? roughRoute(options, info)

@@ -156,7 +156,7 @@ export function negotiateError(header: string | undefined): Negotiated {
   }
 }
 
-/** For watches: a stream of YAML documents does not exist. @throws StatusError 406 */
+/** Negotiates the encoding of a watch, which cannot be YAML. @throws StatusError 406 */
 export function negotiateWatch(header: string | undefined, can: Transformable): Negotiated {
   if (header === undefined || header === '') return PLAIN
   const clauses = parseAccept(header)

@@ -100,7 +100,7 @@ function issuer(reply: Reply, type: string, document: object): void {
   reply.raw(200, type, JSON.stringify(document), { 'cache-control': 'public, max-age=3600' })
 }
 
-/** 405 as go-restful's error handler words it. */
+/** The 405 response with the message of go-restful's error handler. */
 export function methodNotAllowed() {
   const { status } = errors.methodNotAllowed({ group: '', resource: '' }, '')
   return new StatusError({ ...status, message: 'the server does not allow this method on the requested resource' })

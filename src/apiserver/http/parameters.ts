@@ -120,7 +120,7 @@ export function writeOptions(
 
 export interface DeleteRequest extends DeleteOptions {
   readonly dryRun: boolean
-  /** The deprecated `orphanDependents: false` asks for 202 while the object is pending. */
+  /** The deprecated `orphanDependents: false` requests a 202 while the deletion is pending. */
   readonly orphanDependents?: boolean
 }
 

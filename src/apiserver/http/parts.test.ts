@@ -17,7 +17,7 @@ const read = (method: string, path: string, query = '') => {
   return [verb, group, version, namespace, plural, name, subresource].join('|')
 }
 
-test('what a request is about', () => {
+test('RequestInfo is derived from the method and path', () => {
   const cases: [string, string, string, string][] = [
     ['GET', '/api/v1/pods', '', 'list||v1||pods||'],
     ['GET', '/api/v1/pods', 'watch=true', 'watch||v1||pods||'],
@@ -43,7 +43,7 @@ test('what a request is about', () => {
   assert.throws(() => read('GET', '/api/v1/watch'), StatusError)
 })
 
-test('no path, however escaped, gives a segment with a slash, or leaves its place', () => {
+test('no escaped path yields a segment with a slash or escapes its prefix', () => {
   fc.assert(
     fc.property(
       fc.array(fc.constantFrom('a', '/', '%2F', '%2f', '..', '%2e%2e', '.', '%00', '%'), { maxLength: 12 }),
@@ -68,7 +68,7 @@ test('no path, however escaped, gives a segment with a slash, or leaves its plac
   )
 })
 
-test('which requests run long', () => {
+test('long-running requests are recognized', () => {
   const long = (path: string, query = '') => isLongRunning(parseRequest('GET', path, new Query(query)))
   assert.equal(long('/api/v1/pods', 'watch=1'), true)
   assert.equal(long('/api/v1/namespaces/a/pods/x/log'), true)
@@ -163,7 +163,7 @@ test('timers fire once, in time, and can be cancelled', async () => {
   after(10, () => fired.push('a'))
   after(10, () => fired.push('b'))()
   const cancel = after(10_000, () => fired.push('never'))
-  await eventually('the first fires', () => fired.length > 0)
+  await eventually('the first timer fires', () => fired.length > 0)
   assert.deepEqual(fired, ['a'])
   cancel()
 })

@@ -7,7 +7,7 @@ import { testServer } from './fixture.ts'
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const BOTH = { accept: 'application/vnd.kubernetes.protobuf,application/json' }
 
-test('clients that like protobuf best get lists in it, as they are now, and single objects in JSON', async () => {
+test('clients that prefer protobuf get current lists in protobuf and single objects in JSON', async () => {
   const { ask } = await testServer()
   const list = async (): Promise<unknown> => {
     const { headers, body } = await ask('GET', MAPS, undefined, BOTH)

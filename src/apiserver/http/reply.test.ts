@@ -4,7 +4,7 @@ import type { Seat } from '../contract.ts'
 import type { ResponseStream, Exchange } from '../exchange.ts'
 import { Reply } from './reply.ts'
 
-test('a large answer that cannot go on is cut off: its client does not wait for the rest', async () => {
+test('a large response that fails midway is aborted, so that the client does not wait', async () => {
   const did: string[] = []
   const stream: ResponseStream = {
     buffered: 0,

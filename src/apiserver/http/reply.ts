@@ -282,7 +282,7 @@ export class Reply {
     })
   }
 
-  /** Runs `send` to its end; after a failure the client sees a broken response. `heldBytes`: see slow-clients.ts. */
+  /** Runs `send` to completion, and aborts the response if it fails. `heldBytes`: see slow-clients.ts. */
   async #sendAll(stream: ResponseStream, heldBytes: number, send: () => Promise<void>): Promise<void> {
     const caughtUp = this.trackBacklog(
       stream,

@@ -144,7 +144,7 @@ async function connect(request: Request, target: Target, connector: NonNullable<
   if (!taken || (subresource === 'log' && reply.exchange.method !== 'GET')) throw methodNotAllowed()
   authorize(request)
   count(request, target, true)
-  // A log is read, not connected to.
+  // Reading a log is a get, not a connect request.
   const read = subresource === 'log' || kind === undefined
   if (!read && query.has('dryRun')) throw errors.badRequest('dryRun is not supported')
   const subpath = subresource === 'proxy' ? subpathOf(resourceRequest.rest, info.path) : undefined

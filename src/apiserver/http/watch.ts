@@ -79,7 +79,7 @@ function streamOf({ negotiated }: WatchRequest, reply: Reply): ResponseStream {
   if (!wantsWebSocket(reply.exchange)) return reply.stream(200, 'application/json')
   // Accept whichever subprotocol is offered: browsers fail the handshake if the server selects none.
   const [protocol, ...more] = offeredProtocols(reply.exchange.headers)
-  if (more.length > 0) throw errors.badRequest('one WebSocket protocol at most can be agreed on')
+  if (more.length > 0) throw errors.badRequest('offer at most one WebSocket subprotocol for a watch')
   const agreed = protocol === undefined ? {} : { 'Sec-WebSocket-Protocol': protocol }
   const head = handshake(reply.exchange, { ...reply.headers, ...agreed })
   return new WebSocketStream(reply.takeOver(101), head, lines)
@@ -136,14 +136,14 @@ class Feed {
     this.#signal()
   }
 
-  /** The client is gone. */
+  /** Called when the client has disconnected. */
   cut(): void {
     this.#state = 'cut'
     this.#giveUp?.()
     this.#signal()
   }
 
-  /** The client is gone, or cannot keep up and starts again from its last version. */
+  /** Called when the client has disconnected or cannot keep up. It then resumes from its last resourceVersion. */
   #isCut(): boolean {
     return this.#state === 'cut' || this.#state === 'slow'
   }
@@ -234,7 +234,7 @@ class Feed {
     if (taken > 0) this.#request.count?.sent(taken, bytes)
     this.#queue = taken === queue.length ? [] : queue.slice(taken)
     if (!this.#initial || this.#queue.length > 0) return ok
-    // Once the initial state has left, only changes count.
+    // Once the initial state has been sent, only changes count.
     this.#allowed = this.#request.limit
     return ok
   }

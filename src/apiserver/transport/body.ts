@@ -6,7 +6,7 @@ import { cancelResume, exceedsTickBudget, resumeLater } from './throttle.ts'
 /** A body that is being read. */
 export interface BodyRead {
   readonly promise: Promise<Buffer>
-  /** Gives up: the promise rejects. */
+  /** Aborts the read, which rejects the promise. */
   fail(error: StatusError): void
 }
 
@@ -55,7 +55,7 @@ export function readBody(source: Readable, limit: number, isWhole: () => boolean
   const onClose = (): void => fail(errors.badRequest('unexpected EOF'))
   source.on('data', onData).on('end', onEnd).on('close', onClose)
   if (source.destroyed) onClose()
-  // An empty body that came in one piece with its head has ended, unheard.
+  // An empty body that arrived together with its headers has already ended, before any listener was added.
   else if (source.readableEnded) onEnd()
   return { promise, fail }
 }

@@ -5,7 +5,7 @@ import type { OpenExchange } from './request.ts'
 import type { Sweepable } from './timeout-sweeper.ts'
 
 export interface Connection extends Sweepable {
-  /** Takes no new requests; running ones end in their own time. */
+  /** Accepts no new requests, and lets running ones finish. */
   leave(): void
   /** Like `leave`, and also signals streams to end. */
   close(): void

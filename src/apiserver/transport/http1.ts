@@ -12,7 +12,9 @@ import { OpenExchange, isBodilessStatus, peerOf, sizeOf, type Peer, type Request
 import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 
 const connections = new WeakMap<Duplex, Http1Connection>()
-/** Not imported: Node reads every export of an imported module, and one of this one's loads 24 ms of what is not used. */
+/**
+ * Not imported, because Node evaluates every export of an imported module, and one of these loads 24 ms of unused code.
+ */
 const { Server, STATUS_CODES } = process.getBuiltinModule('node:http')
 
 const servers = new WeakMap<Limits, HttpServer>()
@@ -50,7 +52,7 @@ export class Http1Connection implements Connection {
   readonly #exchanges = new Set<OpenExchange>()
   readonly #born = monotonic()
   #idleSince = this.#born
-  /** Bytes read when the connection became idle: more means that a head is coming in. */
+  /** Bytes read when the connection became idle. A higher count means that request headers are arriving. */
   #idleBytes = 0
   #leaving = false
   #upgraded = false
@@ -181,7 +183,7 @@ class Http1Exchange extends OpenExchange {
   #startResponse(streaming: boolean): boolean {
     if (this.responded) return false
     this.onResponseStart(streaming)
-    // Node would read an unread body to its end; the client may send for ever.
+    // Node would read an unread body to its end, and the client may never stop sending.
     if (!this.#request.complete) this.#response.shouldKeepAlive = false
     return !this.#response.destroyed
   }
@@ -248,7 +250,7 @@ class UpgradeExchange extends OpenExchange {
 function head(status: number, headers: Record<string, string>): Buffer {
   const lines = [`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`, `date: ${new Date().toUTCString()}`]
   for (const [name, value] of Object.entries({ ...headers, connection: 'close' })) {
-    // A value may hold what a tenant chose.
+    // A header value may contain tenant input.
     lines.push(`${name}: ${value.replaceAll(/[\r\n]/g, ' ')}`)
   }
   return Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1')

@@ -112,7 +112,7 @@ test('a protocol violation is reported and closes the connection', async () => {
   assert.equal((await collectFrames([Buffer.from('GET / HTTP/1.1\r\n\r\n')], () => false)).at(-1)!.type, TYPE.goaway)
 })
 
-test('a request that is none ends alone', async () => {
+test('a malformed request resets only its own stream', async () => {
   const cases: readonly (readonly [what: string, code: number, ...bytes: Buffer[]])[] = [
     ['a header of HTTP/1', CODE.protocol, request(1, ['connection', 'close'])],
     ['a pseudo header behind others', CODE.protocol, request(1, ['a', 'b', ':authority', 'c'])],
@@ -130,7 +130,7 @@ test('a request that is none ends alone', async () => {
   }
 })
 
-test('heads and bodies in pieces, with padding, priority and trailers', async () => {
+test('headers and bodies may arrive in pieces, with padding, priority and trailers', async () => {
   const list = head(['x', 'y'.repeat(3000)])
   const frames = await collectFrames(
     [
@@ -163,7 +163,7 @@ test('a body in many small pieces is the same', async () => {
   assert.equal(got.join(''), body)
 })
 
-test('a client gets no more than it takes', async () => {
+test("responses respect the client's flow-control window", async () => {
   const size = WINDOW + 1000
   const requests = [request(1, [], `/?${size}`), request(3, [], '/?10')]
   const sent = (frames: readonly Frame[], stream: number): number =>
@@ -184,7 +184,7 @@ test('a client gets no more than it takes', async () => {
   assert.equal(sent(all, 1), size)
 })
 
-test('a client of Node sends what it likes, and gets it back', async () => {
+test("a Node client's request bodies are echoed intact", async () => {
   const client = connectHttp2(`https://127.0.0.1:${listener.port}`, { ca: ca.certificate })
   await Promise.all(
     [0, 1, 16_384, 700_000].map(async (size) => {

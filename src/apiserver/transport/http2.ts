@@ -43,7 +43,7 @@ export class Http2Connection implements Connection, StreamConnection {
   readonly #born = monotonic()
   #idleSince = this.#born
   #leaving = false
-  /** Nothing is read any more. */
+  /** Whether reading has stopped. */
   #over = false
   #greeted = false
   #rest: Buffer = NOTHING

@@ -8,7 +8,7 @@ export interface Limits {
   readonly streams: number
   /** Streams that a client may open and reset in a burst before its connection is ended. @default 1000 */
   readonly resetBurst: number
-  /** How many of these it gets back each second. @default 50 */
+  /** The number of resets that are replenished each second. @default 50 */
   readonly resetRate: number
   /** Connections at a time to one cluster. Further ones get 429. @default 4096 */
   readonly connections: number

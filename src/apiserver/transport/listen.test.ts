@@ -173,7 +173,7 @@ function testListener(implementation: Http2Implementation): void {
       assert.equal(typeof why, 'string')
     })
 
-    test('a serving certificate is no client certificate', async () => {
+    test('a serving certificate is not accepted as a client certificate', async () => {
       const { cert, key } = one.credentials
       const response = await over1(await serve(show), { cert, key })
       assert.match(response.body, /"certificate":false,"certificateError":"/)
@@ -211,7 +211,7 @@ function testListener(implementation: Http2Implementation): void {
     })
   }
 
-  test('a client gets the key exchange that it came with', async () => {
+  test("the server accepts the client's first key share", async () => {
     const listener = await serve(show)
     // The key exchange groups of Go, of OpenSSL before ML-KEM, and of Node.
     for (const [ecdhCurve, agreed] of [
@@ -287,7 +287,7 @@ function testListener(implementation: Http2Implementation): void {
       client.close()
     })
 
-    test('of a client that goes away', async () => {
+    test('of a client that disconnects', async () => {
       let failed: unknown
       const [started, over] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
       const listener = await serve(async (exchange) => {
@@ -308,7 +308,7 @@ function testListener(implementation: Http2Implementation): void {
   })
 
   describe('streams', () => {
-    test('the head comes before any piece, and a slow reader is seen', async () => {
+    test('headers are sent before any chunk, and a slow reader is detected', async () => {
       for (const protocol of [1, 2]) {
         const started = Promise.withResolvers<ResponseStream>()
         const listener = await serve((exchange) =>
@@ -367,7 +367,7 @@ function testListener(implementation: Http2Implementation): void {
       await assert.rejects(over1(listener, {}))
     })
 
-    test('the signal fires when the client goes away', async () => {
+    test('the signal fires when the client disconnects', async () => {
       const gone = Promise.withResolvers<void>()
       const listener = await serve((exchange) => {
         exchange.signal.addEventListener('abort', () => gone.resolve())
@@ -397,7 +397,7 @@ function testListener(implementation: Http2Implementation): void {
       return text
     }
 
-    test('hand over the socket, with what came behind the head', async () => {
+    test('hand over the socket with the bytes that followed the headers', async () => {
       const listener = await serve((exchange) => {
         const socket: Duplex = exchange.upgrade!()
         socket.write('HTTP/1.1 101 Switching Protocols\r\n\r\n')
@@ -490,7 +490,7 @@ function testListener(implementation: Http2Implementation): void {
       slow.write('GET / HTTP/1.1\r\nx-a: ')
       const client = session(listener)
       await Promise.all([once(silent, 'close'), once(slow, 'close'), once(client, 'close')])
-      await eventually('they are gone', () => listener.connections === 0)
+      await eventually('the connections are closed', () => listener.connections === 0)
     })
 
     test('old connections accept no more requests, and running requests continue', async () => {

@@ -114,7 +114,7 @@ class ClusterListener implements Listener, ConnectionContext {
       this.#server.once('error', reject)
       this.#server.listen({ host, port }, () => {
         this.#server.off('error', reject)
-        // Accepting may fail for want of file descriptors; the next one may succeed.
+        // Accepting can fail when file descriptors run out. The next attempt may succeed.
         this.#server.on('error', (error) => this.#onError?.(error))
         resolve()
       })

@@ -172,7 +172,7 @@ class NodeHttp2Exchange extends OpenExchange {
 
   destroy(): void {
     // `close` would end the stream before resetting it, and the client would take the partial response as complete.
-    this.#stream.destroy(new Error('answer aborted'))
+    this.#stream.destroy(new Error('response aborted'))
   }
 
   incoming(): Readable | undefined {

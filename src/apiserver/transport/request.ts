@@ -7,7 +7,7 @@ import { bodyTimeout, tooLarge, type BodyRead } from './body.ts'
 import type { Limits } from './limits.ts'
 import { monotonic } from './timeout-sweeper.ts'
 
-/** The other end of a connection, found out once. */
+/** The peer of a connection, determined once. */
 export interface Peer {
   readonly certificate: Buffer | undefined
   readonly proxyCertificate: Buffer | undefined
@@ -94,7 +94,7 @@ export abstract class OpenExchange implements Exchange {
   /** Ends the exchange so that the client sees an error. */
   abstract destroy(): void
 
-  /** The handler is through: an exchange it forgot must not hang. */
+  /** Called when the handler has returned, so that an exchange without a response does not hang. */
   settled(): void {
     if (!this.responded) this.respond(500, { 'content-type': 'text/plain; charset=utf-8' }, 'internal error\n')
   }
@@ -103,7 +103,7 @@ export abstract class OpenExchange implements Exchange {
     return this.#streaming
   }
 
-  /** The client is gone or the server closes. */
+  /** Called when the client disconnects or the server closes. */
   leave(): void {
     this.#gone = true
     this.#controller?.abort()

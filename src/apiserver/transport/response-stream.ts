@@ -19,7 +19,7 @@ export class NodeResponseStream implements ResponseStream {
   write(piece: Buffer | string, done?: () => void): void {
     if (this.#over || this.#target.destroyed) return
     if (done === undefined) this.#target.write(piece)
-    // After a failure the stream below may still hold it.
+    // After a failure, the underlying stream may still hold the chunk.
     else this.#target.write(piece, (error) => void (error ?? done()))
   }
 

@@ -8,7 +8,7 @@ interface Waiting {
   resume(): unknown
 }
 
-/** Bytes of a piece that is worth counting: bodies are small mostly, and never wait. */
+/** The minimum chunk size in bytes that is counted. Most bodies are smaller and never wait. */
 const LEAST = 4096
 /** Maximum body bytes between two I/O polls. */
 const MOST = 128 * 1024
@@ -33,7 +33,7 @@ export function resumeLater(one: Waiting): void {
   if (!looking) check()
 }
 
-/** It is not to be resumed. */
+/** Cancels a pending resume. */
 export function cancelResume(one: Waiting): void {
   waiting.delete(one)
 }

@@ -1,4 +1,4 @@
-/** The API metrics.k8s.io of a virtual cluster: its own pods and nodes, with what the host measures. */
+/** The metrics.k8s.io API of a virtual cluster: its own pods and nodes, with the host's measurements. */
 import type { StringMap } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { ResourceInfo } from '../../machinery/types/table.ts'

@@ -39,7 +39,7 @@ interface CallResult {
 export interface StoryOptions {
   readonly kubeconfig: string
   readonly hooks: WebhookServer
-  /** Milliseconds until a server that follows its configurations by watches knows them. */
+  /** Milliseconds until a server that watches its configurations has observed them. */
   readonly settle: number
   /** Only scenes whose names have these words. @default all */
   readonly only?: string

@@ -19,7 +19,7 @@ function claim(response: { status: number; body: string }, calls: unknown[] = []
   })
 }
 
-test('claims that stand in the token are the answer, without a call', () => {
+test('claims in the token are used without a call', () => {
   const calls: unknown[] = []
   const distributed = claim({ status: 200, body: '' }, calls)
   for (const each of [
@@ -32,7 +32,7 @@ test('claims that stand in the token are the answer, without a call', () => {
   assert.deepEqual(calls, [])
 })
 
-test('what is malformed is refused in upstream’s words', () => {
+test('malformed distributed claims are rejected with upstream’s messages', () => {
   const distributed = claim({ status: 200, body: '' })
   const expand = (names: unknown, sources?: unknown) => () =>
     distributed.expand(claims({ _claim_names: names, ...(sources !== undefined && { _claim_sources: sources }) }))
@@ -46,7 +46,7 @@ test('what is malformed is refused in upstream’s words', () => {
   })
 })
 
-test('an endpoint is called with its token; what it answers must be one', async () => {
+test('a claim endpoint is called with its access token and must return a JWT', async () => {
   const calls: unknown[] = []
   const at = (distributed: DistributedClaim, endpoint: string) => async () =>
     distributed.expand(

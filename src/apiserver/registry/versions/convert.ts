@@ -64,7 +64,7 @@ const views = new WeakMap<Entry, Map<string, Entry>>()
 
 /**
  * Returns the entry in this resource's version, or the entry itself if it is stored in that version. With a conversion
- * webhook, the caller must await `converted` (custom-views.ts) first.
+ * webhook, the caller must await `waitForConversion` (custom-views.ts) first.
  */
 export function viewEntry(entry: Entry, served: ServedResource): Entry {
   return served.custom === undefined ? versionEntry(entry, served) : customView(entry, served, served.custom)

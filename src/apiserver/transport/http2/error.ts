@@ -12,7 +12,7 @@ export const CODE = {
   calm: 11,
 } as const
 
-/** The client has broken the protocol: its connection ends. */
+/** The client violated the protocol, so its connection is closed. */
 export class ConnectionError extends Error {
   readonly code: number
 

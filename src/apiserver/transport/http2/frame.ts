@@ -25,7 +25,7 @@ export const SETTING = { table: 1, push: 2, streams: 3, window: 4, frame: 5, hea
 export const WINDOW = 65_535
 export const MAX_WINDOW = 0x7fffffff
 
-/** Writes the head of a frame, gives the offset behind it. */
+/** Writes a frame header and returns the offset after it. */
 export function writeFrame(
   bytes: Uint8Array,
   at: number,

@@ -39,7 +39,7 @@ test('the responses of appendix C.6, with table eviction', () => {
   assert.throws(() => read(reader, 'c2'), ConnectionError)
 })
 
-test('what is broken', () => {
+test('invalid header blocks are rejected', () => {
   for (const [what, hex] of [
     ['an index of nothing', '80'],
     ['an index behind the table', 'be'],
@@ -55,7 +55,7 @@ test('what is broken', () => {
     assert.throws(() => read(new HpackDecoder(limits), hex), ConnectionError, what)
 })
 
-test('too many headers are none, and the next head is read all the same', () => {
+test('a block with too many headers is rejected, and the next block is still decoded', () => {
   const reader = new HpackDecoder(limits)
   const many = '4001610162' + 'be'.repeat(8)
   assert.equal(read(reader, many), undefined)
@@ -64,7 +64,7 @@ test('too many headers are none, and the next head is read all the same', () => 
   assert.equal(reader.read(Buffer.concat([Buffer.from('0001617f811f', 'hex'), long])), undefined)
 })
 
-test('a head that is written is read', () => {
+test('encoded headers decode to the same fields', () => {
   const list = ['content-type', 'application/json', 'warning', 'é'.repeat(300), 'empty', '']
   for (const status of [200, 409]) {
     const bytes = Buffer.alloc(headerBlockSize(list))
@@ -73,7 +73,7 @@ test('a head that is written is read', () => {
   }
 })
 
-test('any bytes are a head or an error, and what is written is read', () => {
+test('arbitrary bytes decode to headers or an error, and encoding round-trips', () => {
   const text = fc.string({
     maxLength: 300,
     unit: fc.integer({ min: 32, max: 255 }).map((code) => String.fromCodePoint(code)),

@@ -28,7 +28,7 @@ const STATIC: readonly Field[] = (
 const TABLE = 4096
 /** The per-entry overhead in bytes. */
 const OVERHEAD = 32
-/** Letters that a name may have; capitals are none of them. */
+/** The characters allowed in a header name, which exclude upper-case letters. */
 const NAME = /^:?[\w!#$%&'*+.^`|~-]+$/
 const CAPITAL = /[A-Z]/
 const BROKEN = /[\0\r\n]/
@@ -51,7 +51,7 @@ export class HpackDecoder {
     this.#maxCount = limits.headerCount
   }
 
-  /** Names and values in turn; undefined when there are too many. @throws ConnectionError */
+  /** Returns alternating names and values; undefined if there are too many. @throws ConnectionError */
   read(bytes: Uint8Array): string[] | undefined {
     this.#bytes = bytes
     this.#at = 0
@@ -82,7 +82,7 @@ export class HpackDecoder {
     if (index === 0 && (!NAME.test(name) || CAPITAL.test(name)))
       throw new ConnectionError(CODE.protocol, 'invalid header name')
     const value = this.#string()
-    if (BROKEN.test(value)) throw new ConnectionError(CODE.protocol, 'a header has a value that there cannot be')
+    if (BROKEN.test(value)) throw new ConnectionError(CODE.protocol, 'invalid header value')
     const field = { name, value, size: name.length + value.length + OVERHEAD }
     if (kept) {
       this.#makeRoom(this.#most - field.size)
@@ -106,7 +106,7 @@ export class HpackDecoder {
     this.#makeRoom(size)
   }
 
-  /** Forgets the oldest until the table has this size. */
+  /** Evicts the oldest entries until the table has this size. */
   #makeRoom(size: number): void {
     let gone = 0
     while (this.#size > size && gone < this.#table.length) this.#size -= this.#table[gone++]!.size
@@ -149,7 +149,7 @@ export class HpackDecoder {
 
 const NOTHING = new Uint8Array()
 
-/** Bytes that a head takes at most. */
+/** An upper bound on the encoded size of the headers in bytes. */
 export function headerBlockSize(list: readonly string[]): number {
   let size = 8
   for (const text of list) size += text.length + 5
@@ -170,7 +170,7 @@ export function writeHeaderBlock(bytes: Buffer, at: number, status: number, list
   return writeFields(bytes, at, list)
 }
 
-/** Writes fields, gives the offset behind them. */
+/** Writes header fields and returns the end offset. */
 export function writeFields(bytes: Buffer, at: number, list: readonly string[]): number {
   for (let i = 0; i < list.length; i += 2) {
     bytes[at++] = 0

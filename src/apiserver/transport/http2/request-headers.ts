@@ -22,7 +22,7 @@ const SINGLE: ReadonlySet<string> = new Set([
   'upgrade-insecure-requests',
   'user-agent',
 ])
-/** Belong to connections of HTTP/1. */
+/** Connection-specific headers of HTTP/1. */
 const FOREIGN: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { TYPE } from './frame.ts'
 import { SendQueue } from './send-queue.ts'
 
-test('frames after the goodbye do not discard in-flight data', async () => {
+test('frames after GOAWAY do not discard in-flight data', async () => {
   const sent: number[] = []
   const socket = new Writable({
     write(chunk: Buffer, _, done) {

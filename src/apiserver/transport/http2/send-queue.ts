@@ -106,7 +106,7 @@ export class SendQueue {
     this.#schedule()
   }
 
-  /** The stream is over. */
+  /** Removes a closed stream. */
   drop(stream: SendingStream): void {
     this.#sending.delete(stream)
     this.#blocked.delete(stream)
