@@ -138,7 +138,7 @@ function proxy(
     place,
     path: joinPath(String(requested['path'] ?? '')),
     query: '',
-    clientHost: path,
+    requestedPath: path,
   })
 }
 
@@ -182,7 +182,7 @@ async function stream(
   }
   const absent = options.absent?.(node)
   if (absent !== undefined) throw errors.unknown(`error dialing backend: ${absent}`)
-  await forwardRequest(options, { reply, place, path, query, upgradeOnly: true, clientHost: path })
+  await forwardRequest(options, { reply, place, path, query, upgradeOnly: true, requestedPath: path })
 }
 
 /** Encodes the kubelet request as Go's encoder does. */

@@ -30,8 +30,8 @@ export interface ProxyTarget {
   readonly query: string
   /** Accepts only upgrades. @default false: plain HTTP is proxied, and URLs in responses are rewritten */
   readonly upgradeOnly?: boolean
-  /** As the client sent it, decoded. */
-  readonly clientHost: string
+  /** The path as the client sent it, decoded. */
+  readonly requestedPath: string
 }
 
 /** Connection timeout in milliseconds. */
@@ -97,16 +97,17 @@ export async function forwardRequest(proxying: ProxyContext, passage: ProxyTarge
   const upgrade = isUpgradeRequest(exchange)
   if (!upgrade && passage.upgradeOnly === true) throw errors.badRequest('Upgrade request required')
   const path =
-    upgrade || passage.path.endsWith('/') || !passage.clientHost.endsWith('/') ? passage.path : `${passage.path}/`
+    upgrade || passage.path.endsWith('/') || !passage.requestedPath.endsWith('/') ? passage.path : `${passage.path}/`
   if (!upgrade && path === '' && (exchange.method === 'GET' || exchange.method === 'HEAD')) {
     const query = exchange.query === '' ? '' : `?${exchange.query}`
-    return reply.bare(301, { location: `${passage.clientHost}/${query}` })
+    return reply.bare(301, { location: `${passage.requestedPath}/${query}` })
   }
   await withConnection(exchange, async (signal) => {
     const agent = new DialedAgent(() => dialLocation(proxying, place, signal))
     if (upgrade) return passUpgrade(agent, passage, signal)
-    const suffix = passage.clientHost.endsWith('/') && !passage.path.endsWith('/') ? `${passage.path}/` : passage.path
-    const { clientHost: requested } = passage
+    const suffix =
+      passage.requestedPath.endsWith('/') && !passage.path.endsWith('/') ? `${passage.path}/` : passage.path
+    const { requestedPath: requested } = passage
     const prefix = requested.endsWith(suffix) ? requested.slice(0, requested.length - suffix.length) : requested
     const mount = { prefix, source: hostOf(place), clientHost: requestedHost(exchange) }
     return passRequest(agent, passage, path, mount, signal)
