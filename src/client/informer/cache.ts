@@ -8,6 +8,8 @@ type Handler<T extends KubeObject> = (event: InformerEvent<T>) => void
 const keyOf = (namespace: string, name: string): string => `${namespace}\0${name}`
 const keyOfObject = (object: KubeObject): string => keyOf(object.metadata.namespace ?? '', object.metadata.name ?? '')
 
+const MAX_LINEAR_SEARCH = 16
+
 /** Groups objects by the values that a function returns for them. */
 class Index<T extends KubeObject> {
   readonly #of: (object: T) => readonly string[]
@@ -25,8 +27,10 @@ class Index<T extends KubeObject> {
   replace(key: string, before: T | undefined, after: T | undefined): void {
     const values = after === undefined ? [] : this.#of(after)
     if (before !== undefined) {
+      // An EndpointSlice can have thousands of values, for which a linear search would take quadratic time.
+      const kept = values.length > MAX_LINEAR_SEARCH ? new Set(values) : undefined
       for (const value of this.#of(before)) {
-        if (values.includes(value)) continue
+        if (kept?.has(value) ?? values.includes(value)) continue
         const bucket = this.#values.get(value)
         bucket?.delete(key)
         if (bucket?.size === 0) this.#values.delete(value)
