@@ -2,7 +2,7 @@
 import type { HttpLog } from '../apiserver/http/contract.ts'
 import { createUsage, type RateLimiter } from './rate-limiter.ts'
 import type { CacheEntry, ReplyCache, CachePartition } from './cache.ts'
-import { NotSyncedError, type ZoneSource } from './contract.ts'
+import { NotSyncedError, ZoneMissingError, type ZoneSource } from './contract.ts'
 import { encode } from './encode.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { Query } from './query.ts'
@@ -49,11 +49,11 @@ export class Answerer {
   /** The total bytes of replies built after cache misses. */
   bytesBuilt = 0
 
-  constructor(source: ZoneSource, common: SharedState) {
+  constructor(source: ZoneSource, shared: SharedState) {
     this.#source = source
-    this.#shared = common
+    this.#shared = shared
     this.#zone = new Zone(source.zone)
-    this.#cache = common.cache.createPartition()
+    this.#cache = shared.cache.createPartition()
   }
 
   /**
@@ -143,7 +143,7 @@ export class Answerer {
   }
 
   #forward(query: Query, now: number): LookupResult | Promise<LookupResult> {
-    const { forwarder, upstreamLimiter: outside, withheld, clock } = this.#shared
+    const { forwarder, upstreamLimiter, withheld, clock } = this.#shared
     const none = withheld.answer(query.name)
     if (none !== undefined) return { reply: encode(query, none) }
     if (forwarder.isLoop(query)) {
@@ -155,7 +155,7 @@ export class Answerer {
     const key = query.name + String.fromCharCode(query.type, flags)
     const cached = this.#cache.get(key)
     if (cached !== undefined && this.#isFresh(cached, now)) return cached
-    if (!this.#pending.has(key) && !outside.take(this.#upstreamUsage, now)) {
+    if (!this.#pending.has(key) && !upstreamLimiter.take(this.#upstreamUsage, now)) {
       forwarder.warn('virtual cluster exceeded its rate limit for upstream DNS queries', { cluster: this.#source.id })
       return undefined
     }
@@ -211,10 +211,9 @@ export class Answerer {
   }
 
   #fail(query: Query, error: unknown): CacheEntry {
-    this.#shared.log.warn('cannot answer a DNS query', {
-      cluster: this.#source.id,
-      error: String(error),
-    })
+    // A line for each query would let a tenant flood the log.
+    if (!(error instanceof ZoneMissingError))
+      this.#shared.log.warn('cannot answer a DNS query', { cluster: this.#source.id, error: String(error) })
     return { reply: encode(query, { code: CODE.FAILURE, answers: [] }) }
   }
 }

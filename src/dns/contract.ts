@@ -7,6 +7,8 @@
  * 2. Responses reflect the cluster's objects at the time of the query.
  * 3. One cluster's queries and responses are never used for another cluster.
  *
+ * A DNS pod serves copies instead (`replication/`): a copy costs memory without queries, and lags behind the cluster.
+ *
  * Informers run only while queries arrive, and encoded replies are cached until the objects change. The codec is built
  * in (`wire.ts`, `encode.ts`) because the usual package is three times slower and does not compress names, so only a
  * third as many addresses fit in a message. During a flood, the cluster's UDP socket is briefly connected to itself:
@@ -96,6 +98,11 @@ export interface ZoneOptions {
   readonly ownsKubeDns?: boolean
 }
 
+export type ZoneClient = Pick<Client, 'informer' | 'close'>
+
+/** A DNS pod has no copy of the zone. Queries for its names get SERVFAIL. */
+export class ZoneMissingError extends Error {}
+
 /** A virtual cluster for which DNS is served. */
 export interface ZoneSource {
   /** The cluster's id in this process. Limits are tracked per id. */
@@ -103,11 +110,12 @@ export interface ZoneSource {
   /**
    * Opens a dedicated client that reads Services, EndpointSlices, Pods and Namespaces. It is called when a query needs
    * these objects, and the client is closed after some minutes without queries.
+   * @throws ZoneMissingError
    */
-  open(): Client
+  open(): ZoneClient
   readonly zone?: ZoneOptions
   /** Returns the `name.namespace` of a Service's copy on the host. @default host-side names do not resolve */
-  readonly hostNameOf?: (namespace: string, service: string) => string
+  readonly hostNameOf?: (service: ZoneService) => string
 }
 
 /** An upstream DNS server. */

@@ -4,6 +4,7 @@ import type { ZoneOptions } from './contract.ts'
 import { createZoneCluster, type ZoneCluster } from './fixture.ts'
 import { parseName } from './name.ts'
 import { CODE, TYPE } from './record.ts'
+import type { ZoneService } from './contract.ts'
 import { ClusterView } from './view.ts'
 import { Zone } from './zone.ts'
 
@@ -15,7 +16,7 @@ before(async () => {
   cluster = await createZoneCluster()
   await cluster.service('db', { clusterIP: 'None', ports: [peer] })
   await cluster.slice('db', ['db-0=10.3.0.1', 'db-1=10.3.0.2'], [peer])
-  const hostNameOf = (namespace: string, service: string) => `${service}-x-${namespace}.kube-public`
+  const hostNameOf = ({ metadata }: ZoneService) => `${metadata.name}-x-${metadata.namespace}.kube-public`
   view = new ClusterView(cluster.open(), () => 0, hostNameOf)
 })
 after(async () => {

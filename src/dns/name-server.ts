@@ -38,7 +38,8 @@ const MAX_WAITING = 4096
 const MAX_BIND_ATTEMPTS = 20
 
 export class NameServer {
-  readonly #options: NameServerOptions
+  readonly #options: Omit<NameServerOptions, 'answerer'>
+  #answerer: Answerer
   readonly #usage = createUsage()
   #udp: Socket | undefined
   #tcp: Server | undefined
@@ -52,8 +53,15 @@ export class NameServer {
   #rotation = 0
   #idle = true
 
-  constructor(options: NameServerOptions) {
+  constructor({ answerer, ...options }: NameServerOptions) {
     this.#options = options
+    this.#answerer = answerer
+  }
+
+  /** Answers from another source from now on, without closing the sockets. */
+  setAnswerer(answerer: Answerer): void {
+    this.#answerer.close()
+    this.#answerer = answerer
   }
 
   /** @returns the port. @throws Error if the address or port is unavailable */
@@ -94,7 +102,7 @@ export class NameServer {
 
   /** Releases the cache and informers if no query has arrived after `since`. */
   releaseIfIdle(since: number): boolean {
-    this.#idle = this.#options.answerer.releaseIfIdle(since)
+    this.#idle = this.#answerer.releaseIfIdle(since)
     return this.#idle
   }
 
@@ -106,7 +114,7 @@ export class NameServer {
     this.#udp = this.#tcp = undefined
     if (udp !== undefined) await new Promise<void>((resolve) => udp.close(resolve))
     if (tcp !== undefined) await new Promise((resolve) => tcp.close(resolve))
-    this.#options.answerer.close()
+    this.#answerer.close()
   }
 
   #receive(message: Buffer, from: RemoteInfo): void {
@@ -146,9 +154,10 @@ export class NameServer {
   /** @returns false if the cluster is rate-limited for the rest of this window */
   #handleQuery(message: Buffer, source: string, tcp: boolean, answer: (message: Buffer | undefined) => void): boolean {
     if (this.#queued !== undefined) return false
-    const { rateLimiter: allowance, answerer, clock } = this.#options
+    const { rateLimiter, clock } = this.#options
+    const answerer = this.#answerer
     const now = clock()
-    if (!allowance.take(this.#usage, now)) {
+    if (!rateLimiter.take(this.#usage, now)) {
       this.#queued = []
       this.#options.onRateLimited(this)
       return false
@@ -165,7 +174,7 @@ export class NameServer {
     const before = answerer.bytesBuilt
     const cached = answerer.answer(query, now, source.replace(/^::ffff:/, ''))
     // Large replies are expensive to build, so they are charged by size.
-    if (answerer.bytesBuilt - before > 127) allowance.take(this.#usage, now, (answerer.bytesBuilt - before) >> 7)
+    if (answerer.bytesBuilt - before > 127) rateLimiter.take(this.#usage, now, (answerer.bytesBuilt - before) >> 7)
     if (!(cached instanceof Promise)) {
       answer(cached && this.#render(cached, query, message, tcp, now))
     } else if (this.#waiting >= MAX_WAITING) {

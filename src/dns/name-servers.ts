@@ -75,6 +75,11 @@ export class NameServers {
     })
   }
 
+  /** Makes a server answer from another source, without closing its sockets. */
+  replaceSource(server: NameServer, source: ZoneSource): void {
+    server.setAnswerer(new Answerer(source, this.#shared))
+  }
+
   #releaseIdle(): void {
     const since = this.#shared.clock() - this.#idleTimeoutMs
     for (const server of this.#busy) if (server.releaseIfIdle(since)) this.#busy.delete(server)

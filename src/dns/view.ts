@@ -1,9 +1,10 @@
 /** A ZoneView backed by informers, which run only while the cluster receives queries. */
-import type { Client, Informer } from '../client/contract.ts'
+import type { Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import {
   NotSyncedError,
+  type ZoneClient,
   type ZonePod,
   type ZoneService,
   type ZoneSlice,
@@ -12,33 +13,37 @@ import {
 } from './contract.ts'
 import { canonicalizeAddress } from './reverse.ts'
 
-const SERVICE_NAME = 'kubernetes.io/service-name'
+export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name'
 const ADDRESS = 'address'
 const SERVICE = 'service'
 const HOST_NAME = 'host-name'
 
 export class ClusterView implements ZoneView {
-  readonly #client: Client
+  readonly #client: ZoneClient
   readonly #now: () => number
   readonly #hostNameOf: ZoneSource['hostNameOf']
   readonly #namespaces: Informer
   readonly #services: Informer<ZoneService>
   readonly #slices: Informer<ZoneSlice>
   #pods: Informer<ZonePod> | undefined
+  readonly #unsubscribe: (() => void)[] = []
   revision = 0
   changed = 0
 
   /** @param now returns milliseconds since the epoch. @throws StatusError if the client may not read the objects */
-  constructor(client: Client, now: () => number, hostNameOf?: ZoneSource['hostNameOf']) {
+  constructor(client: ZoneClient, now: () => number, hostNameOf?: ZoneSource['hostNameOf']) {
     this.#hostNameOf = hostNameOf
     this.#client = client
     this.#now = now
     this.#namespaces = client.informer(resources.namespaces)
     this.#services = client.informer<ZoneService>(resources.services)
     this.#slices = client.informer<ZoneSlice>(resources.endpointslices)
-    this.#slices.addIndex(SERVICE, ({ metadata }) => [`${metadata.namespace}/${metadata.labels?.[SERVICE_NAME]}`])
-    this.#namespaces.onEvent(({ type }) => type !== 'update' && this.#change())
-    for (const informer of [this.#services, this.#slices]) informer.onEvent(() => this.#change())
+    this.#slices.addIndex(SERVICE, ({ metadata }) => [`${metadata.namespace}/${metadata.labels?.[SERVICE_NAME_LABEL]}`])
+    this.#unsubscribe.push(
+      this.#namespaces.onEvent(({ type }) => type !== 'update' && this.#change()),
+      this.#services.onEvent(() => this.#change()),
+      this.#slices.onEvent(() => this.#change()),
+    )
     this.#change()
   }
 
@@ -56,9 +61,7 @@ export class ClusterView implements ZoneView {
     const hostNameOf = this.#hostNameOf
     if (hostNameOf === undefined) return undefined
     requireSynced(this.#slices)
-    requireSynced(this.#services).addIndex(HOST_NAME, ({ metadata }) => [
-      hostNameOf(metadata.namespace!, metadata.name!),
-    ])
+    requireSynced(this.#services).addIndex(HOST_NAME, (service) => [hostNameOf(service)])
     return this.#services.byIndex(HOST_NAME, hostName)[0]
   }
 
@@ -85,17 +88,19 @@ export class ClusterView implements ZoneView {
 
   /** Closes the client, which stops its informers. */
   close(): Promise<void> {
+    for (const stop of this.#unsubscribe) stop()
     return this.#client.close()
   }
 
   #watchPods(): Informer<ZonePod> {
     const pods = this.#client.informer<ZonePod>(resources.pods)
-    pods.addIndex(ADDRESS, podAddresses)
-    pods.onEvent((event) => {
+    pods.addIndex(ADDRESS, listPodAddresses)
+    const stop = pods.onEvent((event) => {
       // Most pod updates do not affect DNS.
-      if (event.type !== 'update' || podAddresses(event.object).join() !== podAddresses(event.old).join())
+      if (event.type !== 'update' || listPodAddresses(event.object).join() !== listPodAddresses(event.old).join())
         this.#change()
     })
+    this.#unsubscribe.push(stop)
     return pods
   }
 
@@ -116,7 +121,7 @@ function addresses(texts: readonly (string | undefined)[]): string[] {
 }
 
 /** Returns no addresses for finished and terminating pods, which clients should not connect to. */
-function podAddresses({ metadata, status }: ZonePod): string[] {
+export function listPodAddresses({ metadata, status }: ZonePod): string[] {
   const over = ['Succeeded', 'Failed', 'Unknown'].includes(status?.phase ?? '')
   return over || metadata.deletionTimestamp !== undefined ? [] : addresses((status?.podIPs ?? []).map(({ ip }) => ip))
 }
