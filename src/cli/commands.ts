@@ -32,6 +32,7 @@ export const commandGroups: Readonly<Record<string, Loaders>> = {
     install: () => import('./commands/install.ts'),
     uninstall: () => import('./commands/uninstall.ts'),
     manager: () => import('./commands/manager.ts'),
+    dns: () => import('./commands/dns.ts'),
     'migrate-store': () => import('./commands/migrate-store.ts'),
     node: () => import('./commands/node.ts'),
   },

@@ -23,11 +23,12 @@ import { ControlPlaneServices } from './networking/host-services.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
 import { watchKubeconfigs } from './controller/kubeconfig-secret.ts'
 import type { MemoryBudget } from './memory/budget.ts'
+import { DnsReplication } from './networking/dns-replication.ts'
 import { DnsServers } from './networking/dns-servers.ts'
 import { readHostDomains } from './networking/resolv-conf.ts'
 import { Reconciler } from './controller/reconciler.ts'
 import { needsReconcile, ReconcileQueue, toOwner } from './controller/queue.ts'
-import { resumeDeletions, warnAboutOrphans } from './controller/startup.ts'
+import { clearStaleEndpoints, resumeDeletions, warnAboutOrphans } from './controller/startup.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
 import { LeaderElector } from './leader-election/elector.ts'
@@ -51,6 +52,8 @@ const AUDIT_CLEANUP_INTERVAL_MS = 86_400_000
 const RESTART_DELAY_MS = 1000
 /** Events are delayed so that they do not compete with the writes that a user is waiting for. */
 const EVENT_DELAY_MS = 100
+/** How long a stopping manager tries to remove its addresses from the EndpointSlices. */
+const WITHDRAW_TIMEOUT_MS = 10_000
 /** The interval of usage updates in the status. */
 const USAGE_INTERVAL_MS = 10_000
 
@@ -89,6 +92,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly egress?: EgressOptions | undefined
   /** Ports for DNS servers. @default see DnsServersOptions */
   readonly dnsPortRange?: PortRange | undefined
+  /** The namespace of the installation whose DNS pods serve the zones. @default the manager serves them */
+  readonly dnsPodsNamespace?: string | undefined
   /** Concurrent reconciliations. Their writes are batched into shared commits. @default 64 */
   readonly workers?: number
   /** See SyncerOptions. */
@@ -110,6 +115,7 @@ export class Manager {
   readonly #references: ConfigReferences
   readonly #services: ControlPlaneServices
   readonly #dns: DnsServers
+  readonly #replication: DnsReplication | undefined
   readonly #transfers: Transfers
   readonly #provider: Provider
   readonly syncer: Syncer
@@ -154,11 +160,15 @@ export class Manager {
     this.#references = new ConfigReferences(this.#host, (uid) => this.#enqueueByUid(uid))
     this.#services = new ControlPlaneServices(this.#host, options.advertised, {
       pod: options.pod,
+      installation: options.dnsPodsNamespace,
       clock: options.clock,
+      log: options.log,
     })
+    this.#replication = this.#createReplication()
     this.#dns = new DnsServers({
       services: this.#services,
       portRange: options.dnsPortRange,
+      replication: this.#replication,
       log: options.log,
       now,
       ...(options.address !== undefined && { address: options.address }),
@@ -183,6 +193,21 @@ export class Manager {
     })
   }
 
+  #createReplication(): DnsReplication | undefined {
+    const { dnsPodsNamespace: namespace, clock, log } = this.#options
+    const [first, ...others] = this.#services.endpoints
+    if (namespace === undefined || first === undefined) return undefined
+    const onServersChange = (id: string): void => this.#enqueueByStateId(toStateId(id))
+    return new DnsReplication({
+      host: this.#host,
+      namespace,
+      addresses: [first, ...others],
+      clock,
+      log,
+      onServersChange,
+    })
+  }
+
   /**
    * Installs the VirtualCluster CRD, acquires leadership, fills the caches and starts the workers.
    * @throws LeaseHeldError if a manager with a different data directory holds the Lease
@@ -197,6 +222,7 @@ export class Manager {
       this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
     await this.#elector.acquire({ namespace, data, ...(place !== undefined && { place }) }, this.#stopping.signal)
     await retryTransient(() => reconcilePolicy(this.#options))
+    await this.#replication?.start(() => this.#dns.listOwners().forEach((owner) => this.enqueue(owner)))
     await this.syncer.start()
     const informer = this.#host.informer<VirtualCluster>(resources.virtualclusters)
     this.#informer = informer
@@ -222,6 +248,7 @@ export class Manager {
     for (const deletion of resumeDeletions(startup, reconciler, this.#services, this.#stopping.signal))
       this.#queue.trackDeletion(deletion)
     warnAboutOrphans(startup, onHost)
+    await clearStaleEndpoints(startup, this.#services, this.#elector.namespace, this.#stopping.signal)
     const changes = informer.onEvent((event) => {
       statusWriter.observe(event.object)
       const own = {
@@ -346,7 +373,11 @@ export class Manager {
     await this.#provider.stop()
     await this.#queue.drained()
     await this.syncer.stop()
+    // Another pod may get this pod's addresses. A process outside a pod keeps those of its machine.
+    if (this.#options.pod !== undefined && this.#elector.isLeader)
+      await this.#services.withdrawEndpoints(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
     await this.#dns.closeAll()
+    this.#replication?.stop()
     await Promise.all(Object.values(this.#options.engines).map((engine) => engine.close()))
     await this.#elector.release()
   }
@@ -374,8 +405,12 @@ export class Manager {
 
   /** Reconciles a virtual cluster whose certificates, and therefore its kubeconfig, were renewed. `state` is its state id. */
   renewed(state: string): void {
-    const object = this.#findByStateId(toStateId(state))
-    if (object !== undefined) this.#enqueueByUid(getUid(object))
+    this.#enqueueByStateId(toStateId(state))
+  }
+
+  #enqueueByStateId(state: StateId): void {
+    const object = this.#findByStateId(state)
+    if (object !== undefined) this.enqueue(toOwner(object))
   }
 
   /** Reconciles a virtual cluster again. */

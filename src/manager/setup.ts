@@ -68,7 +68,7 @@ export async function startHost(
 export interface ManagerSetup
   extends
     Pick<StoreChoice, 'dataDir'>,
-    Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
+    Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'dnsPodsNamespace' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
   /** The kind of `runtime.store`, or the database that it belongs to. */
   readonly store: StoreChoice['store'] | Database
   readonly host: Client
@@ -114,6 +114,7 @@ export function createManager({
   namespace,
   pod,
   dnsPortRange,
+  dnsPodsNamespace,
   leaseSeconds,
   onLost,
   escalationPolicy = true,
@@ -156,6 +157,7 @@ export function createManager({
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
     dnsPortRange,
+    dnsPodsNamespace,
     egress,
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),

@@ -272,6 +272,8 @@ export interface ControlPlaneEndpoint {
   readonly clusterIPs: readonly string[]
   /** The endpoint addresses behind the cluster IPs. */
   readonly addresses: readonly string[]
+  /** Whether these are addresses of the installation's pods, which other pods may get later. @default false */
+  readonly arePods?: boolean
   readonly port: number
 }
 

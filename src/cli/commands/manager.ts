@@ -152,6 +152,7 @@ export const command: Command = {
       dataDir,
       store,
       dnsPortRange,
+      dnsPodsNamespace: readString(input, 'dns-pods-namespace'),
       egress: readEgressFlags(input),
       escalationPolicy: input.options['no-escalation-policy'] !== true,
       ...rules,

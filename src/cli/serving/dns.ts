@@ -15,6 +15,12 @@ export const dnsOptions: Command['options'] = {
     description: 'UDP and TCP ports for the DNS servers of virtual clusters, one for each cluster that runs pods',
     default: formatPortRange(DEFAULT_DNS_PORT_RANGE),
   },
+  'dns-pods-namespace': {
+    type: 'string',
+    value: 'NAME',
+    description: 'send DNS zones to the DNS pods of the installation in this namespace; "tenantry install" sets it',
+    default: 'the manager serves DNS itself',
+  },
 }
 
 /** @throws CliError if the flag is not a range of ports */

@@ -2,7 +2,7 @@
 import type { Informer } from '../../client/contract.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { labels } from '../../syncer/identity.ts'
-import { STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { MANAGER_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import { keyOf, type StateRegistry, type Tombstone } from '../state/registry.ts'
 import type { Reconciler } from './reconciler.ts'
@@ -40,6 +40,19 @@ export function resumeDeletions(
     }
   }
   return states.tombstones.filter(({ of }) => !terminating.has(of)).map(resume)
+}
+
+/** Removes an earlier manager's address from the endpoints of this manager's paused and failed virtual clusters. */
+export function clearStaleEndpoints(
+  { virtualClusters }: StartupContext,
+  services: ControlPlaneServices,
+  leaseNamespace: string,
+  stopping: AbortSignal,
+): Promise<void> {
+  return services.clearStaleEndpoints(({ namespace, name }) => {
+    const object = virtualClusters.get(namespace, name)
+    return object?.metadata.annotations?.[MANAGER_ANNOTATION] === leaseNamespace && object.status?.phase !== 'Running'
+  }, stopping)
 }
 
 /** Warns about host objects of unknown states. They may be another manager's, so they are never deleted. */

@@ -4,13 +4,19 @@
  *
  * The syncer writes the Service's address into pods (`syncer/resources/pod/dns.ts`). A manager that pods cannot reach serves no
  * DNS; pods then use the host's.
+ *
+ * In an installation, DNS pods serve copies of the zones on the same ports. The manager's own server then gets queries only
+ * while no DNS pod can answer them.
  */
 import type { Client } from '../../client/contract.ts'
 import type { Log } from '../../controllers/contract.ts'
+import type { ZoneService } from '../../dns/contract.ts'
 import type { NameServer } from '../../dns/name-server.ts'
 import { NameServers } from '../../dns/name-servers.ts'
+import { ClusterContent } from '../../dns/replication/cluster-content.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange } from './dns-ports.ts'
+import type { DnsReplication } from './dns-replication.ts'
 import type { ControlPlaneServices } from './host-services.ts'
 import { publishKubeDns } from './kube-dns.ts'
 import { readHostDomains, type HostDomains } from './resolv-conf.ts'
@@ -23,6 +29,8 @@ export interface DnsServersOptions {
   readonly address?: string
   /** @default DEFAULT_DNS_PORT_RANGE */
   readonly portRange?: PortRange | undefined
+  /** @default there are no DNS pods */
+  readonly replication?: DnsReplication | undefined
   readonly log: Log
   now(): number
 }
@@ -35,14 +43,19 @@ export interface DnsCluster extends Owner {
   readonly mixed: boolean
   /** Returns a client of the virtual cluster, which the caller closes. */
   newClient(): Client
+  /** Returns the syncer's client of the virtual cluster, whose informers are shared. */
+  getSharedClient(): Client
 }
 
 interface RunningServer {
+  readonly owner: Owner
   readonly listening: Promise<{ readonly server: NameServer; readonly port: number }>
   /** The cluster IPs of the host Service. The zone reads this array, so it is changed in place. */
   readonly addresses: string[]
   /** Whether the Service `kube-dns` has these addresses, or is being written. */
   published: boolean
+  /** Whether the zone is being sent to the DNS pods with these addresses. */
+  replicated: boolean
 }
 
 export class DnsServers {
@@ -79,16 +92,18 @@ export class DnsServers {
    * @throws ServiceNameTakenError, DnsPortsExhaustedError
    */
   async ensure(cluster: DnsCluster): Promise<readonly string[]> {
-    const { services } = this.#options
+    const { services, replication } = this.#options
     if (!services.reachable) return []
     const service = await services.ensure(cluster, 'dns')
     const open = this.#open.get(cluster.stateId) ?? this.#start(cluster)
     if (open.addresses.join() !== service.addresses.join()) {
       open.addresses.splice(0, Infinity, ...service.addresses)
-      open.published = false
+      open.published = open.replicated = false
     }
     const { port } = await open.listening
-    await services.setEndpoints(cluster, service, 'dns', { dns: port, 'dns-tcp': port })
+    const id = cluster.stateId
+    const zone = replication && { id, isServedAt: (address: string) => replication.isServedAt(id, address) }
+    await services.setEndpoints(cluster, service, 'dns', { dns: port, 'dns-tcp': port }, zone)
     return service.addresses
   }
 
@@ -99,13 +114,40 @@ export class DnsServers {
     return addresses
   }
 
-  /**
-   * Writes the Service `kube-dns` if the cluster has a DNS server. Pods do not wait for the write, which the tenant's admission
-   * webhooks can delay or deny: the zone answers the name without the Service.
-   */
+  /** Lists the virtual clusters that have a DNS server. */
+  listOwners(): Owner[] {
+    return Array.from(this.#open.values(), ({ owner }) => owner)
+  }
+
+  /** Announces the DNS server of a started cluster, if it has one, to the DNS pods and in the cluster. */
   publish(cluster: DnsCluster): void {
     const open = this.#open.get(cluster.stateId)
-    if (open === undefined || open.published || cluster.mixed) return
+    if (open === undefined) return
+    if (!open.replicated) void this.#replicate(cluster, open)
+    if (!open.published && !cluster.mixed) this.#publishKubeDns(cluster, open)
+  }
+
+  /** Never rejects. */
+  async #replicate(cluster: DnsCluster, open: RunningServer): Promise<void> {
+    const { replication, log } = this.#options
+    if (replication === undefined) return
+    const { stateId: id, mixed: ownsKubeDns } = cluster
+    const key = `${cluster.namespace}/${cluster.name}`
+    open.replicated = true
+    try {
+      const { port } = await open.listening
+      if (this.#open.get(id) !== open) return
+      const content = new ClusterContent(cluster.getSharedClient(), (service) => toHostName(cluster.placement, service))
+      await replication.publish({ id, cluster: key, port, addresses: [...open.addresses], ownsKubeDns }, content)
+    } catch (error) {
+      open.replicated = false
+      if (this.#open.get(id) === open)
+        log.warn(`cannot send the DNS zone of virtual cluster ${key} to the DNS pods`, { error: String(error) })
+    }
+  }
+
+  /** Pods do not wait for the write, which the tenant's admission webhooks can delay or deny: the zone answers the name anyway. */
+  #publishKubeDns(cluster: DnsCluster, open: RunningServer): void {
     open.published = true
     const client = cluster.newClient()
     void publishKubeDns(client, [...open.addresses])
@@ -121,6 +163,7 @@ export class DnsServers {
   async close(stateId: StateId): Promise<void> {
     const open = this.#open.get(stateId)
     this.#open.delete(stateId)
+    this.#options.replication?.release(stateId)
     const listening = await open?.listening.catch(() => undefined)
     if (listening === undefined) return
     const closed = listening.server.close()
@@ -135,7 +178,8 @@ export class DnsServers {
 
   #start(cluster: DnsCluster): RunningServer {
     const addresses: string[] = []
-    const open = { addresses, published: false, listening: this.#listen(cluster, addresses) }
+    const owner = { namespace: cluster.namespace, name: cluster.name }
+    const open = { owner, addresses, published: false, replicated: false, listening: this.#listen(cluster, addresses) }
     this.#open.set(cluster.stateId, open)
     // The next caller tries again.
     open.listening.catch(() => this.#open.get(cluster.stateId) === open && this.#open.delete(cluster.stateId))
@@ -151,9 +195,13 @@ export class DnsServers {
       id: stateId,
       open: newClient,
       zone: { addresses, hostDomains, ownsKubeDns: cluster.mixed },
-      hostNameOf: (namespace, service) => `${placement.name(namespace, service)}.${placement.namespace(namespace)}`,
+      hostNameOf: (service) => toHostName(placement, service),
     })
     const listen = (port: number) => server.listen({ port, ...(address !== undefined && { address }) })
     return { server, port: await this.#ports.bind(`${cluster.namespace}/${cluster.name}`, listen) }
   }
+}
+
+function toHostName(placement: Placement, { metadata: { namespace, name } }: ZoneService): string {
+  return `${placement.name(namespace!, name!)}.${placement.namespace(namespace!)}`
 }

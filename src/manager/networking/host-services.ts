@@ -1,6 +1,6 @@
 /**
  * The host Services of a virtual cluster's API server and DNS server. Each has a stable cluster IP, and EndpointSlices
- * that point to the manager's current address.
+ * that point to the manager's current address, or to the DNS pods (`dns-pod/`).
  *
  * The Services have no owner reference, so a VirtualCluster that is recreated from a backup finds them, and running
  * pods keep using the address that they know. {@link ControlPlaneServices.remove} deletes them with the virtual
@@ -16,6 +16,7 @@ import { systemClock, type Clock } from '../../client/clock.ts'
 import type { Client, Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
+import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -24,7 +25,9 @@ import {
   CONTROL_PLANE_ROLE_LABEL,
   type Owner,
 } from '../../syncer/host/control-plane-services.ts'
+import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
 import type { PublishedPorts } from './dns-ports.ts'
+import { buildEndpoint, ZONE_ANNOTATION, type EndpointSlice } from './installation.ts'
 
 /** The server behind a Service. */
 export type ServiceRole = 'api' | 'dns'
@@ -51,7 +54,19 @@ const PORTS: Readonly<Record<ServiceRole, readonly Port[]>> = {
 /** Pauses between attempts to get a deleted Service's cluster IPs again. An API server releases them after the deletion. */
 const RECLAIM_DELAYS_MS = [20, 50, 100, 200, 400, 800, 1600, 3200] as const
 
+const CLEAR_CONCURRENCY = 32
+
+/** A zone that DNS pods may serve instead of this process. */
+export interface ReplicatedZone {
+  readonly id: string
+  isServedAt(address: string): boolean
+}
+
 export interface ControlPlaneServicesOptions {
+  /** The namespace of the installation whose DNS pods also maintain the EndpointSlices. @default none */
+  readonly installation?: string | undefined
+  /** @default nothing is logged */
+  readonly log?: Pick<Log, 'warn'>
   /** The pod that the manager runs in. @default none */
   readonly pod?: { readonly namespace: string; readonly name: string } | undefined
   /** @default systemClock */
@@ -76,7 +91,7 @@ export class ControlPlaneServices {
   readonly #host: Client
   readonly #addresses: readonly string[]
   readonly #services: Informer
-  readonly #slices: Informer
+  readonly #slices: Informer<EndpointSlice>
   readonly #options: ControlPlaneServicesOptions
   /** The last cluster IPs of each Service, by `namespace/cluster/service`, in case its EndpointSlices are deleted with it. */
   readonly #lastAddresses = new Map<string, readonly string[]>()
@@ -177,35 +192,43 @@ export class ControlPlaneServices {
     this.#moves.set(keyOf(owner), moves.set(role, message))
   }
 
-  /** Points the Service's EndpointSlices at this process. `ports` is keyed by the names in {@link PORTS}. */
+  /**
+   * Points the Service's EndpointSlices at this process, unless DNS pods serve them.
+   * @param ports keyed by the names in {@link PORTS}
+   */
   async setEndpoints(
     owner: Owner,
     service: ControlPlaneService,
     role: ServiceRole,
     ports: Readonly<Record<string, number>>,
+    zone?: ReplicatedZone,
   ): Promise<void> {
-    for (const address of this.#addresses) await this.#setEndpointSlice(owner, service, role, ports, address)
+    for (const address of this.#addresses)
+      await this.#writeSlice(this.#buildSlice(owner, service, role, ports, address, zone), zone)
   }
 
-  async #setEndpointSlice(
+  #buildSlice(
     owner: Owner,
     { name, addresses }: ControlPlaneService,
     role: ServiceRole,
     ports: Readonly<Record<string, number>>,
     address: string,
-  ): Promise<void> {
+    zone: ReplicatedZone | undefined,
+  ): EndpointSlice {
     const addressType = address.includes(':') ? 'IPv6' : 'IPv4'
     const { annotations, ...metadata } = buildMetadata(owner, role, `${name}-${addressType.toLowerCase()}`)
-    const known = { ...annotations, [CLUSTER_IPS_ANNOTATION]: addresses.join() }
-    const { pod } = this.#options
-    // Load balancer controllers that target pod IPs skip endpoints without a reference to a pod.
-    const target = pod && { targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name } }
-    const slice: KubeObject = {
+    const { pod, installation } = this.#options
+    return {
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
       metadata: {
         ...metadata,
-        annotations: known,
+        annotations: {
+          ...annotations,
+          [CLUSTER_IPS_ANNOTATION]: addresses.join(),
+          ...(installation !== undefined && { [INSTALLATION_ANNOTATION]: installation }),
+          ...(zone !== undefined && { [ZONE_ANNOTATION]: zone.id }),
+        },
         labels: {
           [CONTROL_PLANE_ROLE_LABEL]: role,
           'kubernetes.io/service-name': name,
@@ -213,11 +236,16 @@ export class ControlPlaneServices {
         },
       },
       addressType,
-      endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, ...target }],
+      endpoints: [buildEndpoint(address, pod)],
       ports: PORTS[role].map((port) => ({ name: port.name, protocol: port.protocol, port: ports[port.name]! })),
     }
-    const existing = this.#slices.get(owner.namespace, slice.metadata.name!)
-    const where = { namespace: owner.namespace }
+  }
+
+  async #writeSlice(slice: EndpointSlice, zone: ReplicatedZone | undefined): Promise<void> {
+    const { metadata, endpoints, ports } = slice
+    const existing = this.#slices.get(metadata.namespace!, metadata.name!)
+    const where = { namespace: metadata.namespace! }
+    const annotations = pickAnnotations(slice)
     if (existing === undefined) {
       try {
         await this.#host.create(resources.endpointslices, slice, where)
@@ -225,14 +253,57 @@ export class ControlPlaneServices {
       } catch (error) {
         if (!isReason(error, 'AlreadyExists')) throw error
       }
-    } else if (
-      equalJson(existing['endpoints'], slice['endpoints']) &&
-      equalJson(existing['ports'], slice['ports']) &&
-      existing.metadata.annotations?.[CLUSTER_IPS_ANNOTATION] === known[CLUSTER_IPS_ANNOTATION]
-    )
-      return
-    const body = { metadata: { annotations: known }, endpoints: slice['endpoints'], ports: slice['ports'] }
-    await this.#host.patch(resources.endpointslices, slice.metadata.name!, { type: 'merge', body }, where)
+    } else if (equalJson(existing.ports, ports) && equalJson(pickAnnotations(existing), annotations)) {
+      const isDelegated = existing.endpoints?.some(({ addresses }) => zone?.isServedAt(addresses[0]!)) === true
+      if (isDelegated || equalJson(existing.endpoints, endpoints)) return
+    }
+    const body = { metadata: { annotations }, endpoints, ports }
+    await this.#host.patch(resources.endpointslices, metadata.name!, { type: 'merge', body }, where)
+  }
+
+  /** Empties the EndpointSlices that point at this process. Never rejects. */
+  withdrawEndpoints(signal: AbortSignal): Promise<void> {
+    return this.#clearSlices(signal, (_, address) => this.#addresses.includes(address))
+  }
+
+  /**
+   * Empties the EndpointSlices in which an earlier manager left its address and which no DNS pod maintains. Never rejects.
+   * @param isStopped selects the virtual clusters whose slices this manager will not rewrite
+   */
+  clearStaleEndpoints(isStopped: (owner: Owner) => boolean, signal: AbortSignal): Promise<void> {
+    const { installation } = this.#options
+    return this.#clearSlices(signal, (slice, address) => {
+      const owner = ownerOf(slice)
+      const isMaintained =
+        installation !== undefined && slice.metadata.annotations?.[INSTALLATION_ANNOTATION] === installation
+      return !isMaintained && !this.#addresses.includes(address) && owner !== undefined && isStopped(owner)
+    })
+  }
+
+  /** A manager's address is always the only endpoint of its slice. */
+  async #clearSlices(signal: AbortSignal, selects: (slice: EndpointSlice, address: string) => boolean): Promise<void> {
+    const slices = this.#slices.list().values()
+    const work = async (): Promise<void> => {
+      for (const slice of slices) {
+        const address = slice.endpoints?.[0]?.addresses[0]
+        if (signal.aborted || address === undefined || !selects(slice, address)) continue
+        // The test fails if a DNS pod or a reconciliation has replaced the endpoint in the meantime.
+        const body = [
+          { op: 'test', path: '/endpoints/0/addresses/0', value: address },
+          { op: 'replace', path: '/endpoints', value: [] },
+        ]
+        const { namespace, name } = slice.metadata
+        await this.#host
+          .patch(resources.endpointslices, name!, { type: 'json', body }, { namespace: namespace!, signal })
+          .catch((error: unknown) => {
+            if (!isReason(error, 'Invalid') && !isReason(error, 'NotFound'))
+              this.#options.log?.warn(`cannot remove ${address} from the EndpointSlice ${namespace!}/${name!}`, {
+                error: String(error),
+              })
+          })
+      }
+    }
+    await Promise.all(Array.from({ length: CLEAR_CONCURRENCY }, work))
   }
 
   /** Deletes the Services and EndpointSlices that were created for a virtual cluster. */
@@ -302,6 +373,12 @@ export class ControlPlaneServices {
       await new Promise<void>((resolve) => clock.after(delay, resolve))
     }
   }
+}
+
+/** Returns the annotations of a slice that can change, as a merge patch. */
+function pickAnnotations({ metadata }: EndpointSlice): Record<string, string | null> {
+  const keys = [CLUSTER_IPS_ANNOTATION, INSTALLATION_ANNOTATION, ZONE_ANNOTATION]
+  return Object.fromEntries(keys.map((key) => [key, metadata.annotations?.[key] ?? null]))
 }
 
 /** Returns the port of a DNS EndpointSlice as a list of at most one. */

@@ -20,7 +20,7 @@ export interface Owner {
 }
 
 interface Slice extends KubeObject {
-  readonly endpoints?: readonly { readonly addresses: readonly string[] }[]
+  readonly endpoints?: readonly { readonly addresses: readonly string[]; readonly targetRef?: object }[]
   readonly ports?: readonly { readonly name: string; readonly protocol: 'TCP' | 'UDP'; readonly port: number }[]
 }
 
@@ -42,6 +42,7 @@ export class ControlPlaneEndpoints {
       // label.
       if (slice.metadata.namespace !== namespace) continue
       const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
+      const arePods = (slice.endpoints ?? []).every(({ targetRef }) => targetRef !== undefined)
       for (const { name: portName, protocol, port } of slice.ports ?? [])
         out.push({
           role: labels![CONTROL_PLANE_ROLE_LABEL] as ControlPlaneEndpoint['role'],
@@ -49,6 +50,7 @@ export class ControlPlaneEndpoints {
           portName,
           clusterIPs: sliceAnnotations?.[CLUSTER_IPS_ANNOTATION]?.split(',') ?? [],
           addresses,
+          arePods,
           port,
         })
     }

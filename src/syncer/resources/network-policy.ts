@@ -58,6 +58,12 @@ const MANAGER_PODS: Peer = {
   podSelector: { matchLabels: { [`${DOMAIN}/component`]: 'manager' } },
 }
 
+/** Selects the manager's pods and the DNS pods. Each virtual cluster has the same DNS port on all of them. */
+const DNS_SERVER_PODS: Peer = {
+  namespaceSelector: {},
+  podSelector: { matchExpressions: [{ key: `${DOMAIN}/component`, operator: 'In', values: ['dns', 'manager'] }] },
+}
+
 const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name'
 const NAMESPACE_LABEL = 'vcluster.loft.sh/namespace'
 
@@ -283,8 +289,15 @@ function buildControlPlaneRules(rule: EgressRule, namespace: string, view: Tenan
     (rule.ports ?? []).some((one) => (one.protocol ?? 'TCP') === protocol && one.port === port)
   return view.servers
     .filter((server) => matchesServerPort(rule.ports, server) && matchesServerPeer(rule.to, server, namespace, view))
-    .flatMap(({ role, addresses, clusterIPs, protocol, port }) => [
-      { to: [MANAGER_PODS, ...addresses.map(toPeer)], ports: [{ protocol, port }] },
+    .flatMap(({ role, addresses, arePods, clusterIPs, protocol, port }) => [
+      {
+        // A rule for a pod's address would outlast the pod while the manager is down.
+        to:
+          arePods === true
+            ? [role === 'dns' ? DNS_SERVER_PODS : MANAGER_PODS]
+            : [MANAGER_PODS, ...addresses.map(toPeer)],
+        ports: [{ protocol, port }],
+      },
       // The Amazon VPC CNI checks egress before the cluster IP is translated. An empty list of peers would allow all.
       ...(clusterIPs.length === 0 || allowsEverywhere(protocol, SERVICE_PORTS[role])
         ? []

@@ -23,7 +23,7 @@ export async function ensureSync(
     placement: placement({ mode: object.spec.placement, uid: id, ...owner }),
     mixed: nodes === 'mixed',
   }
-  const dnsCluster = { stateId: id, ...tenant, newClient: plane.newClient }
+  const dnsCluster = { stateId: id, ...tenant, newClient: plane.newClient, getSharedClient: () => plane.client }
   // Running pods already have the DNS server's address, so the server cannot wait for the cluster's first use.
   if (dns.has(dnsCluster)) await dns.ensure(dnsCluster)
   const dnsMoved = reportAddressChanges(context, current)
