@@ -13,6 +13,9 @@ import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
 import { MAX_CONNECTIONS } from '../../src/client/port-forward/listen.ts'
 import { HISTORY_RETENTION_MS } from '../../src/cluster/runtime/runtime.ts'
 import { MAX_LENGTH } from '../../src/machinery/schema/pattern.ts'
+import { MAX_SLICE_ADDRESSES } from '../../src/dns/replication/cluster-content.ts'
+import { ZONE_SHARE } from '../../src/dns/replication/receiver.ts'
+import { ZONES_MEMORY_SHARE } from '../../src/manager/networking/dns-pod/dns-pod.ts'
 import { DEFAULT_DNS_PORT_RANGE } from '../../src/manager/networking/dns-ports.ts'
 import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
 import { DEFAULT_STORE_LIMIT } from '../../src/manager/api/store-limit.ts'
@@ -33,6 +36,16 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Virtual clusters with pods, per manager',
     `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,
     'Pods of further clusters stay Pending, and an event names the flag',
+  ],
+  [
+    'Size of the DNS zone of a virtual cluster',
+    `1/${1 / (ZONES_MEMORY_SHARE * ZONE_SHARE)} of the memory limit in \`dns.resources\`; 1/${1 / ZONES_MEMORY_SHARE} for all zones`,
+    'The manager serves the largest zone instead of the DNS pods, and logs a warning',
+  ],
+  [
+    'Addresses of one EndpointSlice in DNS pods',
+    `${number(MAX_SLICE_ADDRESSES)}, shared equally by its endpoints`,
+    'Further addresses of an endpoint have no record',
   ],
   [
     'Stored data of a virtual cluster',

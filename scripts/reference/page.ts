@@ -6,6 +6,9 @@ import { exitCodes, exitCodeDescriptions } from '../../src/cli/errors.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
 import {
   CLUSTER_API_PERMISSIONS,
+  DNS_POD_OWN_PERMISSIONS,
+  DNS_POD_PERMISSIONS,
+  DNS_PUBLISHER_PERMISSIONS,
   NODE_AGENT_PERMISSIONS,
   LEASE_PERMISSIONS,
   MANAGER_PERMISSIONS,
@@ -154,6 +157,15 @@ ${list(LEASE_PERMISSIONS)}
 ## The manager, on a host with the Cluster API
 
 ${list(CLUSTER_API_PERMISSIONS)}
+## A manager that is restricted to namespaces, in the namespace of the installation
+
+${list(DNS_PUBLISHER_PERMISSIONS)}
+## The DNS pods, in the manager's namespaces
+
+${list(DNS_POD_PERMISSIONS)}
+## The DNS pods, in the namespace of the installation
+
+${list(DNS_POD_OWN_PERMISSIONS)}
 ## The node agent
 
 ${list(NODE_AGENT_PERMISSIONS)}`

@@ -3,7 +3,7 @@ import type { Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { workloads } from '../controllers/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import { BINDINGS, POLICIES } from '../manager/escalation/policy.ts'
+import { BINDINGS, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
 
 export interface InstalledKind {
   readonly resource: Resource
@@ -25,6 +25,7 @@ const servicemonitors: Resource = {
 export const INSTALLED_KINDS: readonly InstalledKind[] = [
   { resource: servicemonitors },
   { resource: workloads.statefulsets },
+  { resource: resources.deployments },
   { resource: workloads.daemonsets },
   { resource: resources.networkpolicies },
   { resource: resources.poddisruptionbudgets },
@@ -35,6 +36,8 @@ export const INSTALLED_KINDS: readonly InstalledKind[] = [
   { resource: resources.rolebindings, anywhere: true },
   { resource: resources.roles, anywhere: true },
   { resource: resources.serviceaccounts },
+  { resource: resources.secrets },
+  { resource: resources.priorityclasses },
   { resource: resources.persistentvolumeclaims, holds: 'the state of all virtual clusters' },
   { resource: resources.customresourcedefinitions, holds: 'all objects of its kind' },
   { resource: BINDINGS },
@@ -49,8 +52,8 @@ export function getInstalledKind(object: KubeObject): InstalledKind {
 }
 
 /** Reports whether an object is the escalation policy or its binding. They are installed and kept with the CRD. */
-export function isEscalationPolicy({ kind }: KubeObject): boolean {
-  return kind === POLICIES.kind || kind === BINDINGS.kind
+export function isEscalationPolicy({ kind, metadata }: KubeObject): boolean {
+  return (kind === POLICIES.kind || kind === BINDINGS.kind) && metadata.name === POLICY_NAME
 }
 
 /** Formats an object for messages: `StatefulSet tenantry/tenantry`. */

@@ -15,10 +15,14 @@ import {
 import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
 import { virtualClusterCrd } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
+import { DNS_NAME, dnsAdmissionPolicy, dnsDisruptionBudget, dnsNetworkPolicy, dnsObjects } from './dns.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
 import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-agent.ts'
 import {
   CLUSTER_API_PERMISSIONS,
+  DNS_POD_PERMISSIONS,
+  DNS_POD_OWN_PERMISSIONS,
+  DNS_PUBLISHER_PERMISSIONS,
   NODE_AGENT_PERMISSIONS,
   LEASE_PERMISSIONS,
   MANAGER_PERMISSIONS,
@@ -43,6 +47,10 @@ import {
 } from './template.ts'
 import {
   claim,
+  createsRbac,
+  hasDnsPods,
+  isClusterWide,
+  priorityClass,
   disruptionBudget,
   governingService,
   KEEP_ANNOTATIONS,
@@ -56,7 +64,6 @@ import {
 
 const RBAC = 'rbac.authorization.k8s.io'
 const isNamespaced = given('namespaces')
-const createsRbac = all(given('rbac.create'), given('rights.install'))
 
 const crd = when(given('crd.install'), {
   ...(virtualClusterCrd as unknown as Members),
@@ -91,6 +98,25 @@ const buildCrdTemplate = ({ metadata: { name, labels }, ...others }: KubeObject)
     metadata: metadata(name!, {}, KEEP_ANNOTATIONS, labels),
   })
 
+const DNS_LINK_ROLE_NAME = `${DNS_NAME}-link`
+const DNS_PUBLISHER_ROLE_NAME = `${DNS_NAME}-publisher`
+const dns: readonly Template[] = [
+  ...dnsAdmissionPolicy.map((object) => when(all(isClusterWide, since(POLICY_MINOR_VERSION)), object)),
+  when(isClusterWide, buildRole('ClusterRole', {}, DNS_POD_PERMISSIONS, DNS_NAME)),
+  when(isClusterWide, buildBinding('ClusterRole', {}, DNS_NAME, DNS_NAME)),
+  when(createsRbac, buildRole('Role', { namespace }, DNS_POD_OWN_PERMISSIONS, DNS_LINK_ROLE_NAME)),
+  when(createsRbac, buildBinding('Role', { namespace }, DNS_LINK_ROLE_NAME, DNS_NAME)),
+  // The ClusterRole of an unrestricted manager includes these permissions.
+  when(
+    all(createsRbac, isNamespaced),
+    buildRole('Role', { namespace }, DNS_PUBLISHER_PERMISSIONS, DNS_PUBLISHER_ROLE_NAME),
+  ),
+  when(all(createsRbac, isNamespaced), buildBinding('Role', { namespace }, DNS_PUBLISHER_ROLE_NAME)),
+  dnsDisruptionBudget,
+  dnsNetworkPolicy,
+  ...dnsObjects,
+]
+
 /** The templates, by the name of their file in the chart. */
 export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
   // Before the CRD, so that no VirtualCluster is admitted without it.
@@ -98,8 +124,8 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
   crd: [crd],
   rights: [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadata(NAME, { namespace }) },
-    when(all(createsRbac, not(isNamespaced)), buildRole('ClusterRole', {}, MANAGER_PERMISSIONS)),
-    when(all(createsRbac, not(isNamespaced)), buildBinding('ClusterRole', {})),
+    when(isClusterWide, buildRole('ClusterRole', {}, MANAGER_PERMISSIONS)),
+    when(isClusterWide, buildBinding('ClusterRole', {})),
     each(
       'namespaces',
       when(
@@ -111,8 +137,8 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
       ),
     ),
     each('namespaces', when(createsRbac, buildBinding('Role', { namespace: item }))),
-    when(all(createsRbac, not(isNamespaced)), buildRole('Role', { namespace }, LEASE_PERMISSIONS, MANAGER_LEASE_NAME)),
-    when(all(createsRbac, not(isNamespaced)), buildBinding('Role', { namespace }, MANAGER_LEASE_NAME)),
+    when(isClusterWide, buildRole('Role', { namespace }, LEASE_PERMISSIONS, MANAGER_LEASE_NAME)),
+    when(isClusterWide, buildBinding('Role', { namespace }, MANAGER_LEASE_NAME)),
   ],
   'cluster-api': [
     ...[...controlPlaneCrds, ...infrastructureCrds].map(buildCrdTemplate),
@@ -159,6 +185,18 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
     when(all(hasNodeAgent, createsRbac), buildBinding('ClusterRole', {}, NODE_AGENT_NAME, NODE_AGENT_NAME)),
     priorityQuota,
     nodeAgentDaemonSet,
+  ],
+  'priority-class': [priorityClass],
+  dns: dns.map((template) => when(hasDnsPods, template)),
+  'dns-namespaces': [
+    each(
+      'namespaces',
+      when(all(hasDnsPods, createsRbac), buildRole('Role', { namespace: item }, DNS_POD_PERMISSIONS, DNS_NAME)),
+    ),
+    each(
+      'namespaces',
+      when(all(hasDnsPods, createsRbac), buildBinding('Role', { namespace: item }, DNS_NAME, DNS_NAME)),
+    ),
   ],
   manager: [claim, governingService, disruptionBudget, networkPolicy, manager, serviceMonitor],
 }

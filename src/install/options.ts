@@ -149,6 +149,19 @@ export const OPTIONS = {
     pattern: '^([0-9]{4,5}-[0-9]{4,5})?$',
     like: 'a range of ports, such as 11000-19999',
   },
+  'dns.replicas': {
+    type: 'integer',
+    default: 2,
+    about:
+      'Number of DNS pods. 0: the manager serves cluster DNS, which is then unavailable while the manager is down.',
+    least: 0,
+    most: 10,
+  },
+  'dns.resources': {
+    type: 'object',
+    default: { requests: { cpu: '20m', memory: '100Mi' }, limits: { memory: '512Mi' } },
+    about: 'Resource requests and limits of each DNS pod. The memory limit bounds the size of the zones.',
+  },
   fsGroup: {
     type: 'integer',
     default: 65_532,
@@ -164,9 +177,14 @@ export const OPTIONS = {
     least: 1,
     most: 3600,
   },
-  priorityClassName: { type: 'text', default: '', about: 'Priority class of the manager.' },
-  nodeSelector: { type: 'map', default: {}, about: "Node selector of the manager's pod." },
-  tolerations: { type: 'objects', default: [], about: "Tolerations of the manager's pod." },
+  priorityClassName: {
+    type: 'text',
+    default: '',
+    about:
+      'Priority class of the manager and the DNS pods. Empty: the class "tenantry", which is created unless namespaces is set or rbac.create is false.',
+  },
+  nodeSelector: { type: 'map', default: {}, about: "Node selector of the manager's pod and the DNS pods." },
+  tolerations: { type: 'objects', default: [], about: "Tolerations of the manager's pod and the DNS pods." },
   affinity: { type: 'object', default: {}, about: "Affinity of the manager's pod." },
   labels: {
     type: 'map',
@@ -180,8 +198,13 @@ export const OPTIONS = {
     about: 'Annotations for every object of the installation.',
     reserved: [INSTALLATION_ANNOTATION],
   },
-  podLabels: { type: 'map', default: {}, about: "Labels for the manager's pod.", reserved: RESERVED_LABELS },
-  podAnnotations: { type: 'map', default: {}, about: "Annotations for the manager's pod." },
+  podLabels: { type: 'map', default: {}, about: 'Labels for the pods of the installation.', reserved: RESERVED_LABELS },
+  podAnnotations: {
+    type: 'map',
+    default: { 'karpenter.sh/do-not-disrupt': 'true' },
+    about:
+      "Annotations for the manager's pod. Without the default, Karpenter moves the pod whenever its node is underused.",
+  },
   extraArgs: { type: 'texts', default: [], about: 'Additional arguments for "tenantry manager".' },
   extraEnv: { type: 'objects', default: [], about: "Additional environment variables of the manager's container." },
 
@@ -200,13 +223,14 @@ export const OPTIONS = {
   'networkPolicy.enabled': {
     type: 'boolean',
     default: false,
-    about: "Create a NetworkPolicy that allows the manager's traffic, for namespaces that deny traffic by default.",
+    about:
+      'Create NetworkPolicies that allow the traffic of the manager and the DNS pods, for namespaces that deny traffic by default.',
   },
 
   'podDisruptionBudget.enabled': {
     type: 'boolean',
     default: true,
-    about: 'Create a PodDisruptionBudget for the manager.',
+    about: 'Create PodDisruptionBudgets for the manager and the DNS pods.',
   },
   'podDisruptionBudget.maxUnavailable': {
     type: 'integer',

@@ -7,6 +7,7 @@
 import { CLUSTER_API } from '../manager/cluster-api/contract.ts'
 import { BINDINGS, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
 import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
+import { DNS_KEY_SECRET_NAME } from '../manager/networking/installation.ts'
 
 export interface Permission {
   readonly group: string
@@ -87,6 +88,41 @@ export const CLUSTER_API_PERMISSIONS: readonly Permission[] = [
     resources: ['virtualclusters'],
     verbs: ['escalate'],
     purpose: 'copies the spec of a control plane, which the escalation policy checked when it was written',
+  },
+]
+
+const SLICES = { group: 'discovery.k8s.io', resources: ['endpointslices'] } as const
+const DNS_KEY = { group: '', resources: ['secrets'], names: [DNS_KEY_SECRET_NAME] } as const
+
+/** Granted to the DNS pods in all namespaces, or in each namespace that the manager is restricted to. */
+export const DNS_POD_PERMISSIONS: readonly Permission[] = [
+  {
+    ...SLICES,
+    verbs: ['list', 'watch', 'patch'],
+    purpose: 'enters and leaves the DNS Services of virtual clusters, and removes the addresses of pods that are gone',
+  },
+  {
+    group: SLICES.group,
+    resources: ['endpointslices/restricted'],
+    verbs: ['create'],
+    purpose: 'writes pod IP addresses into EndpointSlices',
+    only: 'OpenShift',
+  },
+]
+
+/** Granted to the DNS pods in the namespace of the installation. */
+export const DNS_POD_OWN_PERMISSIONS: readonly Permission[] = [
+  { ...SLICES, verbs: ['list', 'watch'], purpose: 'finds the manager and the other DNS pods' },
+  { ...DNS_KEY, verbs: ['list', 'watch'], purpose: 'reads the key that authenticates zone updates' },
+]
+
+/** Granted to a manager that is restricted to namespaces, in the namespace of the installation. */
+export const DNS_PUBLISHER_PERMISSIONS: readonly Permission[] = [
+  { ...SLICES, verbs: ['list', 'watch'], purpose: 'finds the DNS pods' },
+  {
+    ...DNS_KEY,
+    verbs: ['list', 'watch', 'patch'],
+    purpose: 'generates and reads the key that authenticates zone updates',
   },
 ]
 

@@ -54,6 +54,20 @@ export function describeProgress(facts: RolloutState): Progress {
   return waits(describeUnready(facts, pod, status))
 }
 
+/** @param deployment the Deployment of the DNS pods, or undefined if the installation has none */
+export function describeDnsProgress(deployment: KubeObject | undefined): Progress {
+  if (deployment === undefined) return { done: true, says: 'the installation has no DNS pods' }
+  const { metadata, spec, status } = deployment
+  const { observedGeneration = 0, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {}
+  const counts = [replicas, updatedReplicas, availableReplicas]
+  if (observedGeneration >= metadata.generation! && counts.every((count) => count === spec.replicas))
+    return { done: true, says: 'the DNS pods are ready' }
+  return {
+    done: false,
+    says: `the DNS pods are not ready; for details, run "kubectl --namespace ${metadata.namespace!} describe pods -l tenantry.dev/component=dns"`,
+  }
+}
+
 function describeUnscheduled(facts: RolloutState, pod: KubeObject): string {
   const { claim } = facts
   const condition = (pod['status']?.conditions as KubeObject[] | undefined)?.find(

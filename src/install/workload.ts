@@ -1,6 +1,7 @@
 /** The manager's workload: a StatefulSet with one replica, which guarantees that two pods never share the volume. */
 import type { KubeObject } from '../machinery/object.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
+import { MANAGER_SERVICE_NAME } from '../manager/networking/installation.ts'
 import { OWN_LABELS } from './options.ts'
 import {
   all,
@@ -19,12 +20,14 @@ import {
   version,
   when,
   type Members,
+  type Template,
+  type When,
 } from './template.ts'
 import { DATABASE_ENV, hasVolume, isMigrating, MIGRATION_ARGS, STORE_ARG } from './database.ts'
 
 export const NAME = 'tenantry'
 /** The ports for probes and metrics. They must match cli/serving/pod.ts. */
-const PORTS = { probes: 8081, metrics: 8443 } as const
+export const PORTS = { probes: 8081, metrics: 8443 } as const
 /** The manager's flag that restricts it to a namespace; see cli/commands/manager.ts. */
 const NAMESPACE_FLAG = '--namespace='
 const SELECTOR = { [OWN_LABELS.component]: 'manager' } as const
@@ -77,9 +80,41 @@ export const fromField = (name: string, fieldPath: string): Members => ({
 /** The node agent reads pods and Services in all namespaces, so a restricted installation cannot have it. */
 export const hasNodeAgent = all(given('nodeServices.enabled'), not(given('namespaces')))
 
+export const hasDnsPods = given('dns.replicas')
+export const createsRbac = all(given('rbac.create'), given('rights.install'))
+/** An installer who creates no ClusterRole may lack the permission for any cluster-scoped object. */
+export const isClusterWide = all(createsRbac, not(given('namespaces')))
+
+const createsPriorityClass = all(isClusterWide, not(given('priorityClassName')))
+
+export const priorityClass = when(createsPriorityClass, {
+  apiVersion: 'scheduling.k8s.io/v1',
+  kind: 'PriorityClass',
+  metadata: metadata(NAME),
+  value: 1_000_000,
+  description: "Tenantry's manager and DNS pods, on which the pods of all tenants depend.",
+})
+
+export const priorityClassName = when(createsPriorityClass, NAME, ifGiven('priorityClassName'))
+
+export const NAMESPACE_ARGS = each('namespaces', text(NAMESPACE_FLAG, item))
+
+/** See cli/serving/pod.ts. */
+export const POD_ENV: readonly Members[] = [
+  fromField('POD_IPS', 'status.podIPs'),
+  fromField('POD_NAME', 'metadata.name'),
+  fromField('POD_NAMESPACE', 'metadata.namespace'),
+]
+
+export const CONTAINER_SECURITY_CONTEXT: Members = {
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+}
+
 const metricsToken: Members = { name: option('metrics.tokenSecret'), key: 'token' }
 
-const probe = (path: string, more: Members): Members => ({
+export const probe = (path: string, more: Members): Members => ({
   httpGet: { path, port: 'probes' },
   timeoutSeconds: 5,
   ...more,
@@ -91,7 +126,7 @@ const container: Members = {
   imagePullPolicy: option('image.pullPolicy'),
   args: [
     'manager',
-    each('namespaces', text(NAMESPACE_FLAG, item)),
+    NAMESPACE_ARGS,
     when(hasNodeAgent, '--service-gate'),
     when(hasNodeAgent, image),
     STORE_ARG,
@@ -99,12 +134,11 @@ const container: Members = {
     option('storeLimit'),
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
     when(given('dnsPortRange'), text('--dns-port-range=', option('dnsPortRange'))),
+    when(hasDnsPods, text('--dns-pods-namespace=', namespace)),
     each('extraArgs'),
   ],
   env: [
-    fromField('POD_IPS', 'status.podIPs'),
-    fromField('POD_NAME', 'metadata.name'),
-    fromField('POD_NAMESPACE', 'metadata.namespace'),
+    ...POD_ENV,
     when(given('metrics.tokenSecret'), { name: 'TENANTRY_METRICS_TOKEN', valueFrom: { secretKeyRef: metricsToken } }),
     ...DATABASE_ENV,
     each('extraEnv'),
@@ -120,11 +154,7 @@ const container: Members = {
   // The end of the log explains why the container exited.
   terminationMessagePolicy: 'FallbackToLogsOnError',
   resources: ifGiven('resources'),
-  securityContext: {
-    allowPrivilegeEscalation: false,
-    readOnlyRootFilesystem: true,
-    capabilities: { drop: ['ALL'] },
-  },
+  securityContext: CONTAINER_SECURITY_CONTEXT,
   volumeMounts: [
     { name: 'data', mountPath: '/data' },
     { name: 'tmp', mountPath: '/tmp' },
@@ -151,7 +181,7 @@ export const manager: Members = {
   metadata: metadata(NAME, { namespace }),
   spec: {
     replicas: 1,
-    serviceName: 'tenantry-manager',
+    serviceName: MANAGER_SERVICE_NAME,
     // With OrderedReady, a pod that never became ready would block the rollout of the fix.
     podManagementPolicy: 'Parallel',
     selector: { matchLabels: SELECTOR },
@@ -165,7 +195,7 @@ export const manager: Members = {
         // Other Services in the namespace could add hundreds of environment variables.
         enableServiceLinks: false,
         terminationGracePeriodSeconds: option('terminationGracePeriodSeconds'),
-        priorityClassName: ifGiven('priorityClassName'),
+        priorityClassName,
         nodeSelector: ifGiven('nodeSelector'),
         tolerations: ifGiven('tolerations'),
         affinity: ifGiven('affinity'),
@@ -204,13 +234,14 @@ export function readManagerNamespaces(set: KubeObject): readonly [string, ...str
   return first === undefined ? undefined : [first, ...others]
 }
 
-/** The StatefulSet's headless governing Service. Prometheus discovers the pod through it. */
+/** The StatefulSet's headless governing Service. Prometheus and the DNS pods discover the pod through it. */
 export const governingService: Members = {
   apiVersion: 'v1',
   kind: 'Service',
-  metadata: metadata('tenantry-manager', { namespace }),
+  metadata: metadata(MANAGER_SERVICE_NAME, { namespace }),
   spec: {
     clusterIP: 'None',
+    ipFamilyPolicy: 'PreferDualStack',
     selector: SELECTOR,
     publishNotReadyAddresses: true,
     ports: [{ name: 'metrics', port: PORTS.metrics, targetPort: 'metrics' }],
@@ -240,33 +271,39 @@ export const serviceMonitor = when(given('serviceMonitor.enabled'), {
 /** Each virtual cluster has its own ports, and every listener controls access itself. */
 const UNPRIVILEGED_PORTS = { port: 1024, endPort: 65_535 } as const
 
-export const networkPolicy = when(given('networkPolicy.enabled'), {
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'NetworkPolicy',
-  metadata: metadata(NAME, { namespace }),
-  spec: {
-    podSelector: { matchLabels: SELECTOR },
-    policyTypes: ['Ingress', 'Egress'],
-    ingress: [
-      {
-        ports: [
-          { protocol: 'TCP', ...UNPRIVILEGED_PORTS },
-          { protocol: 'UDP', ...UNPRIVILEGED_PORTS },
-        ],
-      },
-    ],
-    egress: [{}],
-  },
-})
+export const buildNetworkPolicy = (name: string, selector: Members): When =>
+  when(given('networkPolicy.enabled'), {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: metadata(name, { namespace }),
+    spec: {
+      podSelector: { matchLabels: selector },
+      policyTypes: ['Ingress', 'Egress'],
+      ingress: [
+        {
+          ports: [
+            { protocol: 'TCP', ...UNPRIVILEGED_PORTS },
+            { protocol: 'UDP', ...UNPRIVILEGED_PORTS },
+          ],
+        },
+      ],
+      egress: [{}],
+    },
+  })
 
-export const disruptionBudget = when(given('podDisruptionBudget.enabled'), {
-  apiVersion: 'policy/v1',
-  kind: 'PodDisruptionBudget',
-  metadata: metadata(NAME, { namespace }),
-  spec: {
-    maxUnavailable: option('podDisruptionBudget.maxUnavailable'),
-    selector: { matchLabels: SELECTOR },
-    // An unhealthy manager must not block a drain.
-    unhealthyPodEvictionPolicy: 'AlwaysAllow',
-  },
-})
+export const networkPolicy = buildNetworkPolicy(NAME, SELECTOR)
+
+export const buildDisruptionBudget = (name: string, selector: Members, maxUnavailable: Template): When =>
+  when(given('podDisruptionBudget.enabled'), {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata: metadata(name, { namespace }),
+    spec: {
+      maxUnavailable,
+      selector: { matchLabels: selector },
+      // An unhealthy pod must not block a drain.
+      unhealthyPodEvictionPolicy: 'AlwaysAllow',
+    },
+  })
+
+export const disruptionBudget = buildDisruptionBudget(NAME, SELECTOR, option('podDisruptionBudget.maxUnavailable'))

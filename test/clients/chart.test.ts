@@ -39,6 +39,11 @@ const TAKEN: readonly {
   { set: ['serviceMonitor.enabled=true', 'networkPolicy.enabled=true'] },
   { set: ['serviceMonitor.enabled=true', 'metrics.tokenSecret=prometheus'] },
   { set: ['escalationPolicy.enabled=false'] },
+  { set: ['dns.replicas=0'] },
+  {
+    set: ['dns.replicas=3,dns.resources.limits.memory=1Gi'],
+    file: 'podAnnotations: {karpenter.sh/do-not-disrupt: "false"}',
+  },
   { set: ['nodeServices.enabled=true'] },
   { set: ['nodeServices.enabled=true'], minor: 29 },
   { set: ['storeLimit=1Gi', 'extraArgs={--isolation=sandboxed,--sandbox-class,gvisor}'] },

@@ -64,7 +64,11 @@ test('install adopts the policy of a manager; the installed manager warns when i
   assert.match(await install('--set crd.install=false'), /^warning: .*was written for other defaults/m)
 
   await install('--set escalationPolicy.enabled=false')
-  assert.deepEqual((await host.client.list(resources.validatingadmissionpolicies)).items, [])
+  const { items } = await host.client.list(resources.validatingadmissionpolicies)
+  assert.deepEqual(
+    items.map(({ metadata }) => metadata.name),
+    ['tenantry-dns'],
+  )
   assert.match(await warningsOf(host.client), /tenantry-escalation or its binding is missing/)
   assert.equal(await warningsOf(own, { escalationPolicy: false }), '')
 })

@@ -44,7 +44,14 @@ suite('an installation in named namespaces', () => {
     assert.deepEqual((await host.client.list(resources.clusterroles, labelled)).items, [])
     assert.deepEqual((await host.client.list(resources.clusterrolebindings, labelled)).items, [])
     const { items } = await host.client.list(resources.roles, labelled)
-    assert.deepEqual(items.map(({ metadata }) => metadata.namespace!).toSorted(), ['team-a', 'team-b'])
+    assert.deepEqual(items.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`).toSorted(), [
+      'team-a/tenantry',
+      'team-a/tenantry-dns',
+      'team-b/tenantry',
+      'team-b/tenantry-dns',
+      'tenantry/tenantry-dns-link',
+      'tenantry/tenantry-dns-publisher',
+    ])
   })
 
   test('a tenant works there, and unavailable features are reported', async () => {

@@ -32,10 +32,13 @@ export class Tenantry implements Disposable {
   }
 
   /** Starts a long-running command, and resolves with its first line on standard output. */
-  async start(words: string): Promise<{ child: ChildProcess; line: string; milliseconds: number }> {
+  async start(
+    words: string,
+    env: Record<string, string> = {},
+  ): Promise<{ child: ChildProcess; line: string; milliseconds: number }> {
     const started = performance.now()
     const child = spawn(process.execPath, [bin, ...words.split(' ')], {
-      env: this.env,
+      env: { ...this.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let output = ''

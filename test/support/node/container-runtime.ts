@@ -75,8 +75,12 @@ export class ContainerRuntime {
   }
 
   /** Kills the processes in containers of this name in a Kubernetes namespace. @returns the number of containers */
-  async kill(namespace: string, container: string): Promise<number> {
-    const labels = { 'io.kubernetes.pod.namespace': namespace, 'io.kubernetes.container.name': container }
+  async kill(namespace: string, container: string, pod?: string): Promise<number> {
+    const labels = {
+      'io.kubernetes.pod.namespace': namespace,
+      'io.kubernetes.container.name': container,
+      ...(pod !== undefined && { 'io.kubernetes.pod.name': pod }),
+    }
     const filter = Object.entries(labels).map(([name, value]) => `labels."${name}"==${value}`)
     const [ctr, ...args] = this.#words
     const found = await this.#machine.run(ctr!, [...args, 'containers', 'list', '--quiet', filter.join(',')])

@@ -271,8 +271,8 @@ export class RealNode implements AsyncDisposable {
   }
 
   /** Kills the processes in containers of this name in a namespace. The kubelet restarts them. */
-  async killContainers(namespace: string, container: string): Promise<void> {
-    if ((await this.#parts.runtime.kill(namespace, container)) === 0)
+  async killContainers(namespace: string, container: string, pod?: string): Promise<void> {
+    if ((await this.#parts.runtime.kill(namespace, container, pod)) === 0)
       throw new Error(`no container ${container} runs in namespace ${namespace}`)
   }
 
