@@ -42,15 +42,26 @@ resources:
 storeLimit: 256Mi
 # UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.
 dnsPortRange: ''
+
+dns:
+  # Number of DNS pods. 0: the manager serves cluster DNS, which is then unavailable while the manager is down.
+  replicas: 2
+  # Resource requests and limits of each DNS pod. The memory limit bounds the size of the zones.
+  resources:
+    requests:
+      cpu: 20m
+      memory: 100Mi
+    limits:
+      memory: 512Mi
 # fsGroup of the manager's pod, which makes the volume writable for any user ID. 0: none. Ignored on OpenShift, which assigns its own.
 fsGroup: 65532
 # Termination grace period of the manager's pod, in seconds.
 terminationGracePeriodSeconds: 60
-# Priority class of the manager.
+# Priority class of the manager and the DNS pods. Empty: the class "tenantry", which is created unless namespaces is set or rbac.create is false.
 priorityClassName: ''
-# Node selector of the manager's pod.
+# Node selector of the manager's pod and the DNS pods.
 nodeSelector: {}
-# Tolerations of the manager's pod.
+# Tolerations of the manager's pod and the DNS pods.
 tolerations: []
 # Affinity of the manager's pod.
 affinity: {}
@@ -58,10 +69,11 @@ affinity: {}
 labels: {}
 # Annotations for every object of the installation.
 annotations: {}
-# Labels for the manager's pod.
+# Labels for the pods of the installation.
 podLabels: {}
-# Annotations for the manager's pod.
-podAnnotations: {}
+# Annotations for the manager's pod. Without the default, Karpenter moves the pod whenever its node is underused.
+podAnnotations:
+  karpenter.sh/do-not-disrupt: 'true'
 # Additional arguments for "tenantry manager".
 extraArgs: []
 # Additional environment variables of the manager's container.
@@ -78,11 +90,11 @@ serviceMonitor:
   interval: 30s
 
 networkPolicy:
-  # Create a NetworkPolicy that allows the manager's traffic, for namespaces that deny traffic by default.
+  # Create NetworkPolicies that allow the traffic of the manager and the DNS pods, for namespaces that deny traffic by default.
   enabled: false
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget for the manager.
+  # Create PodDisruptionBudgets for the manager and the DNS pods.
   enabled: true
   # 1: a node drain evicts the manager, and virtual clusters are unavailable until it has restarted. 0: a drain blocks until you delete the pod.
   maxUnavailable: 1

@@ -68,7 +68,10 @@ export async function startHost(
 export interface ManagerSetup
   extends
     Pick<StoreChoice, 'dataDir'>,
-    Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'dnsPodsNamespace' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
+    Pick<
+      ManagerOptions,
+      'namespace' | 'pod' | 'dnsPortRange' | 'dnsPodsNamespace' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'
+    > {
   /** The kind of `runtime.store`, or the database that it belongs to. */
   readonly store: StoreChoice['store'] | Database
   readonly host: Client

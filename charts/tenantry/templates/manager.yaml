@@ -51,6 +51,7 @@ metadata:
     {{- end }}
 spec:
   clusterIP: None
+  ipFamilyPolicy: PreferDualStack
   selector:
     tenantry.dev/component: manager
   publishNotReadyAddresses: true
@@ -166,8 +167,12 @@ spec:
       serviceAccountName: tenantry
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | toJson }}
+      {{- if and (and (and .Values.rbac.create .Values.rights.install) (not .Values.namespaces)) (not .Values.priorityClassName) }}
+      priorityClassName: tenantry
+      {{- else }}
       {{- if .Values.priorityClassName }}
       priorityClassName: {{ .Values.priorityClassName | toJson }}
+      {{- end }}
       {{- end }}
       {{- if .Values.nodeSelector }}
       nodeSelector:
@@ -288,6 +293,9 @@ spec:
             {{- end }}
             {{- if .Values.dnsPortRange }}
             - {{ printf "--dns-port-range=%s" .Values.dnsPortRange | toJson }}
+            {{- end }}
+            {{- if .Values.dns.replicas }}
+            - {{ printf "--dns-pods-namespace=%s" .Release.Namespace | toJson }}
             {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
