@@ -51,6 +51,7 @@ export interface ApiServer {
   readonly handler: Handler
   readonly events: Registry['events']
   readonly aggregated: Aggregator
+  readonly finishWatches: Registry['finishWatches']
   vacant(address: string): boolean | Promise<boolean>
   closeDialers(): Promise<unknown>
   clientAs(user: UserInfo | undefined): Client
@@ -147,6 +148,7 @@ export function createApiServer(
     handler,
     trustPublished: trust.ready,
     events: api.events,
+    finishWatches: () => api.finishWatches(),
     vacant: egress.vacant,
     closeDialers: () => Promise.all([dialer.close(), egress.issuerDialer.close()]),
     setAuthentication: (authentication) => bearers.set(authentication),

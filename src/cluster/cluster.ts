@@ -43,6 +43,7 @@ import { getTrustSettings } from './apiserver/authentication.ts'
 import { LazyControllers } from './startup/lazy-controllers.ts'
 import { startControllers, startLazyControllers } from './controllers.ts'
 import { toDialAddress, getTlsCredentials, openListener } from './listener.ts'
+import { ProxiedListener, rejectMoved } from './proxied.ts'
 
 /**
  * - `listening`: the cluster has only a port, a CA and an admin certificate. It has no API server, controllers or syncer session.
@@ -82,12 +83,14 @@ class EmbeddedCluster implements Cluster {
   persisted!: Promise<void>
   client!: Client
   #listener!: Listener
+  #proxied: ProxiedListener | undefined
 
   #state: ClusterState = 'listening'
   #options: ClusterOptions
   #components: Components | undefined
   readonly #address: string
   readonly #serviceIp: string
+  /** The port that clients know. */
   #port = 0
   #extraNames: readonly string[]
   #identity!: NewIdentity
@@ -118,11 +121,15 @@ class EmbeddedCluster implements Cluster {
   }
 
   get endpoint(): Cluster['endpoint'] {
-    return { host: this.#address, port: this.#port }
+    return { host: this.#address, port: this.#options.proxy?.port ?? this.#listener.port }
+  }
+
+  get connections(): Cluster['connections'] {
+    return this.#options.proxy && this.#proxied
   }
 
   get url(): string {
-    return `https://${this.#address.includes(':') ? `[${this.#address}]` : this.#address}:${this.#port}`
+    return `https://${this.#address.includes(':') ? `[${this.#address}]` : this.#address}:${this.endpoint.port}`
   }
 
   get kubeconfig(): string {
@@ -213,7 +220,10 @@ class EmbeddedCluster implements Cluster {
       options,
       options.address ?? this.#address,
     )
-    const port = (this.#port = this.#listener.port)
+    const proxyPort = options.proxy?.port ?? options.proxyPort
+    if (proxyPort !== undefined)
+      this.#proxied = new ProxiedListener(this.#listener, () => this.#components?.server.finishWatches())
+    const port = (this.#port = proxyPort ?? this.#listener.port)
     const mustStore = changed || revisionAdvanced || identity.port !== port
     this.persisted = mustStore ? writeIdentity(this.range, { ...identity, port }) : Promise.resolve()
     if (!this.#isUnused) await this.persisted
@@ -227,6 +237,7 @@ class EmbeddedCluster implements Cluster {
     return {
       credentials: () => getTlsCredentials(this.#use().identity, this.#options),
       handler: (exchange) => {
+        if (this.#proxied?.isDrained === true || this.#options.proxy?.mayServe() === false) return rejectMoved(exchange)
         this.#options.runtime.idleGc.touch()
         const { ready, server } = this.#use()
         return ready === undefined ? server.handler(exchange) : ready.then(() => server.handler(exchange))
@@ -301,11 +312,13 @@ class EmbeddedCluster implements Cluster {
   }
 
   async #stop(): Promise<void> {
+    if (this.#proxied !== undefined) await this.#proxied.drain()
     this.#state = 'stopped'
     const components = this.#components
     for (const cancel of this.#cancellations) cancel()
     components?.lazyControllers.stop()
     components?.controllers.stop()
+    if (this.#proxied !== undefined) await this.#proxied.endWatches()
     await this.#listener.close()
     if (components === undefined) return
     await components.client.close()

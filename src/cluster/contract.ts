@@ -1,4 +1,5 @@
 /** The options and the interface of an embedded cluster. */
+import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import type { ConnectorOptions } from '../apiserver/connect/connectors.ts'
 import type { HostPodAccess } from '../apiserver/connect/host-pods.ts'
@@ -53,6 +54,10 @@ export interface ClusterOptions {
   readonly serviceIp?: string
   /** With 0, the cluster uses its previous port, or else a free one. @default 0 */
   readonly port?: number
+  /** The port of a proxy in front of the cluster. The cluster stores and advertises it instead of its own. @default none */
+  readonly proxyPort?: number
+  /** A proxy in this process. The cluster then has no port of its own, and serves `Cluster.connections`. @default none */
+  readonly proxy?: ApiProxy
   /** Comma-separated CIDRs for cluster IPs. Without `serviceHost`, exactly one IPv4 CIDR. @default '10.96.0.0/16' */
   readonly serviceCidr?: string
   /** The host cluster that implements the Services and assigns their addresses. @default the cluster assigns them */
@@ -105,6 +110,22 @@ export interface ClusterOptions {
   }
 }
 
+export interface ApiProxy {
+  readonly port: number
+  /** Whether the state in memory is still the current one. Requests get 503 otherwise. */
+  mayServe(): boolean
+}
+
+/** The connections of a cluster behind a proxy. */
+export interface ProxiedConnections {
+  /** @param clientAddress for a connection that another proxy has forwarded */
+  accept(socket: Socket, clientAddress?: string): void
+  /** Lets running requests finish and serves no later ones. Clients send those on new connections. */
+  drain(): Promise<void>
+  /** Makes the clients of these sockets connect again, without failing a request. */
+  redirect(sockets: readonly Socket[]): Promise<void>
+}
+
 /** `first`: the cluster's first use ever. `again`: its first use in this process. `now`: it has already started. */
 export type StartKind = 'first' | 'again' | 'now'
 
@@ -138,6 +159,8 @@ export interface Cluster extends AsyncDisposable {
   readonly kubeconfig: string
   /** Registers a listener that is called after each certificate renewal. */
   onRenewal(run: () => void): void
+  /** Only with `ClusterOptions.proxy`. */
+  readonly connections: ProxiedConnections | undefined
   /** The latest revision of the cluster's state. */
   readonly revision: number
   /** The size of the cluster's state. */

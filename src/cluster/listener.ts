@@ -1,5 +1,5 @@
 /** The port on which a cluster listens, and its TLS credentials. */
-import { listen, type Credentials, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
+import { createUnboundListener, listen, type Credentials, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
 import type { ClusterIdentity } from './pki/identity.ts'
 import { candidatePorts } from './startup/ports.ts'
 import type { ClusterOptions } from './contract.ts'
@@ -23,13 +23,14 @@ export function getTlsCredentials(identity: ClusterIdentity, { frontProxy }: Clu
 export async function openListener(
   callbacks: Pick<ListenOptions, 'credentials' | 'handler'>,
   previousPort: number,
-  { runtime, id, port = 0 }: ClusterOptions,
+  { runtime, id, port = 0, proxy, proxyPort }: ClusterOptions,
   host: string,
 ): Promise<Listener> {
   const onError = (error: unknown) => runtime.log.error('a connection failed', { error: String(error) })
   const admit = () => runtime.fairShare.admitConnection(id)
   const at = (one: number): Promise<Listener> => listen({ ...callbacks, host, port: one, admit, onError })
-  if (port !== 0) return at(port)
+  if (proxy !== undefined) return createUnboundListener({ ...callbacks, admit, onError })
+  if (port !== 0 || proxyPort !== undefined) return at(port)
   for (const one of candidatePorts(previousPort, runtime.random)) {
     try {
       return await at(one)

@@ -81,6 +81,8 @@ export interface Registry extends Api {
   readonly catalog: LiveCatalog
   readonly range: Range
   readonly events: EventExpiry
+  /** Ends all watches, so that their clients can resume from the current revision on a server without history. */
+  finishWatches(): void
 }
 
 export function createApi(options: ApiOptions): Registry {
@@ -102,6 +104,7 @@ export function createApi(options: ApiOptions): Registry {
     metrics,
     services,
     bookmarks: options.bookmarks ?? processBookmarks,
+    watches: new Set(),
     now,
     random,
     events: new EventExpiry(range, now),
@@ -120,6 +123,7 @@ export function createApi(options: ApiOptions): Registry {
     authorizer,
     range,
     events: core.events,
+    finishWatches: () => Array.from(core.watches).forEach((finish) => finish()),
     async get(call, target, at) {
       enter(call, 'get', target)
       // Upstream reads Events from its store and everything else from a cache, which has its own error messages.

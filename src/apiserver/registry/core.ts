@@ -19,6 +19,8 @@ export interface Core {
   readonly admission: AdmissionChain
   readonly services: ServiceAllocator
   readonly bookmarks: BookmarkTicker
+  /** For each open watch, a function that ends it after a final bookmark. */
+  readonly watches: Set<() => void>
   readonly metrics: ClusterMetrics
   /** Milliseconds since the epoch. */
   now(): number

@@ -4,9 +4,17 @@ import type { Limits } from './limits.ts'
 import type { OpenExchange } from './request.ts'
 import type { Sweepable } from './timeout-sweeper.ts'
 
+/** A client that has just connected or received a response may be sending a request. */
+export const QUIET_MS = 200
+
 export interface Connection extends Sweepable {
   /** Accepts no new requests, and lets running ones finish. */
   leave(): void
+  /**
+   * Asks the client to send further requests on another connection, without failing one that is under way. Returns whether
+   * only streams are left. The caller repeats the call until then.
+   */
+  drain(now: number): boolean
   /** Like `leave`, and also signals streams to end. */
   close(): void
   destroy(): void

@@ -5,7 +5,7 @@ import type { TLSSocket } from 'node:tls'
 import { TUNNEL_PROTOCOL } from '../../client/node-tunnel/protocol.ts'
 import type { ResponseStream } from '../exchange.ts'
 import { readBody, type BodyRead } from './body.ts'
-import type { Connection, ConnectionContext } from './connection.ts'
+import { QUIET_MS, type Connection, type ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
 import { NodeResponseStream } from './response-stream.ts'
 import { OpenExchange, isBodilessStatus, peerOf, sizeOf, type Peer, type RequestHead } from './request.ts'
@@ -96,6 +96,14 @@ export class Http1Connection implements Connection {
   leave(): void {
     this.#leaving = true
     if (this.#exchanges.size === 0) this.#socket.destroy()
+  }
+
+  drain(now: number): boolean {
+    this.#leaving = true
+    if (this.#exchanges.size > 0) return this.#exchanges.values().every(({ streaming }) => streaming)
+    if (now - this.#idleSince < QUIET_MS) return false
+    this.leave()
+    return true
   }
 
   close(): void {

@@ -4,7 +4,7 @@
  * event-loop tick go to TLS in one write.
  */
 import type { TLSSocket } from 'node:tls'
-import type { Connection, ConnectionContext } from './connection.ts'
+import { QUIET_MS, type Connection, type ConnectionContext } from './connection.ts'
 import { CODE, ConnectionError } from './http2/error.ts'
 import { Http2Exchange, type StreamConnection } from './http2/exchange.ts'
 import { FLAG, FRAME, HEADER, MAX_WINDOW, SETTING, TYPE, WINDOW, readNumber, writeNumber } from './http2/frame.ts'
@@ -92,6 +92,13 @@ export class Http2Connection implements Connection, StreamConnection {
     this.#leaving = true
     this.#goAway(CODE.none)
     if (this.#exchanges.size === 0) this.#end()
+  }
+
+  drain(now: number): boolean {
+    // Go's client does not always retry when its new connection is closed before the first request.
+    if (this.#last === 0 && now - this.#born < QUIET_MS) return false
+    this.leave()
+    return this.#exchanges.values().every(({ streaming }) => streaming)
   }
 
   close(): void {

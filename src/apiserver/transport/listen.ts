@@ -9,6 +9,7 @@
  */
 import { constants, randomBytes } from 'node:crypto'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls'
 import { KEY_GROUPS } from '../../machinery/pki/key-exchange-groups.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
@@ -22,10 +23,12 @@ import { defaultLimits, type Limits } from './limits.ts'
 import { NodeHttp2Connection } from './node-http2.ts'
 import { MAX_REJECTED_CONNECTIONS, openRejectedConnection, REJECTED_LIFETIME_MS } from './rejected-connections.ts'
 import type { OpenExchange } from './request.ts'
+import { monotonic } from './timeout-sweeper.ts'
 
 /** Idle listeners that still have their TLS context, longest idle first. */
 const left = new Set<ClusterListener>()
 const MAX_LEFT = 16
+const DRAIN_POLL_INTERVAL_MS = 5
 
 /** PEM strings. */
 export interface Credentials {
@@ -65,6 +68,18 @@ export interface Listener {
   readonly port: number
   /** Open client connections. */
   readonly connections: number
+  /**
+   * Serves a connection that was accepted elsewhere, and of which no byte has been read.
+   * @param clientAddress for a forwarded connection
+   */
+  adopt(socket: Socket, clientAddress?: string): void
+  /**
+   * Asks clients to send further requests on new connections, and waits until only streams are left.
+   * @param sockets adopted sockets. @default all connections
+   */
+  drain(timeoutMs: number, sockets?: readonly Socket[]): Promise<void>
+  /** Waits until the connections have closed. @param sockets as for `drain` */
+  waitForClose(timeoutMs: number, sockets?: readonly Socket[]): Promise<void>
   /** Replaces the credentials for new connections. */
   setCredentials(credentials: Credentials): void
   /**
@@ -81,6 +96,19 @@ export async function listen(options: ListenOptions): Promise<Listener> {
   return listener
 }
 
+/** Returns a listener without a port, which serves only the connections that it adopts. */
+export function createUnboundListener(options: ListenOptions): Listener {
+  return new ClusterListener(options)
+}
+
+/** Identifies a TCP connection, and the TLS socket on top of it. */
+const toEndpoints = ({ remoteAddress, remotePort, localPort }: Socket): string => `${remoteAddress} ${remotePort} ${localPort}`
+
+interface Adopted {
+  readonly socket: Socket
+  readonly clientAddress: string | undefined
+}
+
 class ClusterListener implements Listener, ConnectionContext {
   readonly limits: Limits
   readonly #handler: Handler
@@ -89,7 +117,10 @@ class ClusterListener implements Listener, ConnectionContext {
   readonly #admit: ListenOptions['admit']
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  readonly #connections = new Set<Connection>()
+  /** Each connection with its TCP socket, if that was adopted. */
+  readonly #connections = new Map<Connection, Socket | undefined>()
+  /** By their endpoints. Created on first use. */
+  #adopted: Map<string, Adopted> | undefined
   /** The errors for the sockets that exceed a limit, by `formatEnds`. Absent without such sockets. */
   #rejected: Map<string, StatusError> | undefined
   #given: Credentials | (() => Credentials)
@@ -156,6 +187,32 @@ class ClusterListener implements Listener, ConnectionContext {
   setCredentials(credentials: Credentials): void {
     this.#given = credentials
     this.#forget()
+  }
+
+  adopt(socket: Socket, clientAddress?: string): void {
+    if (socket.destroyed) return
+    const adopted = (this.#adopted ??= new Map())
+    const endpoints = toEndpoints(socket)
+    adopted.set(endpoints, { socket, clientAddress })
+    socket.once('close', () => adopted.delete(endpoints))
+    this.#accept(socket)
+  }
+
+  async drain(timeoutMs: number, sockets?: readonly Socket[]): Promise<void> {
+    const selected = sockets === undefined ? this.#sockets : new Set(sockets)
+    const listConnections = () =>
+      [...this.#connections].filter(([, socket]) => sockets === undefined || selected.has(socket!)).map(([one]) => one)
+    await pollUntil(timeoutMs, () => {
+      const connections = listConnections()
+      const busy = connections.filter((connection) => !connection.drain(monotonic()))
+      // A socket without a connection is in its handshake.
+      return busy.length === 0 && connections.length >= [...selected].filter(({ destroyed }) => !destroyed).length
+    })
+    for (const connection of listConnections()) connection.leave()
+  }
+
+  waitForClose(timeoutMs: number, sockets?: readonly Socket[]): Promise<void> {
+    return pollUntil(timeoutMs, () => [...(sockets ?? this.#sockets)].every(({ destroyed }) => destroyed))
   }
 
   run(exchange: OpenExchange): void {
@@ -266,23 +323,26 @@ class ClusterListener implements Listener, ConnectionContext {
   #established(socket: TLSSocket): void {
     socket.on('error', () => undefined)
     if (socket.destroyed) return
+    const adopted = this.#adopted?.get(toEndpoints(socket))
+    if (adopted?.clientAddress !== undefined) Object.defineProperty(socket, 'remoteAddress', { value: adopted.clientAddress })
     const Http2 = this.#http2 === 'node' ? NodeHttp2Connection : Http2Connection
     const isHttp2 = socket.alpnProtocol === 'h2'
     const open = (context: ConnectionContext): Connection => new (isHttp2 ? Http2 : Http1Connection)(socket, context)
     const error = this.#rejected?.get(formatEnds(socket))
     if (error !== undefined) return openRejectedConnection(open, { limits: this.limits, error, isHttp2 })
     const connection = open(this)
-    this.#connections.add(connection)
+    this.#connections.set(connection, adopted?.socket)
     if (this.#closing !== undefined) connection.close()
   }
 
   async #close(): Promise<void> {
-    const gone = new Promise<void>((resolve) => {
-      this.#server.close(() => resolve())
-    })
-    for (const connection of this.#connections) connection.close()
+    const gone = Promise.all([
+      new Promise((resolve) => this.#server.close(resolve)),
+      ...Array.from(this.#adopted?.values() ?? [], ({ socket }) => new Promise((resolve) => socket.once('close', resolve))),
+    ])
+    for (const connection of this.#connections.keys()) connection.close()
     const timer = setTimeout(() => {
-      for (const connection of this.#connections) connection.destroy()
+      for (const connection of this.#connections.keys()) connection.destroy()
       for (const socket of this.#sockets) socket.destroy()
     }, this.limits.close)
     await gone
@@ -294,3 +354,7 @@ class ClusterListener implements Listener, ConnectionContext {
 
 /** Identifies a connection of one listener. A TLS socket has the same addresses as its TCP socket. */
 const formatEnds = (socket: Socket): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`
+
+async function pollUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
+  for (const deadline = monotonic() + timeoutMs; !isDone() && monotonic() < deadline; ) await delay(DRAIN_POLL_INTERVAL_MS)
+}

@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import type { ResponseStream } from '../exchange.ts'
 import { readBody, type BodyRead } from './body.ts'
-import type { Connection, ConnectionContext } from './connection.ts'
+import { QUIET_MS, type Connection, type ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
 import { NodeResponseStream } from './response-stream.ts'
 import { OpenExchange, isBodilessStatus, peerOf, sizeOf, type Peer } from './request.ts'
@@ -91,6 +91,12 @@ export class NodeHttp2Connection implements Connection {
       this.#leaving = true
       this.#session.close()
     }
+  }
+
+  drain(now: number): boolean {
+    if (this.#exchanges.size === 0 && now - this.#openedAt < QUIET_MS) return false
+    this.leave()
+    return this.#exchanges.values().every(({ streaming }) => streaming)
   }
 
   close(): void {

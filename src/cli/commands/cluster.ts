@@ -53,6 +53,12 @@ export const command: Command = {
       description: 'port at which pods reach the API server',
       default: 'the listening port',
     },
+    'proxy-port': {
+      type: 'string',
+      value: 'PORT',
+      description: 'port of the manager replica that passes connections to this API server',
+      default: 'clients connect directly',
+    },
     'tls-san': {
       type: 'string',
       value: 'NAME,…',
@@ -171,6 +177,7 @@ export const command: Command = {
     for (const flag of tenants ? [] : Object.keys(egressOptions))
       if (input.options[flag] !== undefined) printMessage(`warning: --${flag} has no effect with --role host`)
     const advertisePort = readInteger(input, 'advertise-port', 1, 65_535)
+    const proxyPort = readInteger(input, 'proxy-port', 1, 65_535)
     const name = readString(input, 'name') ?? 'tenantry'
     // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.
     const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
@@ -229,6 +236,7 @@ export const command: Command = {
       id: ONLY_CLUSTER,
       name,
       ...(port !== undefined && { port }),
+      ...(proxyPort !== undefined && { proxyPort }),
       ...(address !== undefined && { address }),
       ...(range !== undefined && { serviceCidr: range }),
       ...(advertiseAddress !== undefined && { advertiseAddress }),

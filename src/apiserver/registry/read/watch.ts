@@ -94,15 +94,23 @@ export function watchObjects(
     if (error instanceof CompactedError) throw tooOld(from, error.compacted)
     throw error
   }
-  if (query.allowWatchBookmarks === true) {
-    const tick = (): void => {
-      // A watch that starts at a future revision gets no bookmark before that revision.
-      const { revision } = range
-      if (revision < from) return
-      deliverInOrder([], () => send({ type: 'BOOKMARK', resourceVersion: String(revision), initialEventsEnd: false }))
-    }
-    stops.push(core.bookmarks.add(tick, query.timeoutSeconds))
+  const sendBookmark = (): void => {
+    // A watch that starts at a future revision gets no bookmark before that revision.
+    const { revision } = range
+    if (revision < from) return
+    deliverInOrder([], () => send({ type: 'BOOKMARK', resourceVersion: String(revision), initialEventsEnd: false }))
   }
+  if (query.allowWatchBookmarks === true) stops.push(core.bookmarks.add(sendBookmark, query.timeoutSeconds))
+  const finish = (): void => {
+    if (query.allowWatchBookmarks === true) sendBookmark()
+    deliverInOrder([], () => {
+      if (stopped) return
+      stop()
+      onEnd()
+    })
+  }
+  core.watches.add(finish)
+  stops.push(() => core.watches.delete(finish))
   if (resource.custom !== undefined) {
     const { group, version, resource: plural } = resource.info
     stops.push(
