@@ -60,6 +60,15 @@ export class Syncer {
     this.#engine.remove(uid)
   }
 
+  /** Ends the host writes for a removed cluster, including those of work in progress, until {@link unfence} is called. */
+  fence(uid: string): Promise<void> {
+    return this.#engine.host.fence(uid)
+  }
+
+  unfence(uid: string): void {
+    this.#engine.host.unfence(uid)
+  }
+
   setWeight(uid: string, weight: number): void {
     this.#engine.queues.setWeight(uid, weight)
   }

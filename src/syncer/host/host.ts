@@ -4,7 +4,7 @@ import type { CachedState, Client, DeleteQuery, Informer, InformerOptions, Resou
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { isReason, StatusError } from '../../machinery/status.ts'
+import { errors, isReason, StatusError } from '../../machinery/status.ts'
 import type { Descriptor, Tenant } from '../types.ts'
 import { identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
@@ -56,6 +56,10 @@ export class Host {
   readonly #wrote = new Set<string>()
   /** Creations in flight, by cluster. */
   readonly #creating = new Map<string, Set<Promise<unknown>>>()
+  /** Clusters that another process has taken over. */
+  readonly #fenced = new Set<string>()
+  /** The writes in flight, each with its cluster. */
+  readonly #sending = new Map<Promise<unknown>, string>()
   /** Informers of the kinds that the host may not serve, or may forbid. */
   readonly #optional = new Map<SyncedKind, OptionalInformer>()
   readonly #locators = new Map<SyncedKind, HostLocator>()
@@ -211,7 +215,7 @@ export class Host {
   async create(resource: Resource, object: KubeObject): Promise<KubeObject> {
     const cluster = object.metadata.labels![labels.cluster]!
     this.#wrote.add(cluster)
-    const creation = this.#limited(`create ${resource.resource}`, () =>
+    const creation = this.#limited(`create ${resource.resource}`, object, () =>
       this.client.create(resource, object, { ...namespaceQuery(object), unmanaged: this.#unmanaged.has(resource) }),
     )
     let all = this.#creating.get(cluster)
@@ -235,6 +239,16 @@ export class Host {
     this.#wrote.delete(cluster)
   }
 
+  /** Rejects all later writes to a cluster's objects, and resolves when those in flight have ended. */
+  async fence(cluster: string): Promise<void> {
+    this.#fenced.add(cluster)
+    await Promise.allSettled(this.#sending.keys().filter((write) => this.#sending.get(write) === cluster))
+  }
+
+  unfence(cluster: string): void {
+    this.#fenced.delete(cluster)
+  }
+
   /** Resolves when no creation for a cluster is in flight. */
   async waitForCreations(cluster: string): Promise<void> {
     for (let all = this.#creating.get(cluster); all !== undefined; all = this.#creating.get(cluster))
@@ -249,7 +263,7 @@ export class Host {
     subresource?: string,
   ): Promise<KubeObject> {
     const query = { ...namespaceQuery(object), ...(subresource !== undefined && { subresource }) }
-    return this.#limited(`patch ${resource.resource}`, () =>
+    return this.#limited(`patch ${resource.resource}`, object, () =>
       this.client.patch(resource, object.metadata.name!, { type, body }, query),
     )
   }
@@ -278,7 +292,7 @@ export class Host {
   ): Promise<void> {
     const { uid, resourceVersion } = object.metadata as { uid: string; resourceVersion: string }
     try {
-      await this.#limited(`delete ${resource.resource}`, () =>
+      await this.#limited(`delete ${resource.resource}`, object, () =>
         this.client.delete(resource, object.metadata.name!, {
           ...namespaceQuery(object),
           ...query,
@@ -291,16 +305,21 @@ export class Host {
   }
 
   /** @param kind a group of writes with similar latency */
-  async #limited<T>(kind: string, call: () => Promise<T>): Promise<T> {
+  async #limited<T>(kind: string, { metadata }: KubeObject, call: () => Promise<T>): Promise<T> {
     await this.#limiter.acquire()
     const start = performance.now()
+    const cluster = metadata.labels?.[labels.cluster] ?? ''
     let overloaded = false
+    let sent: Promise<T> | undefined
     try {
-      return await call()
+      if (this.#fenced.has(cluster)) throw errors.badRequest('the virtual cluster has moved to another replica')
+      this.#sending.set((sent = call()), cluster)
+      return await sent
     } catch (error) {
       overloaded = !(error instanceof StatusError) || error.code === 429 || error.code >= 500
       throw error
     } finally {
+      if (sent !== undefined) this.#sending.delete(sent)
       this.#limiter.release(performance.now() - start, overloaded, kind)
     }
   }
