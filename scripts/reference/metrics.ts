@@ -14,6 +14,7 @@ import { registerProcessMetrics } from '../../src/cluster/runtime/process-metric
 import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
 import { createCluster } from '../../src/index.ts'
 import { budgetMetrics, syncerMetrics } from '../../src/manager/metrics.ts'
+import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
 
 export interface Metric {
   readonly name: string
@@ -37,6 +38,7 @@ export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
   budgetMetrics(registry, () => assert.fail('only names are read'))
+  registerReplicaMetrics(registry, () => assert.fail('only names are read'))
   waitMetrics(registry)
   registerQueueMetrics(registry, () => 0)
   registerProcessMetrics(registry)

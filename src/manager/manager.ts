@@ -1,4 +1,5 @@
 /** The manager runs a virtual cluster for each VirtualCluster on the host. This file starts, connects and stops its parts. */
+import { randomUUID } from 'node:crypto'
 import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
 import { every, type Clock } from '../client/clock.ts'
 import type { Client, Informer } from '../client/contract.ts'
@@ -27,11 +28,15 @@ import { DnsReplication } from './networking/dns-replication.ts'
 import { DnsServers } from './networking/dns-servers.ts'
 import { readHostDomains } from './networking/resolv-conf.ts'
 import { Reconciler } from './controller/reconciler.ts'
-import { needsReconcile, ReconcileQueue, toOwner } from './controller/queue.ts'
+import { needsReconcile, ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
 import { clearStaleEndpoints, resumeDeletions, warnAboutOrphans } from './controller/startup.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
-import { LeaderElector } from './leader-election/elector.ts'
+import { LeaderElector, type Leadership } from './leader-election/elector.ts'
+import type { Replica, ReplicaOptions } from './replicas/replica.ts'
+import { RestoreMarkers } from './replicas/restore-markers.ts'
+import { ShardWorkload } from './replicas/workload.ts'
+import { KeyspaceEntries } from './state/registry-entries.ts'
 import { Transfers } from './backup/transfers.ts'
 import { StatusWriter } from './controller/status-writer.ts'
 import { updateUsageStatus, type ActiveCluster } from './controller/usage-status.ts'
@@ -64,6 +69,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly store: Store
   /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */
   readonly installation?: string
+  /** Makes this manager one of the replicas of a database. @default it is the only manager of its store */
+  createReplica?(callbacks: Pick<ReplicaOptions, 'onReturn' | 'onEnd'>): Replica
   readonly budget: MemoryBudget
   /** Directory of uploaded backups that are waiting to be restored. */
   readonly incoming: string
@@ -107,7 +114,11 @@ export interface ManagerOptions extends EscalationOptions {
 
 export class Manager {
   readonly #options: ManagerOptions
-  readonly #elector: LeaderElector
+  /** Exactly one of the two exists. */
+  readonly #elector: LeaderElector | undefined
+  readonly replica: Replica | undefined
+  readonly #leadership: Leadership
+  readonly #runIfHeld: RunIfHeld
   /** Writes only while this process is the leader. */
   readonly #host: Client
   readonly #queue: ReconcileQueue
@@ -117,7 +128,7 @@ export class Manager {
   readonly #dns: DnsServers
   readonly #replication: DnsReplication | undefined
   readonly #transfers: Transfers
-  readonly #provider: Provider
+  #provider: Provider | undefined
   readonly syncer: Syncer
   #informer: Informer<VirtualCluster> | undefined
   readonly #unsubscribe: (() => void)[] = []
@@ -126,16 +137,16 @@ export class Manager {
 
   constructor(options: ManagerOptions) {
     this.#options = options
-    this.#queue = new ReconcileQueue({ queue: options.newQueue(), log: options.log, signal: this.#stopping.signal })
-    this.#elector = new LeaderElector({
-      host: options.host,
-      clock: options.clock,
-      ...(options.leaseSeconds !== undefined && { seconds: options.leaseSeconds }),
-      log: options.log,
+    const replica = options.createReplica?.({
       onReturn: () => this.#releaseTakenOver(),
-      onLost: (reason) => this.#onLeadershipLost(reason),
+      onEnd: (reason) => options.onLost?.(reason),
     })
-    this.#host = new FencedClient(options.host, this.#elector)
+    this.replica = replica
+    this.#elector = replica === undefined ? this.#createElector() : undefined
+    this.#leadership = replica?.membership ?? this.#elector!
+    this.#runIfHeld = (cluster, work) => (replica ? replica.shards.run(cluster, work) : work(this.#stopping.signal))
+    this.#queue = new ReconcileQueue({ queue: options.newQueue(), log: options.log, runIfHeld: this.#runIfHeld })
+    this.#host = new FencedClient(options.host, this.#leadership)
     const now = () => options.clock.now()
     this.syncer = new Syncer({
       host: this.#host,
@@ -161,6 +172,7 @@ export class Manager {
     this.#services = new ControlPlaneServices(this.#host, options.advertised, {
       pod: options.pod,
       installation: options.dnsPodsNamespace,
+      onRemove: (cluster) => replica?.ports.release(cluster),
       clock: options.clock,
       log: options.log,
     })
@@ -169,6 +181,7 @@ export class Manager {
       services: this.#services,
       portRange: options.dnsPortRange,
       replication: this.#replication,
+      claimPort: replica && ((cluster, port) => replica.ports.claim('dns', cluster, port)),
       log: options.log,
       now,
       ...(options.address !== undefined && { address: options.address }),
@@ -176,6 +189,7 @@ export class Manager {
     this.#transfers = new Transfers({
       host: this.#host,
       dir: options.incoming,
+      markers: replica && new RestoreMarkers(replica.registry, options.place ?? randomUUID()),
       ...(options.pod !== undefined && { pod: options.pod }),
       now,
       log: options.log,
@@ -184,13 +198,37 @@ export class Manager {
       plane: (id) => this.#reconciler?.tracker.running.get(id)?.plane,
       enqueue: (object) => this.#enqueueByUid(getUid(object)),
     })
+  }
+
+  #createElector(): LeaderElector {
+    const { host, clock, leaseSeconds, log } = this.#options
+    return new LeaderElector({
+      host,
+      clock,
+      ...(leaseSeconds !== undefined && { seconds: leaseSeconds }),
+      log,
+      onReturn: () => this.#releaseTakenOver(),
+      onLost: (reason) => this.#onLeadershipLost(reason),
+    })
+  }
+
+  #startProvider(): void {
+    if (this.#stopping.signal.aborted) return
+    const { clock, log } = this.#options
     this.#provider = new Provider({
       client: this.#host,
-      fenced: (client) => new FencedClient(client, this.#elector),
-      newQueue: () => options.newQueue(),
-      clock: options.clock,
-      log: options.log,
+      fenced: (client) => new FencedClient(client, this.#leadership),
+      newQueue: () => this.#options.newQueue(),
+      clock,
+      log,
     })
+    this.#provider.start()
+  }
+
+  async #stopProvider(): Promise<void> {
+    const provider = this.#provider
+    this.#provider = undefined
+    await provider?.stop()
   }
 
   #createReplication(): DnsReplication | undefined {
@@ -220,7 +258,10 @@ export class Manager {
     // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
     const namespace =
       this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
-    await this.#elector.acquire({ namespace, data, ...(place !== undefined && { place }) }, this.#stopping.signal)
+    const { replica } = this
+    const { signal } = this.#stopping
+    const candidate = { namespace, data, ...(place !== undefined && { place }) }
+    await (replica?.join(candidate, signal) ?? this.#elector!.acquire(candidate, signal))
     await retryTransient(() => reconcilePolicy(this.#options))
     await this.#replication?.start(() => this.#dns.listOwners().forEach((owner) => this.enqueue(owner)))
     await this.syncer.start()
@@ -229,35 +270,42 @@ export class Manager {
     await Promise.all([informer.ready(), this.#services.ready()])
     const onHost = this.syncer.clustersOnHost()
     const states = await StateRegistry.open({
-      store,
+      entries: replica?.registry ?? new KeyspaceEntries(await store.open(REGISTRY_KEYSPACE)),
       listStoredIds: (engine) => engines[engine].listStoredIds(),
       virtualClusters: informer,
       onHost,
       arrived: (id) => this.#transfers.getPendingRestore(id) !== undefined,
     })
-    const ownership = new ClusterOwnership(this.#options.host, this.#elector)
+    const ownership = new ClusterOwnership(this.#options.host, this.#leadership)
     const statusWriter = new StatusWriter({
       host: this.#host,
       ownership,
       virtualClusters: informer,
+      replica: replica?.name,
       now: () => this.#options.clock.now(),
     })
     const reconciler = this.#createReconciler(states, ownership, statusWriter)
     this.#reconciler = reconciler
     const startup = { virtualClusters: informer, states, log }
-    for (const deletion of resumeDeletions(startup, reconciler, this.#services, this.#stopping.signal))
-      this.#queue.trackDeletion(deletion)
+    const resume = (selects: (cluster: string) => boolean): Promise<void> => {
+      const runIfSelected: RunIfHeld = (cluster, work) => (selects(cluster) ? this.#runIfHeld(cluster, work) : undefined)
+      for (const deletion of resumeDeletions(startup, reconciler, this.#services, runIfSelected))
+        this.#queue.trackDeletion(deletion)
+      return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)
+    }
     warnAboutOrphans(startup, onHost)
-    await clearStaleEndpoints(startup, this.#services, this.#elector.namespace, this.#stopping.signal)
+    if (replica === undefined) await resume(() => true)
     const changes = informer.onEvent((event) => {
       statusWriter.observe(event.object)
       const own = {
         [STATE_ANNOTATION]: reconciler.tracker.getStateId(getUid(event.object)),
-        [MANAGER_ANNOTATION]: this.#elector.namespace,
+        [MANAGER_ANNOTATION]: this.#leadership.namespace,
         [LOST_STATE_ANNOTATION]: undefined,
         [TRANSFER_ANNOTATION]: undefined,
       }
-      if (event.type === 'update' && !needsReconcile(event.old, event.object, own)) return
+      // The last status update of the previous holder may arrive after the first reconciliation here.
+      const namesOtherReplica = replica !== undefined && (event.object.status?.replica ?? replica.name) !== replica.name
+      if (event.type === 'update' && !namesOtherReplica && !needsReconcile(event.old, event.object, own)) return
       this.enqueue(toOwner(event.object))
     })
     this.#unsubscribe.push(
@@ -274,10 +322,23 @@ export class Manager {
       every(this.#options.clock, AUDIT_CLEANUP_INTERVAL_MS, () => void this.#removeExpiredAuditLogs(informer)),
     )
     void this.#removeExpiredAuditLogs(informer)
-    const leaseDurationMs = this.#elector.leaseDurationMs
+    const leaseDurationMs = this.#leadership.leaseDurationMs
     this.#queue.start(this.#options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
     this.#unsubscribe.push(this.#startUsageUpdates(informer, reconciler, statusWriter))
-    this.#provider.start()
+    if (replica === undefined) return this.#startProvider()
+    await replica.activate(
+      new ShardWorkload({
+        virtualClusters: informer,
+        queue: this.#queue,
+        tracker: reconciler.tracker,
+        states,
+        services: this.#services,
+        transfers: this.#transfers,
+        resume: (selects) => void resume(selects),
+        startSingletons: () => this.#startProvider(),
+        stopSingletons: () => this.#stopProvider(),
+      }),
+    )
   }
 
   /** One timer for all virtual clusters. */
@@ -351,6 +412,7 @@ export class Manager {
       syncer: this.syncer,
       now,
       signal: this.#stopping.signal,
+      replica: this.replica,
       requeue: (object, delayMs) => this.#queue.addAfter(toOwner(object), delayMs),
       event: (object, type, reason, message) =>
         void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
@@ -362,24 +424,27 @@ export class Manager {
     return this.#queue.settled({ namespace, name })
   }
 
-  /** Stops the workers and the control planes. States and host objects are kept. */
+  /** Stops the workers and the control planes, or hands them to other replicas. States and host objects are kept. */
   async stop(): Promise<void> {
+    if (this.replica !== undefined) await this.replica.leave(this.#services.reachable)
     for (const stop of this.#unsubscribe) stop()
     this.#references.close()
     this.#options.budget.close()
     this.#queue.close()
     this.#stopping.abort(new Error('the manager is stopping'))
+    this.replica?.shards.abort(this.#stopping.signal.reason as Error)
+    this.replica?.router.closePorts()
     await this.#transfers.close()
-    await this.#provider.stop()
+    await this.#stopProvider()
     await this.#queue.drained()
     await this.syncer.stop()
     // Another pod may get this pod's addresses. A process outside a pod keeps those of its machine.
-    if (this.#options.pod !== undefined && this.#elector.isLeader)
+    if (this.#options.pod !== undefined && this.#leadership.isLeader)
       await this.#services.withdrawEndpoints(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
     await this.#dns.closeAll()
     this.#replication?.stop()
     await Promise.all(Object.values(this.#options.engines).map((engine) => engine.close()))
-    await this.#elector.release()
+    await (this.replica?.close() ?? this.#elector!.release())
   }
 
   /** Runs when leadership resumes after a lapse. Managers in other namespaces may have taken over clusters in the meantime. */
@@ -388,7 +453,7 @@ export class Manager {
     const { items } = await this.#options.host.list<VirtualCluster>(resources.virtualclusters)
     for (const { metadata } of items) {
       const manager = metadata.annotations?.[MANAGER_ANNOTATION]
-      if (manager !== undefined && manager !== this.#elector.namespace)
+      if (manager !== undefined && manager !== this.#leadership.namespace)
         await this.#reconciler.tracker.release(metadata.namespace!, metadata.name!)
     }
   }

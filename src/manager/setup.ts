@@ -24,6 +24,8 @@ import { createBudget } from './memory/setup.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
 import { budgetMetrics, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
+import { registerReplicaMetrics } from './replicas/metrics.ts'
+import { Replica } from './replicas/replica.ts'
 import type { Database } from './state/database.ts'
 import { DEDICATED_DIRECTORY } from './state/dedicated-keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
@@ -74,6 +76,10 @@ export interface ManagerSetup
     > {
   /** The kind of `runtime.store`, or the database that it belongs to. */
   readonly store: StoreChoice['store'] | Database
+  /** @default `audit` in the data directory */
+  readonly auditDir?: string | undefined
+  /** Called when another replica of the database has left. */
+  readonly onPeerGone?: () => void
   readonly host: Client
   /** Connection settings of the same API server, for exec, attach, port-forward and logs. */
   readonly connection: Connection
@@ -108,6 +114,7 @@ export function createManager({
   runtime,
   log,
   dataDir,
+  auditDir = join(dataDir, 'audit'),
   store,
   egress: given,
   rules,
@@ -120,12 +127,12 @@ export function createManager({
   dnsPodsNamespace,
   leaseSeconds,
   onLost,
+  onPeerGone,
   escalationPolicy = true,
   storeLimitBytes,
   memoryLimitBytes,
 }: ManagerSetup): Manager {
   const place = typeof store === 'string' ? getStoreLocation({ store, dataDir }) : store.location
-  const auditDir = join(dataDir, 'audit')
   // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
   const egress = embedded === undefined ? given : { outside: false, ...given }
   const by = embedded === undefined ? 'cluster-ip' : 'endpoints'
@@ -153,6 +160,7 @@ export function createManager({
     )
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
   budgetMetrics(runtime.registry, () => budget)
+  if (typeof store !== 'string') registerReplicaMetrics(runtime.registry, () => manager.replica!)
   const manager: Manager = new Manager({
     budget,
     host,
@@ -169,6 +177,7 @@ export function createManager({
       packed: new PackedEngine({
         budget,
         runtime,
+        isStoreShared: typeof store !== 'string',
         ...listens,
         auditDir,
         logs: sources,
@@ -201,7 +210,22 @@ export function createManager({
       }),
     },
     store: runtime.store,
-    ...(typeof store !== 'string' && { installation: store.installation }),
+    ...(typeof store !== 'string' && {
+      installation: store.installation,
+      createReplica: (callbacks) =>
+        new Replica({
+          ...callbacks,
+          onPeerGone,
+          host,
+          database: store.backend,
+          address: address ?? '127.0.0.1',
+          advertised: advertised[0],
+          pod,
+          leaseSeconds,
+          clock: runtime.clock,
+          log,
+        }),
+    }),
     incoming: join(dataDir, 'incoming'),
     ...(pod !== undefined && { pod }),
     volatile: store === 'memory',

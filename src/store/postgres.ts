@@ -4,12 +4,12 @@ import { StoreError } from './error.ts'
 import { encodeRows, tombstone } from './frame.ts'
 import { withDefaults, type StoreOptions } from './memory.ts'
 import { DatabaseClient } from './postgres/client.ts'
-import { StatementError } from './postgres/connection.ts'
+import { Connection, StatementError } from './postgres/connection.ts'
 import { ENCRYPTION_OVERHEAD_BYTES, Keyring, NO_KEY } from './postgres/keyring.ts'
 import { DATABASE_PATIENCE_MS } from './postgres/limits.ts'
 import { migrateSchema, readSchemaVersion } from './postgres/schema.ts'
 import * as statements from './postgres/statements.ts'
-import { parseDatabaseUrl } from './postgres/url.ts'
+import { parseDatabaseUrl, type DatabaseTarget } from './postgres/url.ts'
 import { Writer } from './postgres/writer.ts'
 import { UsageCounter, type Usage } from './usage.ts'
 
@@ -51,6 +51,7 @@ interface StoredEntry {
 export class PostgresBackend implements Backend {
   /** Settings that weaken the guarantees, for the log. */
   readonly warnings: string[] = []
+  readonly #target: DatabaseTarget
   readonly #client: DatabaseClient
   readonly #keyring: Keyring
   readonly #writer: Writer
@@ -63,6 +64,7 @@ export class PostgresBackend implements Backend {
 
   private constructor(options: PostgresOptions) {
     const target = parseDatabaseUrl(options.url, options.ca)
+    this.#target = target
     this.#keyring = new Keyring(options.encryptionKeys)
     this.#onError = withDefaults(options).onError
     this.#client = new DatabaseClient(target, options.patienceMs ?? DATABASE_PATIENCE_MS)
@@ -123,6 +125,21 @@ export class PostgresBackend implements Backend {
 
   get isDead(): boolean {
     return this.#client.isClosed
+  }
+
+  /** Identifies this process as the holder of keyspaces. */
+  get holder(): string {
+    return this.#writer.holder
+  }
+
+  /** From now on, keyspaces can be taken only while `holder` is in the table of replicas. */
+  requireMembership(): void {
+    this.#writer.isReplica = true
+  }
+
+  /** Returns a further connection, which no commit or load delays. The caller closes it. */
+  connect(timeoutMs: number): Connection {
+    return new Connection(this.#target, timeoutMs)
   }
 
   /** As it was read at the start, or set since. */

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
-import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, describe, it } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -136,7 +135,7 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
     assert.ok(!log.includes(PASSWORD))
   })
 
-  it('leaves the keyspaces to the leader while it waits for the Lease, and exits when it is fenced', async () => {
+  it('waits while another manager has its address, and loads its data again when it is fenced', async () => {
     using cli = new Tenantry()
     await using host = await ManagedHost.start()
     const url = await server.createDatabase()
@@ -147,7 +146,6 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
     await using _ = { [Symbol.asyncDispose]: async () => void (await end(child, 'SIGKILL')) }
     let log = ''
     child.stderr!.on('data', (piece) => (log += piece))
-    const closed = once(child, 'close')
 
     await using second = await openDatabase(host.path('second'), { url })
     const waiting = Promise.withResolvers<void>()
@@ -158,17 +156,18 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
       host: host.client,
       connection: parseKubeconfig(host.kubeconfig),
       runtime,
-      log: { ...silentLog, info: (message) => message.includes('holds the Lease') && waiting.resolve() },
+      log: { ...silentLog, info: (message) => message.includes('give each its own --address') && waiting.resolve() },
     })
     const started = candidate.start().catch(() => undefined)
     await waiting.promise
-    await createTenant(host, 'packed')
+    const tenant = new HttpsClient(parseKubeconfig(await createTenant(host, 'packed')))
     await Promise.all([candidate.stop(), started])
 
-    await takeRange(second.backend, 'manager')
-    await host.create('next')
-    assert.deepEqual(await closed, [1, null])
-    assert.match(log, /keyspace manager is no longer held by this process/)
+    const thief = await PostgresBackend.open({ url })
+    await takeRange(thief, `virtual/${(await host.get('packed')).metadata.uid!}`)
+    await eventually('a write succeeds', () => tenant.create(resources.configmaps, { metadata: { generateName: 'x' } }, inDefault)) // prettier-ignore
+    assert.match(log, /is no longer held by this process; joining the replicas again/)
+    await Promise.all([thief.close(), tenant.close()])
     await runtime.close()
   })
 

@@ -6,9 +6,10 @@ import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts
 import type { Log } from '../../controllers/contract.ts'
 import type { Store } from '../../store/contract.ts'
 import { createHostCheck, createStoreCheck } from '../serving/checks.ts'
-import { readInteger, readString, readStrings, type Command } from '../command.ts'
+import { readInteger, readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
+import type { Manager } from '../../manager/manager.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
@@ -16,7 +17,7 @@ import { databaseOptions, takeStoreSettings } from '../serving/database.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
-import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT } from '../serving/pod.ts'
+import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../serving/pod.ts'
 import { serveProbes, type Check } from '../serving/probes.ts'
 import { readEgressFlags, egressOptions } from '../serving/egress.ts'
 import { readPolicyFlags, rulesOptions } from '../serving/rules.ts'
@@ -49,7 +50,7 @@ export const command: Command = {
     address: {
       type: 'string',
       value: 'IP',
-      description: 'address on which the API servers of virtual clusters listen',
+      description: 'address on which the API servers of virtual clusters listen; each replica needs its own',
       default: 'all addresses in an installation, else 127.0.0.1',
     },
     'advertise-address': {
@@ -75,6 +76,18 @@ export const command: Command = {
       type: 'boolean',
       description: 'let every user who may create a VirtualCluster exceed the defaults, without the verb "escalate"',
     },
+    'audit-dir': {
+      type: 'string',
+      value: 'DIR',
+      description: 'directory of the audit logs of virtual clusters, which replicas can share',
+      default: 'audit in the data directory',
+    },
+    'lease-duration': {
+      type: 'string',
+      value: 'SECONDS',
+      description: 'time after which other managers take over from this one if it does not respond',
+      default: '10 with --store postgres, else 30',
+    },
     'metrics-port': {
       type: 'string',
       value: 'N',
@@ -99,100 +112,154 @@ export const command: Command = {
     const ended = waitForSignal()
     applyHttp2Option(input)
     const pod = readOwnPod()
-    const dataDir = resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
     const probePort = readInteger(input, 'probe-port', 1, 65_535) ?? (pod === undefined ? undefined : POD_PROBE_PORT)
-    const dnsPortRange = readDnsPortRange(input)
-    const rules = await readPolicyFlags(input)
-    const memory = readMemoryFlags(input)
-    const chosen = takeStoreSettings(input)
-    await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
-    let ready = false
-    const started: Check = { name: 'started', problem: () => (ready ? undefined : 'the manager is starting') }
+    const settings = await readSettings(input, pod)
+    const health: Health = { isReady: false, hasRun: false, host: await openOwnHost(input), localStore: undefined }
+    const started: Check = { name: 'started', problem: () => (health.isReady ? undefined : 'the manager is starting') }
+    const hostCheck: Check = { name: 'host', problem: () => createHostCheck(health.host).problem() }
     // No probe depends on a database: a restart cannot repair it, and would lose the memory that serves reads.
-    let localStore: Store | undefined
-    const stored = createStoreCheck(() => localStore)
+    const stored = createStoreCheck(() => health.localStore)
     const probes =
       probePort === undefined
         ? undefined
         : await serveProbes(
             probePort,
             pod === undefined ? '127.0.0.1' : '::',
-            { '/startupz': [started], '/livez': [stored], '/readyz': [started, createHostCheck(host), stored] },
+            { '/startupz': [started], '/livez': [stored], '/readyz': [started, hostCheck, stored] },
             systemClock.steady,
           )
     // A store that cannot be opened must end the process.
     probes?.unref()
-    const [{ Runtime }, { openStore }, { createManager }] = await Promise.all([
-      import('../../cluster/runtime/runtime.ts'),
-      import('../../cluster/storage/store.ts'),
-      import('../../manager/setup.ts'),
-    ])
     const log = createStderrLog('info')
-    makeDataDir(dataDir)
-    const lost = Promise.withResolvers<string>()
-    const databases = typeof chosen === 'string' ? undefined : await import('../serving/manager-database.ts')
-    await using database =
-      typeof chosen === 'string'
-        ? undefined
-        : await databases!.connectDatabase({ dataDir, settings: chosen, log, waits: pod !== undefined, ended, onLost: lost.resolve }) // prettier-ignore
-    const store = typeof chosen === 'string' ? chosen : database
-    if (store === undefined) return exitCodes.ok
-    const opened = typeof store === 'string' ? (localStore = await openStore({ store, dataDir })) : store.store
-    const runtime = new Runtime({ log, store: opened })
-    const [first, ...others] = readStrings(input, 'namespace')
-    const home = first ?? pod?.namespace
-    const manager = createManager({
-      host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
-      ...(home !== undefined && { namespace: home }),
-      onLost: (reason) => lost.resolve(`${reason}: two managers must not use the same stored data`),
-      ...(pod !== undefined && { pod }),
-      connection: host.connection,
-      runtime,
-      log,
-      dataDir,
-      store,
-      dnsPortRange,
-      dnsPodsNamespace: readString(input, 'dns-pods-namespace'),
-      egress: readEgressFlags(input),
-      escalationPolicy: input.options['no-escalation-policy'] !== true,
-      ...rules,
-      ...memory,
-      ...resolveAddresses(readString(input, 'address'), readString(input, 'advertise-address')?.split(',') ?? pod?.ips),
-    })
-    const render = (): string => runtime.registry.render()
-    const metrics: Server[] = []
-    let taken: string | undefined
-    const waiting = new AbortController()
-    const start = async (): Promise<true> => {
-      if (pod !== undefined) await waitForHost(host, log, waiting.signal)
-      await manager.start()
-      return true
+    for (;;) {
+      const lost = await serve({ input, settings, pod, health, log, ended })
+      if (lost === undefined) break
+      if (typeof settings.store === 'string')
+        throw new CliError(`${lost}: two managers must not use the same stored data`, exitCodes.failed)
+      // Nothing of the evicted replica is reused, because its data and its caches of the host may be out of date.
+      log.warn(`${lost}; joining the replicas again`)
+      health.host = await openOwnHost(input)
     }
-    try {
-      const port = readInteger(input, 'metrics-port', 1, 65_535) ?? (pod && POD_LOCAL_METRICS_PORT)
-      if (port !== undefined) metrics.push(await serveLocalMetrics(port, render))
-      const token = process.env['TENANTRY_METRICS_TOKEN']
-      if (pod !== undefined)
-        metrics.push(await serveGuardedMetrics({ port: POD_METRICS_PORT, host: host.client, clock: systemClock, render, ...(token && { token }) })) // prettier-ignore
-      // A signal must stop the process even while startup waits for an unresponsive host.
-      if (await Promise.race([start(), ended])) {
-        ready = true
-        process.stdout.write(`manager is ready: host ${host.label}\n`)
-        if (database !== undefined) void databases!.maintainDatabase(database, log)
-        taken = (await Promise.race([ended, lost.promise])) as string | undefined
-      }
-    } catch (error) {
-      throw toCliError(error, `cannot manage ${host.label}`)
-    }
-    waiting.abort()
-    printMessage('stopping …')
-    for (const server of metrics) server.close()
-    await manager.stop()
-    await runtime.close()
     probes?.close()
-    if (taken !== undefined) throw new CliError(taken, exitCodes.failed)
     return exitCodes.ok
   },
+}
+
+const openOwnHost = (input: Input): Promise<OpenHost> =>
+  openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
+
+/** Reads the flags that can be wrong, before anything is opened. @throws CliError */
+async function readSettings(input: Input, pod: Pod | undefined) {
+  const auditDir = readString(input, 'audit-dir')
+  const leaseSeconds = readInteger(input, 'lease-duration', 2, 600)
+  return {
+    dataDir: resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR)),
+    auditDir: auditDir && resolve(auditDir),
+    dnsPortRange: readDnsPortRange(input),
+    ...(await readPolicyFlags(input)),
+    ...readMemoryFlags(input),
+    ...(leaseSeconds !== undefined && { leaseSeconds }),
+    store: takeStoreSettings(input),
+  }
+}
+
+/** What the probes report. */
+interface Health {
+  isReady: boolean
+  /** Whether a manager of this process has been ready before. Its successor outlasts outages, as in a pod. */
+  hasRun: boolean
+  host: OpenHost
+  localStore: Store | undefined
+}
+
+interface ServeOptions {
+  readonly input: Input
+  readonly settings: Awaited<ReturnType<typeof readSettings>>
+  readonly pod: Pod | undefined
+  readonly health: Health
+  readonly log: Log
+  /** Resolves when the process is asked to stop. */
+  readonly ended: Promise<unknown>
+}
+
+/** Runs a manager on `health.host`, which it closes. Resolves with the reason if the manager has lost its data to another. */
+async function serve({ input, settings, pod, health, log, ended }: ServeOptions): Promise<string | undefined> {
+  await using host = health.host
+  const [{ Runtime }, { openStore }, { createManager }] = await Promise.all([
+    import('../../cluster/runtime/runtime.ts'),
+    import('../../cluster/storage/store.ts'),
+    import('../../manager/setup.ts'),
+  ])
+  const { dataDir, store: chosen } = settings
+  makeDataDir(dataDir)
+  const lost = Promise.withResolvers<string>()
+  const databases = typeof chosen === 'string' ? undefined : await import('../serving/manager-database.ts')
+  const onFenced = (reason: string): void => manager.replica?.membership.end(reason)
+  await using database =
+    typeof chosen === 'string'
+      ? undefined
+      : await databases!.connectDatabase({ dataDir, settings: chosen, log, waits: pod !== undefined || health.hasRun, ended, onLost: onFenced }) // prettier-ignore
+  const store = typeof chosen === 'string' ? chosen : database
+  if (store === undefined) return undefined
+  const opened = typeof store === 'string' ? (health.localStore = await openStore({ store, dataDir })) : store.store
+  const runtime = new Runtime({ log, store: opened })
+  const [first, ...others] = readStrings(input, 'namespace')
+  const home = first ?? pod?.namespace
+  // A replica that has left may have been the last one that wrote with an old encryption key.
+  const maintain = (): void => void (database && databases!.maintainDatabase(database, log))
+  const manager: Manager = createManager({
+    ...settings,
+    host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
+    ...(home !== undefined && { namespace: home }),
+    onLost: lost.resolve,
+    onPeerGone: maintain,
+    ...(pod !== undefined && { pod }),
+    connection: host.connection,
+    runtime,
+    log,
+    store,
+    dnsPodsNamespace: readString(input, 'dns-pods-namespace'),
+    egress: readEgressFlags(input),
+    escalationPolicy: input.options['no-escalation-policy'] !== true,
+    ...resolveAddresses(readString(input, 'address'), readString(input, 'advertise-address')?.split(',') ?? pod?.ips),
+  })
+  const render = (): string => runtime.registry.render()
+  const metrics: Server[] = []
+  let reason: string | undefined
+  const waiting = new AbortController()
+  const start = async (): Promise<void> => {
+    if (pod !== undefined || health.hasRun) await waitForHost(host, log, waiting.signal)
+    await manager.start()
+    if (waiting.signal.aborted) return
+    health.isReady = health.hasRun = true
+    process.stdout.write(`manager is ready: host ${host.label}\n`)
+    maintain()
+  }
+  try {
+    const port = readInteger(input, 'metrics-port', 1, 65_535) ?? (pod && POD_LOCAL_METRICS_PORT)
+    if (port !== undefined) metrics.push(await serveLocalMetrics(port, render))
+    const token = process.env['TENANTRY_METRICS_TOKEN']
+    if (pod !== undefined)
+      metrics.push(await serveGuardedMetrics({ port: POD_METRICS_PORT, host: host.client, clock: systemClock, render, ...(token && { token }) })) // prettier-ignore
+    // A signal must stop the process even while startup waits for an unresponsive host.
+    reason = await Promise.race([ended.then(() => undefined), start().then(() => lost.promise)])
+  } catch (error) {
+    if (!health.hasRun && manager.replica?.membership.signal.aborted !== true) {
+      // A replica's ports and heartbeats would keep the process alive.
+      await manager.replica?.close()
+      throw toCliError(error, `cannot manage ${host.label}`)
+    }
+    // The outage that caused the eviction may not be over.
+    reason = `cannot manage ${host.label}: ${String(error)}`
+    await delay(RETRY_INTERVAL_MS)
+  }
+  waiting.abort()
+  if (reason !== undefined) health.isReady = false
+  printMessage('stopping …')
+  for (const server of metrics) server.close()
+  await manager.stop()
+  await runtime.close()
+  return reason
 }
 
 /** The interval between checks of an unavailable host. */

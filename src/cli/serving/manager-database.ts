@@ -41,7 +41,7 @@ export async function connectDatabase(options: ConnectOptions): Promise<Database
   }
 }
 
-/** Finishes interrupted drops and rotates the encryption key. Only the leader may call it. */
+/** Finishes interrupted drops and rotates the encryption key. Any number of replicas may do so at once. */
 export async function maintainDatabase({ backend }: Database, log: Log): Promise<void> {
   for (let logged = false; !backend.isDead; logged = true) {
     try {

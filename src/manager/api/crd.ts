@@ -270,6 +270,7 @@ export const virtualClusterCrd: KubeObject = {
           { name: 'Endpoint', type: 'string', jsonPath: '.status.endpoint' },
           { name: 'Engine', type: 'string', jsonPath: '.spec.engine', priority: 1 },
           { name: 'Placement', type: 'string', jsonPath: '.spec.placement', priority: 1 },
+          { name: 'Replica', type: 'string', jsonPath: '.status.replica', priority: 1 },
           { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
         ],
         schema: {
@@ -395,6 +396,10 @@ export const virtualClusterCrd: KubeObject = {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,
                     description: "The manager's host rules that differ from the defaults.",
+                  },
+                  replica: {
+                    type: 'string',
+                    description: 'The manager replica that serves the virtual cluster: the name of its pod, or else its address. Absent on SQLite.',
                   },
                   kubeconfigSecret: {
                     type: 'string',

@@ -77,7 +77,7 @@ export class BackupServer {
   readonly #expected = new Map<string, ExpectedTransfer>()
   #server: Promise<Server> | undefined
   #closing: NodeJS.Timeout | undefined
-  #busy = 0
+  readonly #running = new Set<{ readonly of: string | undefined }>()
 
   constructor(options: BackupServerOptions) {
     this.#options = options
@@ -85,6 +85,16 @@ export class BackupServer {
 
   expects(hash: string): boolean {
     return this.#expected.has(hash)
+  }
+
+  /** Lists the virtual clusters with a transfer in progress. */
+  listRunning(): string[] {
+    return [...this.#running].flatMap(({ of }) => of ?? [])
+  }
+
+  /** Stops expecting clients for a virtual cluster. */
+  cancel(cluster: string): void {
+    for (const [hash, { of }] of this.#expected) if (of === cluster) this.#expected.delete(hash)
   }
 
   async expect(hash: string, transfer: ExpectedTransfer, kubeconfigHash: string): Promise<BackupEndpoint> {
@@ -113,7 +123,7 @@ export class BackupServer {
   #closeLater(): void {
     clearTimeout(this.#closing)
     this.#closing = setTimeout(() => {
-      if (this.#busy > 0) return this.#closeLater()
+      if (this.#running.size > 0) return this.#closeLater()
       this.#expected.clear()
       void this.close()
     }, CLIENT_WAIT_MS).unref()
@@ -132,7 +142,8 @@ export class BackupServer {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [, token = ''] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
     const transfer = this.#expected.get(sha256Hex(token))
-    this.#busy++
+    const running = { of: transfer?.of }
+    this.#running.add(running)
     try {
       if (transfer === undefined || request.method !== (transfer.verb === 'backup' ? 'GET' : 'PUT'))
         throw new TransferError(401, 'no backup or restore is expected for this token; run the command again')
@@ -151,7 +162,7 @@ export class BackupServer {
     } catch (error) {
       this.#reject(error, transfer, response)
     } finally {
-      this.#busy--
+      this.#running.delete(running)
     }
   }
 

@@ -13,6 +13,7 @@ import { UsageCounter, type Usage } from '../../store/usage.ts'
 import type { ControlPlane, Engine } from '../engines/engine.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
 import { explainOversizedBackup } from '../memory/restore.ts'
+import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
 import { keyOf } from '../state/registry.ts'
@@ -36,6 +37,8 @@ export interface TransfersOptions extends BackupServerOptions {
   readonly engines: Readonly<Record<VirtualCluster['spec']['engine'], Engine>>
   /** The running control plane of a state. */
   plane(id: StateId): ControlPlane | undefined
+  /** @default this is the only manager of its store */
+  readonly markers?: RestoreMarkers | undefined
   /** Enqueues the VirtualCluster for reconciliation. */
   enqueue(object: VirtualCluster): void
 }
@@ -50,6 +53,8 @@ export class Transfers {
   readonly #options: TransfersOptions
   readonly #server: BackupServer
   readonly #pendingRestores: PendingRestores
+  /** The virtual cluster of each state that this replica is about to restore. A paused cluster restores later. */
+  readonly #uploaded = new Map<StateId, string>()
 
   constructor(options: TransfersOptions) {
     this.#options = options
@@ -59,7 +64,15 @@ export class Transfers {
 
   /** Returns the backup that must be restored before the state is used again. */
   getPendingRestore(id: StateId): PendingRestore | undefined {
-    return this.#pendingRestores.get(id)
+    const { markers } = this.#options
+    const pending = this.#pendingRestores.get(id)
+    if (pending === undefined || markers === undefined) return pending
+    return markers.isOwn(id) ? { ...pending, done: () => this.forget(id) } : undefined
+  }
+
+  /** Whether a backup must be restored that was uploaded to another replica. */
+  isRestoreInterrupted(id: StateId): boolean {
+    return this.#options.markers?.has(id) === true && this.getPendingRestore(id) === undefined
   }
 
   /** Whether a virtual cluster without a state must wait for a backup. */
@@ -67,8 +80,20 @@ export class Transfers {
     return parseRequest(object)?.verb === 'restore'
   }
 
-  forget(id: StateId): Promise<void> {
-    return this.#pendingRestores.remove(id)
+  /** Lists the virtual clusters with a transfer in progress or a backup that is not restored yet. */
+  listBusyClusters(): string[] {
+    for (const id of this.#uploaded.keys()) if (this.getPendingRestore(id) === undefined) this.#uploaded.delete(id)
+    return [...this.#server.listRunning(), ...this.#uploaded.values()]
+  }
+
+  /** Rejects the clients that have not connected yet, because the cluster moves to another replica. */
+  cancel(cluster: string): void {
+    this.#server.cancel(cluster)
+  }
+
+  async forget(id: StateId): Promise<void> {
+    await this.#options.markers?.remove(id)
+    await this.#pendingRestores.remove(id)
   }
 
   close(): Promise<void> {
@@ -145,6 +170,8 @@ export class Transfers {
       const { namespace, name } = head.virtualCluster
       const copy = `${namespace}/${name}` !== keyOf(object)
       await this.#pendingRestores.commit(id, copy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place)
+      await this.#options.markers?.add(id)
+      if (this.#options.markers !== undefined && object.spec.paused !== true) this.#uploaded.set(id, keyOf(object))
     } finally {
       await rm(place, { force: true })
     }

@@ -7,6 +7,7 @@ import type { Transfers } from '../backup/transfers.ts'
 import type { IsolationDefaults } from '../isolation/profiles.ts'
 import type { ClusterOwnership } from '../leader-election/ownership.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
+import type { Replica } from '../replicas/replica.ts'
 import type { IdentifiedState } from '../state/identify.ts'
 import type { StateRegistry } from '../state/registry.ts'
 import type { StatusWriter } from './status-writer.ts'
@@ -26,8 +27,8 @@ export interface ReconcileContext extends ClusterTrackerOptions {
   readonly customRules: Partial<HostRules>
   /** Whether states are kept only in memory and are lost when this process exits. */
   readonly volatile: boolean
-  /** Aborted when the manager stops. */
-  readonly signal: AbortSignal
+  /** @default this is the only manager of its store */
+  readonly replica?: Replica | undefined
   now(): number
   /** Reconciles the VirtualCluster again after a delay. */
   requeue(object: VirtualCluster, delayMs: number): void

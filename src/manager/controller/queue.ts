@@ -7,11 +7,16 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { CLUSTER_NAME_LABEL, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Reconciler } from './reconciler.ts'
 
+/**
+ * Runs work for a virtual cluster, unless another replica holds it. The signal is aborted when the manager stops or the
+ * cluster moves.
+ */
+export type RunIfHeld = (cluster: string, work: (signal: AbortSignal) => Promise<void>) => Promise<void> | undefined
+
 export interface ReconcileQueueOptions {
   readonly queue: FairQueue<Owner>
   readonly log: Log
-  /** Aborted when the manager stops. */
-  readonly signal: AbortSignal
+  readonly runIfHeld: RunIfHeld
 }
 
 export interface WorkerContext {
@@ -75,7 +80,12 @@ export class ReconcileQueue {
       const taken = await this.#options.queue.take()
       if (taken === undefined) return
       const object = context.virtualClusters.get(taken.item.namespace, taken.item.name)
-      const step = this.#process(context, taken, object)
+      const step = this.#options.runIfHeld(taken.flow, (signal) => this.#process(context, taken, object, signal))
+      if (step === undefined) {
+        this.#options.queue.forget(taken.flow, taken.key)
+        taken.done()
+        continue
+      }
       if (object !== undefined && object.metadata.deletionTimestamp === undefined) await step
       else this.trackDeletion(step)
     }
@@ -86,8 +96,9 @@ export class ReconcileQueue {
     { reconciler, leaseDurationMs }: WorkerContext,
     taken: Taken<Owner>,
     object: VirtualCluster | undefined,
+    signal: AbortSignal,
   ): Promise<void> {
-    const { queue, log, signal } = this.#options
+    const { queue, log } = this.#options
     const { flow, key, item } = taken
     try {
       if (object === undefined) {
@@ -97,7 +108,7 @@ export class ReconcileQueue {
             `virtual cluster ${flow} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,
             { id: gone },
           )
-      } else if ((await reconciler.reconcile(object)) === 'requeue-after-lease') this.addAfter(item, leaseDurationMs)
+      } else if ((await reconciler.reconcile(object, signal)) === 'requeue-after-lease') this.addAfter(item, leaseDurationMs)
       queue.forget(flow, key)
     } catch (error) {
       if (signal.aborted) return

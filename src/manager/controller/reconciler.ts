@@ -23,7 +23,7 @@ import { resolveSettings, validateSpec } from './steps/validate.ts'
 import { ClusterTracker } from './tracker.ts'
 
 export type ReconcilerOptions = Omit<ReconcileContext, 'tracker' | 'exposures' | 'customRules'> &
-  Pick<ExposureMonitorOptions, 'clock' | 'egress'>
+  Pick<ExposureMonitorOptions, 'clock' | 'egress' | 'signal'>
 
 /** `requeue-after-lease`: the VirtualCluster is not this manager's, and ownership may change once a Lease has expired. */
 export type ReconcileResult = 'done' | 'requeue-after-lease'
@@ -43,8 +43,8 @@ export class Reconciler {
     }
   }
 
-  /** Rejects if the reconciliation should be retried with backoff. */
-  async reconcile(object: VirtualCluster): Promise<ReconcileResult> {
+  /** Rejects if the reconciliation should be retried with backoff. @param signal ends the wait for a deletion */
+  async reconcile(object: VirtualCluster, signal: AbortSignal): Promise<ReconcileResult> {
     const { namespace, name, deletionTimestamp, finalizers } = object.metadata
     if (deletionTimestamp !== undefined && !finalizers?.includes(FINALIZER)) return 'done'
     if ((await this.#context.ownership.getOwner(object)) === 'other') {
@@ -52,7 +52,7 @@ export class Reconciler {
       return 'requeue-after-lease'
     }
     if (deletionTimestamp === undefined) return this.#reconcileLive(object)
-    await finalize(this.#context, object)
+    await finalize(this.#context, object, signal)
     return 'done'
   }
 
@@ -62,6 +62,7 @@ export class Reconciler {
     try {
       const state = context.states.identify(object)
       this.tracker.track(object, state.id)
+      context.syncer.unfence(state.id)
       // A cluster with a lost state is not claimed: the manager that has the state may return.
       const claim = !isLost(object, state) || getRecoveryDecision(object) !== undefined
       object = await context.statusWriter.ensureMetadata(object, state.id, claim)
@@ -102,12 +103,13 @@ export class Reconciler {
     // The writes of the publication overlap with the sync step, which shortens the creation of a cluster.
     const publication = publishEndpoint(context, current, addresses, controlPlane.plane)
     await ensureSync(context, current, settings, addresses, controlPlane)
+    context.replica?.router.wake()
     await reportRunning(context, current, settings, addresses, controlPlane.plane, publication)
   }
 
   /** Finishes an interrupted deletion whose VirtualCluster no longer exists. */
-  finishDeletion(tombstone: Tombstone): Promise<void> {
-    return deleteState(this.#context, tombstone)
+  finishDeletion(tombstone: Tombstone, signal: AbortSignal): Promise<void> {
+    return deleteState(this.#context, tombstone, signal)
   }
 
   /** An untracked uid is tried as a state id, because a state is named after its first VirtualCluster. */

@@ -5,6 +5,7 @@ import { labels } from '../../syncer/identity.ts'
 import { MANAGER_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import { keyOf, type StateRegistry, type Tombstone } from '../state/registry.ts'
+import type { RunIfHeld } from './queue.ts'
 import type { Reconciler } from './reconciler.ts'
 
 export interface StartupContext {
@@ -18,7 +19,7 @@ export function resumeDeletions(
   { virtualClusters, states, log }: StartupContext,
   reconciler: Reconciler,
   services: ControlPlaneServices,
-  stopping: AbortSignal,
+  runIfHeld: RunIfHeld,
 ): Promise<void>[] {
   const terminating = new Set(
     virtualClusters
@@ -26,12 +27,12 @@ export function resumeDeletions(
       .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
       .map(keyOf),
   )
-  const resume = async (tombstone: Tombstone): Promise<void> => {
+  const resume = async (tombstone: Tombstone, stopping: AbortSignal): Promise<void> => {
     const { id, of } = tombstone
     log.info(`resuming the deletion of virtual cluster ${of}`, { id })
     const [namespace, name] = of.split('/') as [string, string]
     try {
-      await reconciler.finishDeletion(tombstone)
+      await reconciler.finishDeletion(tombstone, stopping)
       // A new VirtualCluster with the same name reuses the Services.
       if (virtualClusters.get(namespace, name) === undefined) await services.remove({ namespace, name })
     } catch (error) {
@@ -39,7 +40,7 @@ export function resumeDeletions(
         log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) })
     }
   }
-  return states.tombstones.filter(({ of }) => !terminating.has(of)).map(resume)
+  return states.tombstones.filter(({ of }) => !terminating.has(of)).flatMap((tombstone) => runIfHeld(tombstone.of, (signal) => resume(tombstone, signal)) ?? [])
 }
 
 /** Removes an earlier manager's address from the endpoints of this manager's paused and failed virtual clusters. */
@@ -48,8 +49,10 @@ export function clearStaleEndpoints(
   services: ControlPlaneServices,
   leaseNamespace: string,
   stopping: AbortSignal,
+  isHeld: (cluster: string) => boolean,
 ): Promise<void> {
   return services.clearStaleEndpoints(({ namespace, name }) => {
+    if (!isHeld(`${namespace}/${name}`)) return false
     const object = virtualClusters.get(namespace, name)
     return object?.metadata.annotations?.[MANAGER_ANNOTATION] === leaseNamespace && object.status?.phase !== 'Running'
   }, stopping)

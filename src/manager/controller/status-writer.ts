@@ -35,6 +35,8 @@ export interface StatusWriterOptions {
   readonly ownership: ClusterOwnership
   /** The informer cache. */
   readonly virtualClusters: Pick<Informer<VirtualCluster>, 'get'>
+  /** See {@link VirtualClusterStatus.replica}. */
+  readonly replica?: string | undefined
   now(): number
 }
 
@@ -110,11 +112,13 @@ export class StatusWriter {
     const at = { now: this.#options.now(), generation }
     const before = this.getLatest(object).status
     const conditions = withConditions<Condition>(before?.conditions ?? [], updates, at)
-    const { rules: _, ...old } = before ?? {}
+    const { rules: _rules, replica: _replica, ...old } = before ?? {}
+    const { replica } = this.#options
     await this.#write(object, {
       ...old,
       phase,
       ...more,
+      ...(replica !== undefined && { replica }),
       observedGeneration: generation,
       conditions: conditions.filter(({ type }) => updated.has(type) || !obsolete.has(type)),
     }).catch(ignoreNotFound)

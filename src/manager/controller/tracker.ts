@@ -50,6 +50,17 @@ export class ClusterTracker {
     this.#stateIds.set(uid, id)
   }
 
+  /** Lists the `namespace/name` of the tracked VirtualClusters. */
+  listNames(): string[] {
+    return [...this.#byName.keys()]
+  }
+
+  /** @param key `namespace/name` */
+  findPlane(key: string): ControlPlane | undefined {
+    const id = this.#byName.get(key)?.id
+    return id === undefined ? undefined : this.running.get(id)?.plane
+  }
+
   getStateId(uid: ObjectUid): StateId | undefined {
     return this.#stateIds.get(uid)
   }
@@ -77,6 +88,19 @@ export class ClusterTracker {
   stop(id: StateId, engine: EngineName): Promise<void> {
     this.detach(id)
     return this.#options.engines[engine].stop(id)
+  }
+
+  /** Lets the running requests of a tracked cluster finish, and resolves when another replica may take it. */
+  async handOver(key: string): Promise<void> {
+    const { id, uid, engine: name } = this.#byName.get(key)!
+    const { engines, syncer } = this.#options
+    const engine = engines[name]
+    // A request that creates a Service needs the syncer.
+    await this.running.get(id)?.plane.connections?.drain()
+    this.forgetName(key)
+    this.forgetUid(uid)
+    this.detach(id)
+    await Promise.all([syncer.fence(id), engine.handOver?.(id) ?? engine.stop(id)])
   }
 
   /**

@@ -75,6 +75,7 @@ export function prepareArguments(
     if (spec.incoming.newVolumes) args.push('--new-volumes')
     if (spec.incoming.running) args.push('--pods-run')
   }
+  if (spec.proxy !== undefined) args.push('--proxy-port', String(spec.proxy.port))
   if (settings.address !== undefined) args.push('--address', settings.address)
   const reached = spec.ownNodes
   if (reached !== undefined && reached !== 'here')

@@ -1,5 +1,5 @@
 /** The interface of an engine, which runs control planes. The reconciler and the CLI depend only on this interface. */
-import type { Preparation } from '../../cluster/contract.ts'
+import type { ApiProxy, Preparation, ProxiedConnections } from '../../cluster/contract.ts'
 import type { Readable } from 'node:stream'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
 import type { CheckedAuthentication } from '../../apiserver/authn/oidc/config.ts'
@@ -36,6 +36,8 @@ export interface ControlPlaneSpec {
   readonly ownNodes?: ApiServerAddress
   /** With `ownNodes`: only pods that select the tenant's own nodes run there, and the others on the host. @default false */
   readonly mixed?: boolean
+  /** In a replica: the port on which it accepts the cluster's connections. @default the control plane has its own */
+  readonly proxy?: ApiProxy
   /** `spec.storeLimit`. @default the manager's */
   readonly storeLimit?: string | undefined
   /** The newest revision of the state that was observed outside the store. @default none */
@@ -50,6 +52,8 @@ export interface ControlPlaneSpec {
 export interface ControlPlane {
   /** The address that the API server listens on. */
   readonly endpoint: { readonly host: string; readonly port: number }
+  /** Serves the connections of `ControlPlaneSpec.proxy`. @default the proxy connects to `endpoint` */
+  readonly connections?: ProxiedConnections | undefined
   /** Resolves when the state is durable. The cluster is not reported as running before. @default already durable */
   readonly kept?: Promise<void>
   /** The admin kubeconfig. It changes when certificates are renewed; see the engines' option `onRenewal`. */
@@ -95,6 +99,8 @@ export interface Engine {
   backup(stateId: StateId, about: BackupMetadata): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
   /** Stops one control plane and keeps its state. */
   stop(stateId: StateId): Promise<void>
+  /** Like `stop`, but resolves as soon as another process may take the state. @default `stop` */
+  handOver?(stateId: StateId): Promise<void>
   remove(stateId: StateId): Promise<void>
   /** Stops all control planes and keeps their states. */
   close(): Promise<void>

@@ -29,6 +29,8 @@ import { createPodGuard } from '../../syncer/resources/pod/guard.ts'
 export interface PackedOptions {
   readonly runtime: Runtime
   readonly budget: MemoryBudget
+  /** Whether other processes write to the same store, which outdates the keyspace of a stopped cluster. @default false */
+  readonly isStoreShared?: boolean
   /** Directory of the audit logs of clusters that have an audit policy. */
   readonly auditDir: string
   /** Where control planes listen. @default '127.0.0.1' */
@@ -79,6 +81,8 @@ export class PackedEngine implements Engine {
   readonly #options: PackedOptions
   readonly #planes: RunningPlanes<Running>
   readonly #logs = new Map<StateId, AuditLog>()
+  /** Control planes that were handed over and are closing their last connections. */
+  readonly #closing = new Map<StateId, Promise<void>>()
   /** The cluster that was last started before its first request. */
   #startedEarly: Cluster | undefined
 
@@ -94,7 +98,7 @@ export class PackedEngine implements Engine {
   }
 
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane> {
-    return this.#planes.ensure(spec)
+    return this.#closing.get(spec.stateId)?.then(() => this.#planes.ensure(spec)) ?? this.#planes.ensure(spec)
   }
 
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
@@ -150,8 +154,8 @@ export class PackedEngine implements Engine {
     const { runtime, budget } = this.#options
     if (this.#planes.has(stateId)) return
     const costBytes = budget.accounts.get(stateId)?.costBytes
-    const released =
-      costBytes === undefined || (costBytes > RESIDENT_BYTES && (await runtime.store.release(packedId(stateId))))
+    const mustRelease = this.#options.isStoreShared === true || (costBytes ?? 0) > RESIDENT_BYTES
+    const released = (mustRelease && (await runtime.store.release(packedId(stateId)))) || costBytes === undefined
     if (released && !this.#planes.has(stateId)) budget.release(stateId)
   }
 
@@ -162,6 +166,16 @@ export class PackedEngine implements Engine {
     await this.#unload(stateId)
   }
 
+  async handOver(stateId: StateId): Promise<void> {
+    const { store, log } = this.#options.runtime
+    // The revision is final before the watches get their last bookmark.
+    await store.release(packedId(stateId))
+    const closing = this.stop(stateId)
+      .catch((error: unknown) => log.warn('cannot stop a control plane', { uid: stateId, error: String(error) }))
+      .finally(() => this.#closing.delete(stateId))
+    this.#closing.set(stateId, closing)
+  }
+
   async remove(stateId: StateId): Promise<void> {
     await this.stop(stateId)
     await this.#options.runtime.store.drop(packedId(stateId))
@@ -169,7 +183,7 @@ export class PackedEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    await this.#planes.stopAll()
+    await Promise.all([this.#planes.stopAll(), ...this.#closing.values()])
     for (const log of this.#logs.values()) await log.close()
   }
 
@@ -215,6 +229,7 @@ export class PackedEngine implements Engine {
       ...(spec.pausedAt !== undefined && { pausedAt: spec.pausedAt }),
       ...(address !== undefined && { address }),
       ...(advertiseAddress !== undefined && { advertiseAddress }),
+      ...(spec.proxy !== undefined && { proxy: spec.proxy }),
       names: spec.names,
       lazyStart: true,
       ...(spec.authentication !== undefined && { authentication: spec.authentication }),
@@ -240,6 +255,7 @@ export class PackedEngine implements Engine {
       close: async () => client?.close(),
       plane: {
         endpoint: cluster.endpoint,
+        connections: cluster.connections,
         kept: cluster.persisted,
         get kubeconfig() {
           return cluster.kubeconfig

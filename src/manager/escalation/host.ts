@@ -118,7 +118,9 @@ async function writePolicy(host: Client, defaults: PolicyDefaults): Promise<bool
   const apply = (resource: Resource, spec: object): Promise<KubeObject | undefined> => {
     const body = { apiVersion: POLICY_API_VERSION, kind: resource.kind, metadata: { name: POLICY_NAME }, spec }
     const patch = { type: 'apply', body, force: true } as const
-    return unlessForbidden(host.patch(resource, POLICY_NAME, patch, { fieldManager: 'tenantry-manager' }))
+    const send = () => unlessForbidden(host.patch(resource, POLICY_NAME, patch, { fieldManager: 'tenantry-manager' }))
+    // Replicas that start together race to create the object.
+    return send().catch((error: unknown) => (isReason(error, 'AlreadyExists') ? send() : Promise.reject(error)))
   }
   const policy = await apply(POLICIES, buildPolicySpec(formatCelLiteral(defaults)))
   return policy !== undefined && (await apply(BINDINGS, BINDING_SPEC)) !== undefined

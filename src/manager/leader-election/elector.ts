@@ -14,6 +14,7 @@ import { retryTransient } from '../../client/retry.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { Validity, type Moment } from './validity.ts'
 
 export const MANAGER_LEASE_NAME = 'tenantry-manager'
 
@@ -31,6 +32,8 @@ export interface LeaderElectorOptions {
   readonly host: Client
   /** Name of the Lease. @default {@link MANAGER_LEASE_NAME} */
   readonly lease?: string
+  /** The holder's name in the Lease. @default unique to this process */
+  readonly identity?: string
   /** The word for a holder in messages. @default 'the manager' */
   readonly holders?: string
   readonly clock: Clock
@@ -60,32 +63,41 @@ export interface Candidate {
 export class LeaseHeldError extends Error {}
 
 /** Leadership has expired locally and has not been renewed yet. */
-class LeaseExpiredError extends Error {}
+export class LeaseExpiredError extends Error {
+  constructor() {
+    super('cannot write to the host: the leader election Lease has expired')
+  }
+}
 
-/** A time on the wall clock and on the monotonic clock. */
-interface Moment {
-  readonly now: number
-  readonly steady: number
+/** The right to write to the host, which a single manager has alone and replicas have together. */
+export interface Leadership {
+  /** The namespace of the Lease. */
+  readonly namespace: string
+  /** The time after which all candidates consider an unrenewed Lease expired. */
+  readonly leaseDurationMs: number
+  readonly isLeader: boolean
+  /** Called just before a write is sent. Throws unless this process is the leader. */
+  readonly guard: () => void
+  /** Runs a write as the leader, and renews the Lease first if necessary. @throws Error if leadership is lost */
+  runAsLeader<T>(write: () => Promise<T>): Promise<T>
+  /** The monotonic clock, in milliseconds. */
+  steady(): number
 }
 
 export interface Lease extends KubeObject {
   spec: { holderIdentity?: string | null; leaseDurationSeconds?: number; leaseTransitions?: number }
 }
 
-export class LeaderElector {
+export class LeaderElector implements Leadership {
   readonly #options: LeaderElectorOptions
-  readonly #identity = `${hostname()}_${randomBytes(4).toString('hex')}`
+  readonly #identity: string
   readonly #leaseDurationMs: number
   readonly #lease: string
   readonly #holders: string
   readonly #stopping = new AbortController()
   #candidate: Candidate | undefined
   #version = ''
-  /**
-   * When leadership expires. Both clocks count: the monotonic one stops during suspend, and the wall clock can be set
-   * back.
-   */
-  #until: Moment = { now: 0, steady: 0 }
+  readonly #validity: Validity
   #lost: Error | undefined
   #renewing: Promise<void> | undefined
   #loop: Promise<void> | undefined
@@ -93,6 +105,8 @@ export class LeaderElector {
   constructor(options: LeaderElectorOptions) {
     this.#options = options
     this.#leaseDurationMs = (options.seconds ?? DEFAULT_LEASE_SECONDS) * 1000
+    this.#identity = options.identity ?? `${hostname()}_${randomBytes(4).toString('hex')}`
+    this.#validity = new Validity(options.clock, this.#leaseDurationMs)
     this.#lease = options.lease ?? MANAGER_LEASE_NAME
     this.#holders = options.holders ?? 'the manager'
   }
@@ -102,23 +116,18 @@ export class LeaderElector {
     return this.#candidate!.namespace
   }
 
-  /** The time after which all candidates consider an unrenewed Lease expired. */
   get leaseDurationMs(): number {
     return this.#leaseDurationMs
   }
 
   get isLeader(): boolean {
-    const { now, steady } = this.#until
-    return this.#lost === undefined && this.#options.clock.now() < now && this.steady() < steady
+    return this.#lost === undefined && this.#validity.isValid
   }
 
-  /** Called just before a write is sent. Throws unless this process is the leader. */
   readonly guard = (): void => {
-    if (!this.isLeader)
-      throw this.#lost ?? new LeaseExpiredError('cannot write to the host: the leader election Lease has expired')
+    if (!this.isLeader) throw this.#lost ?? new LeaseExpiredError()
   }
 
-  /** Runs a write as the leader, and renews the Lease first if necessary. @throws Error if leadership is lost */
   async runAsLeader<T>(write: () => Promise<T>): Promise<T> {
     for (;;) {
       while (!this.isLeader) await this.#renew()
@@ -133,13 +142,19 @@ export class LeaderElector {
 
   /** Waits until this process holds the Lease. @throws LeaseHeldError */
   async acquire(candidate: Candidate, signal: AbortSignal): Promise<void> {
+    await this.claim(candidate, signal)
+    this.#loop = this.#renewPeriodically()
+  }
+
+  /** Like {@link acquire}, but the caller renews the Lease. */
+  async claim(candidate: Candidate, signal: AbortSignal): Promise<void> {
     this.#candidate = candidate
     const { log } = this.#options
     let seen: { readonly version: string; readonly since: number } | undefined
     let lost = 0
     for (let logged = false; ;) {
       signal.throwIfAborted()
-      const sent = this.#clocks()
+      const sent = this.#validity.readClocks()
       const lease = await retryTransient(() => this.#read())
       const holder = getHolder(lease)
       const { resourceVersion: version = '', annotations = {} } = lease?.metadata ?? {}
@@ -166,7 +181,6 @@ export class LeaderElector {
       logged = true
       await delay(this.#leaseDurationMs / 15, undefined, { signal })
     }
-    this.#loop = this.#renewPeriodically()
   }
 
   /** Releases the Lease, so that the next candidate need not wait. No write is allowed afterwards. */
@@ -175,7 +189,7 @@ export class LeaderElector {
     await this.#loop
     await this.#renewing?.catch(() => undefined)
     const { isLeader: valid } = this
-    this.#until = { now: 0, steady: 0 }
+    this.#validity.revoke()
     if (!valid) return
     const body = { metadata: { resourceVersion: this.#version }, spec: { holderIdentity: null } }
     const signal = AbortSignal.timeout(Math.ceil(this.#leaseDurationMs / 10))
@@ -208,7 +222,7 @@ export class LeaderElector {
     for (;;) {
       if (this.#lost !== undefined) throw this.#lost
       this.#stopping.signal.throwIfAborted()
-      const sent = this.#clocks()
+      const sent = this.#validity.readClocks()
       const body = { metadata: { resourceVersion: this.#version }, spec: { renewTime: formatMicroTime(sent.now) } }
       const signal = AbortSignal.timeout(Math.ceil(this.#leaseDurationMs / 3))
       try {
@@ -221,7 +235,7 @@ export class LeaderElector {
         )
         this.#version = lease.metadata.resourceVersion!
         if (!this.isLeader) await this.#options.onReturn()
-        return this.#extend(sent)
+        return this.#validity.extend(sent)
       } catch (error) {
         if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) throw error
       }
@@ -274,7 +288,7 @@ export class LeaderElector {
         )
         this.#version = lease.metadata.resourceVersion!
       }
-      this.#extend(sent)
+      this.#validity.extend(sent)
       return true
     } catch (error) {
       if (isReason(error, 'Conflict') || isReason(error, 'AlreadyExists') || isReason(error, 'NotFound')) return false
@@ -282,20 +296,6 @@ export class LeaderElector {
     }
   }
 
-  /**
-   * Other candidates count from when they observe the write, which is after `sent`. The last sixth is for writes in
-   * flight.
-   */
-  #extend(sent: Moment): void {
-    const validMs = (this.#leaseDurationMs * 5) / 6
-    this.#until = { now: sent.now + validMs, steady: sent.steady + validMs }
-  }
-
-  #clocks(): Moment {
-    return { now: this.#options.clock.now(), steady: this.steady() }
-  }
-
-  /** The monotonic clock, in milliseconds. */
   steady(): number {
     return this.#options.clock.steady()
   }
@@ -311,6 +311,6 @@ export function getLeaseDurationMs({ spec }: Lease): number {
 }
 
 /** Formats a Kubernetes MicroTime. */
-function formatMicroTime(milliseconds: number): string {
+export function formatMicroTime(milliseconds: number): string {
   return new Date(milliseconds).toISOString().replace('Z', '000Z')
 }

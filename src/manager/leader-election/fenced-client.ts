@@ -7,17 +7,17 @@
  */
 import type { Client } from '../../client/contract.ts'
 import { ClientMiddleware, type Write } from '../../client/middleware/base.ts'
-import type { LeaderElector } from './elector.ts'
+import type { Leadership } from './elector.ts'
 
 export class FencedClient extends ClientMiddleware {
   readonly namespaces?: readonly string[]
   protected readonly inner: Client
-  readonly #elector: LeaderElector
+  readonly #leadership: Leadership
 
-  constructor(client: Client, elector: LeaderElector) {
+  constructor(client: Client, leadership: Leadership) {
     super()
     this.inner = client
-    this.#elector = elector
+    this.#leadership = leadership
     if (client.namespaces !== undefined) this.namespaces = client.namespaces
   }
 
@@ -27,6 +27,6 @@ export class FencedClient extends ClientMiddleware {
   }
 
   protected override write<T, Q extends object>(query: Q | undefined, send: Write<T, Q>): Promise<T> {
-    return this.#elector.runAsLeader(() => send(this.inner, { ...query, guard: this.#elector.guard } as Q))
+    return this.#leadership.runAsLeader(() => send(this.inner, { ...query, guard: this.#leadership.guard } as Q))
   }
 }

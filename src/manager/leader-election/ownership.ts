@@ -9,7 +9,7 @@ import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import { getInstallationNamespace } from '../api/install-crd.ts'
-import { getHolder, MANAGER_LEASE_NAME, getLeaseDurationMs, type Lease, type LeaderElector } from './elector.ts'
+import { getHolder, MANAGER_LEASE_NAME, getLeaseDurationMs, type Lease, type Leadership } from './elector.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 
 interface Observed {
@@ -23,19 +23,19 @@ const INSTALLATION_CACHE_MS = 1000
 
 export class ClusterOwnership {
   readonly #host: Client
-  readonly #elector: LeaderElector
+  readonly #leadership: Leadership
   /** The Leases of other managers, by namespace. */
   readonly #observed = new Map<string, Observed>()
   #installed: { readonly since: number; readonly where: Promise<string | undefined> } | undefined
 
-  constructor(host: Client, elector: LeaderElector) {
+  constructor(host: Client, leadership: Leadership) {
     this.#host = host
-    this.#elector = elector
+    this.#leadership = leadership
   }
 
   /** The annotation value that names this manager as the owner. */
   get identity(): string {
-    return this.#elector.namespace
+    return this.#leadership.namespace
   }
 
   /** `free`: this manager may claim the VirtualCluster. `other`: the caller should check again after a lease duration. */
@@ -56,7 +56,7 @@ export class ClusterOwnership {
 
   /** The result is cached, because many VirtualClusters are often created at once. */
   #installation(): Promise<string | undefined> {
-    const now = this.#elector.steady()
+    const now = this.#leadership.steady()
     if (this.#installed === undefined || now - this.#installed.since >= INSTALLATION_CACHE_MS) {
       const lookup = { since: now, where: getInstallationNamespace(this.#host) }
       this.#installed = lookup
@@ -74,9 +74,9 @@ export class ClusterOwnership {
     const version = lease?.metadata.resourceVersion ?? ''
     let observed = this.#observed.get(namespace)
     if (observed?.version !== version)
-      this.#observed.set(namespace, (observed = { version, since: this.#elector.steady() }))
+      this.#observed.set(namespace, (observed = { version, since: this.#leadership.steady() }))
     if (lease === undefined || getHolder(lease) === undefined) return false
-    return this.#elector.steady() - observed.since < getLeaseDurationMs(lease)
+    return this.#leadership.steady() - observed.since < getLeaseDurationMs(lease)
   }
 
   async #read(namespace: string): Promise<Lease | undefined | 'hidden'> {

@@ -33,6 +33,8 @@ export function parsePortRange(text: string): PortRange | undefined {
 export interface PublishedPorts {
   portOf(cluster: string): number | undefined
   clustersAt(port: number): readonly string[]
+  /** Resolves with false if another replica has given the port away. @default there are no other replicas */
+  readonly claim?: ((cluster: string, port: number) => Promise<boolean>) | undefined
 }
 
 export class DnsPortsExhaustedError extends Error {}
@@ -62,6 +64,10 @@ export class DnsPorts {
       if (this.#bound.has(port) || this.#published.clustersAt(port).some((other) => other !== cluster)) continue
       this.#bound.add(port)
       try {
+        if ((await this.#published.claim?.(cluster, port)) === false) {
+          this.#bound.delete(port)
+          continue
+        }
         await listen(port)
         this.#released.delete(port)
         return port

@@ -15,7 +15,7 @@ import type { NameServer } from '../../dns/name-server.ts'
 import { NameServers } from '../../dns/name-servers.ts'
 import { ClusterContent } from '../../dns/replication/cluster-content.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
-import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange } from './dns-ports.ts'
+import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange, type PublishedPorts } from './dns-ports.ts'
 import type { DnsReplication } from './dns-replication.ts'
 import type { ControlPlaneServices } from './host-services.ts'
 import { publishKubeDns } from './kube-dns.ts'
@@ -31,6 +31,7 @@ export interface DnsServersOptions {
   readonly portRange?: PortRange | undefined
   /** @default there are no DNS pods */
   readonly replication?: DnsReplication | undefined
+  readonly claimPort?: PublishedPorts['claim']
   readonly log: Log
   now(): number
 }
@@ -68,7 +69,7 @@ export class DnsServers {
 
   constructor(options: DnsServersOptions) {
     this.#options = options
-    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, options.services.dnsPorts)
+    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, { ...options.services.dnsPorts, claim: options.claimPort })
   }
 
   /** The node's search domains, which pods get after those of their cluster. */

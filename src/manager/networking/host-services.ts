@@ -69,6 +69,8 @@ export interface ControlPlaneServicesOptions {
   readonly log?: Pick<Log, 'warn'>
   /** The pod that the manager runs in. @default none */
   readonly pod?: { readonly namespace: string; readonly name: string } | undefined
+  /** Called when the Services of a virtual cluster were deleted. */
+  onRemove?(cluster: string): Promise<void> | undefined
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'after'>
 }
@@ -132,6 +134,12 @@ export class ControlPlaneServices {
     const moves = this.#moves.get(keyOf(owner))
     this.#moves.delete(keyOf(owner))
     return [...(moves?.values() ?? [])]
+  }
+
+  /** Returns the port that the EndpointSlices of the cluster's API server name. */
+  getApiPort(owner: Owner): number | undefined {
+    const slices = this.#slices.byIndex(OWNER_INDEX, keyOf(owner))
+    return slices.find(({ metadata }) => metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === 'api')?.ports?.[0]?.port
   }
 
   /** Whether pods can reach this process through the Services. */
@@ -325,6 +333,7 @@ export class ControlPlaneServices {
         }
       }
     }
+    await this.#options.onRemove?.(keyOf(owner))
   }
 
   /** Returns the cluster IPs that a Service had when it was last seen. */

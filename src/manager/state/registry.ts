@@ -7,10 +7,9 @@
  */
 import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { ownBytes } from '../../store/bytes.ts'
-import type { Range, Store, Write } from '../../store/contract.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
 import { identify, type IdentifiedState } from './identify.ts'
+import type { RegistryEntries } from './registry-entries.ts'
 import { STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -39,7 +38,7 @@ const DELETED_PREFIX = 'tenantry.internal/deleted//'
 const MAX_DELETED = 1000
 
 export interface StateRegistryOptions {
-  readonly store: Store
+  readonly entries: RegistryEntries
   /** Returns the ids of the states that an engine stores. */
   listStoredIds(engine: EngineName): Promise<readonly StateId[]>
   /** An informer whose cache has synced. */
@@ -51,11 +50,9 @@ export interface StateRegistryOptions {
 }
 
 export class StateRegistry {
-  readonly #range: Range
-  readonly #virtualClusters: Informer<VirtualCluster>
-  readonly #arrived: (id: StateId) => boolean
+  readonly #options: StateRegistryOptions
   /** The engine that stores each state. */
-  readonly #storedBy: Map<StateId, EngineName>
+  readonly #storedBy = new Map<StateId, EngineName>()
   /** By `namespace/name`: the states that had host objects when this process started. */
   readonly #onHost = new Map<string, StateId[]>()
   readonly #records = new Map<string, StateRecord>()
@@ -63,29 +60,13 @@ export class StateRegistry {
   readonly #owners = new Map<StateId, string>()
   readonly #tombstones = new Map<StateId, Tombstone>()
   /** Oldest first. */
-  readonly #deleted: Set<StateId>
+  readonly #deleted = new Set<StateId>()
 
-  private constructor(
-    range: Range,
-    kept: Map<StateId, EngineName>,
-    { virtualClusters, onHost, arrived }: StateRegistryOptions,
-  ) {
-    this.#range = range
-    this.#storedBy = kept
-    this.#arrived = arrived
-    this.#virtualClusters = virtualClusters
+  private constructor(options: StateRegistryOptions) {
+    const { entries, virtualClusters, onHost } = options
+    this.#options = options
     virtualClusters.addIndex('uid', (object) => [object.metadata.uid!])
-    for (const { key, bytes } of range.list(RECORD_PREFIX).entries) {
-      const record = parseJson(bytes.toString()) as StateRecord
-      this.#records.set(key.slice(RECORD_PREFIX.length), record)
-      this.#owners.set(record.id, key.slice(RECORD_PREFIX.length))
-    }
-    for (const { bytes } of range.list(TOMBSTONE_PREFIX).entries) {
-      const tombstone = parseJson(bytes.toString()) as Tombstone
-      this.#tombstones.set(tombstone.id, tombstone)
-    }
-    const deleted = [...range.list(DELETED_PREFIX).entries].sort((a, b) => a.revision - b.revision)
-    this.#deleted = new Set(deleted.map(({ key }) => toStateId(key.slice(DELETED_PREFIX.length))))
+    entries.follow((key, value) => this.#apply(key, value))
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
       // A deleted state may leave a host namespace that is still terminating.
@@ -95,10 +76,40 @@ export class StateRegistry {
   }
 
   static async open(options: StateRegistryOptions): Promise<StateRegistry> {
-    const kept = new Map<StateId, EngineName>()
+    const registry = new StateRegistry(options)
+    await registry.loadStoredIds()
+    return registry
+  }
+
+  /** Adds the states that the engines store now, which other replicas may have created. */
+  async loadStoredIds(): Promise<void> {
     for (const engine of ['packed', 'dedicated'] as const)
-      for (const id of await options.listStoredIds(engine)) kept.set(id, engine)
-    return new StateRegistry(await options.store.open(REGISTRY_KEYSPACE), kept, options)
+      for (const id of await this.#options.listStoredIds(engine)) this.#storedBy.set(id, engine)
+  }
+
+  #apply(key: string, value: string | undefined): void {
+    if (key.startsWith(RECORD_PREFIX)) {
+      const of = key.slice(RECORD_PREFIX.length)
+      if (value === undefined) return void this.#records.delete(of)
+      const record = parseJson(value) as StateRecord
+      this.#records.set(of, record)
+      this.#owners.set(record.id, of)
+    } else if (key.startsWith(TOMBSTONE_PREFIX)) {
+      const id = toStateId(key.slice(TOMBSTONE_PREFIX.length))
+      if (value === undefined) this.#tombstones.delete(id)
+      else this.#tombstones.set(id, parseJson(value) as Tombstone)
+    } else if (key.startsWith(DELETED_PREFIX)) {
+      const id = toStateId(key.slice(DELETED_PREFIX.length))
+      if (value === undefined) this.#deleted.delete(id)
+      else this.#markDeleted(id)
+    }
+  }
+
+  #markDeleted(id: StateId): void {
+    this.#deleted.add(id)
+    this.#owners.delete(id)
+    this.#storedBy.delete(id)
+    for (const [of, ids] of this.#onHost) if (ids.includes(id)) this.#onHost.set(of, ids.filter((other) => other !== id))
   }
 
   /** Finds the state of a virtual cluster and reserves it, so that no other cluster gets it. */
@@ -110,10 +121,10 @@ export class StateRegistry {
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
       ran: object.status?.endpoint !== undefined || object.status?.state !== undefined,
-      kept: (id) => (this.#storedBy.has(id) || this.#arrived(id)) && !this.#tombstones.has(id),
+      kept: (id) => (this.#storedBy.has(id) || this.#options.arrived(id)) && !this.#tombstones.has(id),
       deleted: (id) => this.#deleted.has(id),
       ownerOf: (id) => {
-        const owner = this.#owners.get(id) ?? this.#virtualClusters.byIndex('uid', id).map(keyOf)[0]
+        const owner = this.#owners.get(id) ?? this.#options.virtualClusters.byIndex('uid', id).map(keyOf)[0]
         return owner === of ? undefined : owner
       },
     })
@@ -137,8 +148,7 @@ export class StateRegistry {
     this.#storedBy.set(id, engine)
     const before = this.#records.get(of)
     if (before !== undefined && equalJson(before, record)) return
-    await this.#range.write([put(RECORD_PREFIX + of, record)])
-    this.#records.set(of, record)
+    await this.#options.entries.write([[RECORD_PREFIX + of, JSON.stringify(record)]])
   }
 
   get tombstones(): readonly Tombstone[] {
@@ -150,48 +160,26 @@ export class StateRegistry {
     const { id, of } = tombstone
     if (this.#tombstones.has(id)) return
     const recorded = this.#records.get(of)?.id === id
-    await this.#range.write([
-      put(TOMBSTONE_PREFIX + id, tombstone),
-      ...(recorded ? this.#deleteIfStored(RECORD_PREFIX + of) : []),
+    await this.#options.entries.write([
+      [TOMBSTONE_PREFIX + id, JSON.stringify(tombstone)],
+      ...(recorded ? [[RECORD_PREFIX + of, undefined] as const] : []),
     ])
-    this.#tombstones.set(id, tombstone)
-    if (recorded) this.#records.delete(of)
   }
 
   /** Records that a state has been deleted completely. */
   async removeTombstone(id: StateId): Promise<void> {
-    const tombstone = this.#tombstones.get(id)
-    if (tombstone === undefined) return
+    if (!this.#tombstones.has(id)) return
     const forgotten = this.#deleted.size < MAX_DELETED ? undefined : this.#deleted.values().next().value
     if (forgotten !== undefined) this.#deleted.delete(forgotten)
-    await this.#range.write([
-      ...this.#deleteIfStored(TOMBSTONE_PREFIX + id),
-      put(DELETED_PREFIX + id, {}),
-      ...(forgotten === undefined ? [] : this.#deleteIfStored(DELETED_PREFIX + forgotten)),
+    await this.#options.entries.write([
+      [TOMBSTONE_PREFIX + id, undefined],
+      [DELETED_PREFIX + id, '{}'],
+      ...(forgotten === undefined ? [] : [[DELETED_PREFIX + forgotten, undefined] as const]),
     ])
-    this.#deleted.add(id)
-    this.#tombstones.delete(id)
-    this.#owners.delete(id)
-    this.#storedBy.delete(id)
-    const left = this.#onHost.get(tombstone.of)?.filter((other) => other !== id)
-    if (left !== undefined) this.#onHost.set(tombstone.of, left)
-  }
-
-  /** An earlier attempt whose outcome was unknown may have deleted the key. */
-  #deleteIfStored(key: string): Write[] {
-    return this.#range.latest(key) === undefined ? [] : [{ type: 'delete', key, encode }]
   }
 }
 
 /** `namespace/name` */
 export function keyOf({ metadata }: VirtualCluster): string {
   return `${metadata.namespace!}/${metadata.name!}`
-}
-
-const nothing = Buffer.alloc(0)
-const encode = () => ({ bytes: nothing })
-
-function put(key: string, value: object) {
-  const bytes = ownBytes(JSON.stringify(value))
-  return { type: 'put', key, encode: () => ({ bytes }) } as const
 }

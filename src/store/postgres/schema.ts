@@ -50,7 +50,11 @@ const VERSION_1 = `
   CREATE TABLE tenantry.shards (number integer PRIMARY KEY, holder text);
   CREATE TABLE tenantry.claims (name text PRIMARY KEY, owner text NOT NULL)`
 
-export const MIGRATIONS: readonly string[] = [VERSION_1]
+const VERSION_2 = `
+  CREATE TABLE tenantry.replicas (id text PRIMARY KEY, beat bigint NOT NULL, details text NOT NULL)
+  WITH (fillfactor = 20)`
+
+export const MIGRATIONS: readonly string[] = [VERSION_1, VERSION_2]
 
 /** `CREATE SCHEMA IF NOT EXISTS` needs the privilege even if an administrator has created the schema. */
 const CREATE_SCHEMA = `

@@ -8,16 +8,23 @@ import { removed, tombstone } from '../frame.ts'
  * Settings for one transaction, which apply once a statement has read from this table. A commit is durable whatever the
  * server's default is. The lock timeout keeps retries from piling up behind a commit that waits for a standby.
  */
-const SETTINGS = `
+export const SETTINGS = `
   settings AS MATERIALIZED (
     SELECT set_config('lock_timeout', '3s', true),
       CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END
   )`
 
-/** Creates or takes keyspaces, if the installation is in the given state. Parameters: records, holder, state. */
+/**
+ * Creates or takes keyspaces, if the installation is in the given state and the holder is not an evicted replica.
+ * Parameters: records, holder, state, whether the holder is a replica.
+ */
 export const TAKE = `
   WITH ${SETTINGS},
-  allowed AS (SELECT FROM tenantry.installation, settings WHERE state = $3 FOR SHARE OF installation)
+  allowed AS (
+    SELECT FROM tenantry.installation, settings
+    WHERE state = $3 AND (NOT $4::boolean OR EXISTS (SELECT FROM tenantry.replicas WHERE id = $2 FOR KEY SHARE))
+    FOR SHARE OF installation
+  )
   INSERT INTO tenantry.ranges (id, seed, created_at, holder, epoch)
   SELECT given.id, given.seed, given."createdAt", $2, nextval('tenantry.epochs')
   FROM allowed, json_to_recordset($1::json) AS given (id text, seed text, "createdAt" bigint)

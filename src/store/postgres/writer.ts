@@ -34,6 +34,8 @@ type Rejections = Map<number, StoreError>
 export class Writer {
   /** Identifies this process in the database. */
   readonly holder = randomUUID()
+  /** Whether this process may take keyspaces only while it is a member of the replicas. */
+  isReplica = false
   readonly #options: WriterOptions
   readonly #client: DatabaseClient
   readonly #byNumber = new Map<number, Holding>()
@@ -185,10 +187,11 @@ export class Writer {
 
   async #take(records: readonly RangeRecord[]): Promise<readonly Taken[]> {
     for (const { id } of records) this.#forget(id)
-    const parameters = [JSON.stringify(records), this.holder, this.#options.getRequiredState()]
+    const parameters = [JSON.stringify(records), this.holder, this.#options.getRequiredState(), String(this.isReplica)]
     const rows = await this.#client.run<Taken>(this.#client.writer, TAKE, parameters)
     if (rows.length > 0) return rows
-    const error = new StoreError('fenced', `${this.#client.label}: "tenantry migrate-store" has taken over the data`)
+    const successor = `${this.isReplica ? 'another replica or ' : ''}"tenantry migrate-store"`
+    const error = new StoreError('fenced', `${this.#client.label}: ${successor} has taken over the data`)
     this.#options.onFenced(error)
     throw error
   }

@@ -1,7 +1,7 @@
 // Command client-go tests a Kubernetes API server with the client-go features that operators and controllers use. Each
 // check performs an action and verifies the server's result. Any conformant server passes all of them.
 //
-//	client-go -kubeconfig FILE [-run REGEXP] [-list]
+//	client-go -kubeconfig FILE [-run REGEXP] [-list] [-load]
 //
 // It prints one line per check, and exits with 1 if any failed. A check that needs the server to be killed and
 // restarted writes the line "restart" to standard output and waits for the line "restarted" on standard input.
@@ -57,6 +57,7 @@ func main() {
 	kubeconfig := flag.String("kubeconfig", "", "the server, as its admin")
 	run := flag.String("run", ".", "only checks whose names match")
 	list := flag.Bool("list", false, "print the names of all checks")
+	steady := flag.Bool("load", false, "instead of the checks, send requests until standard input ends, and print a report")
 	flag.Parse()
 	wanted := regexp.MustCompile(*run)
 	if *list {
@@ -71,6 +72,10 @@ func main() {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
+	}
+	if *steady {
+		runLoad(e)
+		return
 	}
 	failed, ran := 0, 0
 	for _, group := range checks {

@@ -4,6 +4,7 @@ import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../../engines/engine.ts'
 import { toApiServerAddress } from '../../networking/address.ts'
 import { RECOVERY_HINT, getRecoveryDecision, RecoveryRequiredError } from '../../state/recovery.ts'
+import { keyOf } from '../../state/registry.ts'
 import { resolveAuthenticationAndAudit } from '../authentication-audit.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { getPauseStart } from '../pause-status.ts'
@@ -52,7 +53,7 @@ export async function ensureControlPlane(
 }
 
 function buildSpec(
-  { services, exposures, syncer }: ReconcileContext,
+  { services, exposures, syncer, replica }: ReconcileContext,
   { object, owner, state }: Reconciliation,
   { authenticationText, isolation }: ResolvedSettings,
   { service, exposure }: ApiAddresses,
@@ -66,6 +67,7 @@ function buildSpec(
       ...service.names,
       ...service.addresses,
       ...services.endpoints,
+      ...(replica?.peerAddresses ?? []),
       ...(exposure?.names ?? []),
       ...exposures.listAddresses(state.id),
     ],
@@ -83,8 +85,8 @@ function buildSpec(
 
 /** Starts a control plane, unless its state is older than a revision that the status or the host objects record. */
 async function start(
-  { engines, syncer, statusWriter, volatile }: ReconcileContext,
-  { object, state: { id, state } }: Reconciliation,
+  { engines, syncer, statusWriter, volatile, replica, services }: ReconcileContext,
+  { object, owner, state: { id, state } }: Reconciliation,
   spec: ControlPlaneSpec,
 ): Promise<ControlPlane> {
   const revision = Math.max(object.status?.state?.revision ?? 0, syncer.newestOnHost(id))
@@ -93,9 +95,12 @@ async function start(
     spec.incoming !== undefined || volatile || state === 'lost' || getRecoveryDecision(object) !== undefined
   const older = mayBeOlder ? 'accept' : 'refuse'
   const pausedAt = object.spec.nodes === 'own' ? undefined : getPauseStart(statusWriter.getLatest(object))
+  // A cluster keeps the port that it had with a single manager.
+  const previousPort = services.getApiPort(owner) ?? Number(URL.parse(object.status?.endpoint ?? '')?.port ?? 0)
+  const proxy = await replica?.openApiPort(keyOf(object), previousPort)
   try {
     const seen = revision > 0 && { seen: { revision, older } as const }
-    return await engines[object.spec.engine].ensure({ ...spec, ...seen, ...(pausedAt !== undefined && { pausedAt }) })
+    return await engines[object.spec.engine].ensure({ ...spec, ...seen, ...(proxy && { proxy }), ...(pausedAt !== undefined && { pausedAt }) })
   } catch (error) {
     if (!(error instanceof StaleStateError)) throw error
     throw new RecoveryRequiredError(

@@ -5,6 +5,7 @@ import { getUid } from '../../api/ids.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { expose, ExposeError, type Exposure } from '../../networking/exposure.ts'
 import { ServiceNameTakenError, type ControlPlaneService } from '../../networking/host-services.ts'
+import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { writeKubeconfig, type KubeconfigSecret } from '../kubeconfig-secret.ts'
 
@@ -50,12 +51,13 @@ export function publishEndpoint(
   { service, exposure }: ApiAddresses,
   plane: ControlPlane,
 ): Publication {
-  const { host, services } = context
+  const { host, services, replica } = context
+  const port = replica?.ports.getPort('api', keyOf(object)) ?? plane.endpoint.port
   const internal = services.reachable
     ? `https://${service.names[0]!}:443`
-    : `https://${plane.endpoint.host}:${plane.endpoint.port}`
+    : `https://${plane.endpoint.host}:${port}`
   const endpoint = exposure?.endpoint ?? internal
-  const ports = { https: plane.endpoint.port }
+  const ports = { https: port }
   const written = Promise.all([
     writeKubeconfig(host, object, withServer(plane.kubeconfig, endpoint), context.now()),
     services.setEndpoints(owner, service, 'api', ports),

@@ -5,7 +5,7 @@ import { keyOf, type Tombstone } from '../../state/registry.ts'
 import type { ReconcileContext } from '../context.ts'
 import { deleteKubeconfig } from '../kubeconfig-secret.ts'
 
-export async function finalize(context: ReconcileContext, object: VirtualCluster): Promise<void> {
+export async function finalize(context: ReconcileContext, object: VirtualCluster, signal: AbortSignal): Promise<void> {
   const { host, states, statusWriter, services, tracker } = context
   const { namespace, name, annotations } = object.metadata
   const { id } = states.identify(object)
@@ -15,7 +15,7 @@ export async function finalize(context: ReconcileContext, object: VirtualCluster
   ])
   const engine = states.getCreationSettings(object, id).engine ?? object.spec.engine
   tracker.forgetUid(getUid(object))
-  await deleteState(context, { id, engine, of: keyOf(object) })
+  await deleteState(context, { id, engine, of: keyOf(object) }, signal)
   await services.remove({ namespace: namespace!, name: name! })
   await deleteKubeconfig(host, object)
   await statusWriter.removeFinalizer(object)
@@ -23,11 +23,12 @@ export async function finalize(context: ReconcileContext, object: VirtualCluster
 }
 
 /** Deletes a state and its synced host objects. The tombstone lets a restarted manager finish an interrupted deletion. */
-export async function deleteState(context: ReconcileContext, tombstone: Tombstone): Promise<void> {
-  const { states, syncer, dns, exposures, engines, transfers, tracker, signal } = context
+export async function deleteState(context: ReconcileContext, tombstone: Tombstone, signal: AbortSignal): Promise<void> {
+  const { states, syncer, dns, exposures, engines, transfers, tracker } = context
   const { id, engine } = tombstone
   await states.addTombstone(tombstone)
   syncer.remove(id)
+  syncer.unfence(id)
   await syncer.purge(id, signal)
   await dns.close(id)
   exposures.forget(id)

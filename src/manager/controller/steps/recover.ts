@@ -34,6 +34,14 @@ export async function recoverState(
     await tracker.stop(state.id, object.spec.engine)
     current.running = undefined
   }
+  if (transfers.isRestoreInterrupted(state.id)) {
+    if (getRecoveryDecision(object) === undefined)
+      throw new RecoveryRequiredError(
+        'Restoring',
+        `the backup to restore was uploaded to another replica, which did not finish the restore. Run the restore again, or annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard to start with the data that is present.`,
+      )
+    await transfers.forget(state.id)
+  }
   if (state.state !== 'kept' && transfers.isRestoreRequested(object) && getRecoveryDecision(object) === undefined)
     throw new RecoveryRequiredError(
       'Restoring',

@@ -1,0 +1,229 @@
+/**
+ * Listens on the API server port of every virtual cluster, and passes each connection to the cluster's control plane: in
+ * this process, or through the replica that holds it. While a cluster moves, its new connections wait.
+ *
+ * No byte of a connection is read before a control plane has accepted it, so any number of attempts is safe.
+ */
+import { once } from 'node:events'
+import { connect, createServer, type Server, type Socket } from 'node:net'
+import { defaultLimits } from '../../apiserver/transport/limits.ts'
+import type { ControlPlane } from '../engines/engine.ts'
+import { callPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
+
+export type Route =
+  | { readonly to: 'local'; readonly plane: ControlPlane }
+  | { readonly to: 'peer'; readonly peer: PeerAddress }
+  /** The cluster is starting or moving. */
+  | { readonly to: 'wait' }
+  /** The cluster does not run. */
+  | { readonly to: 'nowhere' }
+
+export interface RouterOptions {
+  /** The id of this replica. */
+  readonly id: string
+  readonly address: string
+  /** @param cluster `namespace/name` */
+  route(cluster: string): Route
+  /** Reads the holders again. Never rejects. */
+  refresh(): Promise<void>
+  mayServe(): boolean
+}
+
+/** Covers the takeover from a frozen replica. */
+const MAX_WAIT_MS = 30_000
+/** A waiting connection checks its route at least this often. */
+const RETRY_INTERVAL_MS = 250
+const PEER_TIMEOUTS = { connectMs: 1000, responseMs: 3000 } as const
+/** The holder refuses before the sender's timeout, and the sender asks again. */
+const MAX_PEER_WAIT_MS = 2000
+
+interface Port {
+  readonly cluster: string
+  readonly server: Server
+  /** Resolves with whether the port is bound. */
+  readonly bound: Promise<boolean>
+}
+
+interface Incoming {
+  readonly cluster: string
+  readonly from: string
+}
+
+export class Router {
+  readonly #options: RouterOptions
+  readonly #ports = new Map<number, Port>()
+  /** Claimed ports that could not be bound yet, with their clusters. */
+  readonly #unbound = new Map<number, string>()
+  readonly #sockets = new Set<Socket>()
+  /** The client connections that this replica forwards, each with its peer once that has accepted it. */
+  readonly #forwarded = new Map<Socket, PeerAddress | undefined>()
+  /** The connections that other replicas forward to this one. */
+  readonly #incoming = new Map<Socket, Incoming>()
+  readonly #waiting = new Set<() => void>()
+  #state: 'new' | 'open' | 'closed' = 'new'
+
+  constructor(options: RouterOptions) {
+    this.#options = options
+  }
+
+  get forwardedConnections(): number {
+    return this.#forwarded.size
+  }
+
+  /** Binds the ports that are known so far. Until then the address may belong to another replica. */
+  open(): void {
+    if (this.#state === 'new') this.#state = 'open'
+    this.retryUnboundPorts()
+  }
+
+  /** Resolves with whether this replica listens on the port. */
+  listen(port: number, cluster: string): Promise<boolean> {
+    if (this.#state === 'new') this.#unbound.set(port, cluster)
+    if (this.#state !== 'open') return Promise.resolve(false)
+    const known = this.#ports.get(port)
+    if (known?.cluster === cluster) return known.bound
+    this.closePort(port)
+    const server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => void this.#serve(socket, cluster))
+    // The control plane explains its own, lower limit to the client.
+    server.maxConnections = 2 * defaultLimits.connections
+    const bound = new Promise<boolean>((resolve) => {
+      server.on('error', () => {
+        // Accepting may fail for want of file descriptors; the next one may succeed.
+        if (server.listening) return
+        if (this.#ports.get(port)?.server === server && this.#ports.delete(port)) this.#unbound.set(port, cluster)
+        resolve(false)
+      })
+      server.once('close', () => resolve(false))
+      server.listen({ host: this.#options.address, port }, () => resolve(true))
+    })
+    this.#ports.set(port, { cluster, server, bound })
+    return bound
+  }
+
+  closePort(port: number): void {
+    this.#ports.get(port)?.server.close()
+    this.#ports.delete(port)
+    this.#unbound.delete(port)
+  }
+
+  /** Stops listening. Open connections continue. */
+  closePorts(): void {
+    this.#state = 'closed'
+    for (const port of this.#ports.keys()) this.closePort(port)
+  }
+
+  retryUnboundPorts(): void {
+    for (const [port, cluster] of this.#unbound) void this.listen(port, cluster)
+  }
+
+  /** Makes the waiting connections check their routes. */
+  wake(): void {
+    for (const resume of this.#waiting) resume()
+  }
+
+  destroyConnections(): void {
+    for (const socket of this.#sockets) socket.destroy()
+    this.wake()
+  }
+
+  /** Closes the connections to a replica that is gone. A frozen one would never close them. */
+  disconnectPeer({ key }: PeerAddress): void {
+    for (const [socket, peer] of this.#forwarded) if (peer?.key === key) socket.destroy()
+  }
+
+  /** Serves a connection that another replica forwards. It is never forwarded again. Resolves with false to refuse it. */
+  async acceptForwarded(socket: Socket, incoming: Incoming & { readonly client: string }, accept: () => void): Promise<boolean> {
+    this.#track(socket)
+    // The sender may know of a move that this replica has not read yet.
+    if (this.#options.route(incoming.cluster).to === 'peer') await this.#options.refresh()
+    for (const deadline = performance.now() + MAX_PEER_WAIT_MS; !socket.destroyed && performance.now() < deadline; ) {
+      const route = this.#options.route(incoming.cluster)
+      if (route.to === 'peer' || route.to === 'nowhere') break
+      if (route.to === 'local' && (await this.#serveLocally(socket, route.plane, incoming.client, accept))) {
+        this.#incoming.set(socket, incoming)
+        return true
+      }
+      await this.#waitForChange()
+    }
+    return false
+  }
+
+  /** Asks the clients whose connections a replica forwards to connect again, and waits for their running requests. */
+  async drainForwardedBy(replica: string): Promise<void> {
+    const fromReplica = [...this.#incoming].filter(([, { from }]) => from === replica)
+    const drains = Array.from(Map.groupBy(fromReplica, ([, { cluster }]) => cluster), async ([cluster, entries]) => {
+      const route = this.#options.route(cluster)
+      if (route.to === 'local') await route.plane.connections?.redirect(entries.map(([socket]) => socket))
+    })
+    await Promise.all(drains)
+  }
+
+  #track(socket: Socket): void {
+    if (socket.destroyed) return
+    this.#sockets.add(socket.on('error', () => undefined))
+    socket.once('close', () => {
+      this.#sockets.delete(socket)
+      this.#forwarded.delete(socket)
+      this.#incoming.delete(socket)
+    })
+  }
+
+  async #serve(socket: Socket, cluster: string): Promise<void> {
+    this.#track(socket)
+    const request = { type: 'forward', cluster, client: socket.remoteAddress ?? '', from: this.#options.id } as const
+    for (const deadline = performance.now() + MAX_WAIT_MS; !socket.destroyed && performance.now() < deadline; ) {
+      const route = this.#options.route(cluster)
+      if (route.to === 'nowhere') break
+      if (route.to === 'local' && (await this.#serveLocally(socket, route.plane))) return
+      if (route.to === 'peer') {
+        this.#forwarded.set(socket, undefined)
+        const upstream = await callPeer(route.peer, request, PEER_TIMEOUTS)
+        if (upstream === undefined || socket.destroyed) this.#forwarded.delete(socket)
+        else this.#forwarded.set(socket, route.peer)
+        if (upstream !== undefined) return splice(socket, upstream)
+      }
+      await this.#waitForChange()
+    }
+    socket.destroy()
+  }
+
+  /** Resolves with false if the control plane has stopped. */
+  async #serveLocally(socket: Socket, plane: ControlPlane, client?: string, accept?: () => void): Promise<boolean> {
+    if (plane.connections !== undefined) {
+      accept?.()
+      plane.connections.accept(socket, client)
+      return true
+    }
+    const upstream = connect({ ...plane.endpoint, ...TCP_OPTIONS })
+    try {
+      await once(upstream, 'connect')
+    } catch {
+      return false
+    }
+    accept?.()
+    // Another process cannot know that this replica was evicted, so the check applies to each piece of a request.
+    socket.on('data', () => this.#options.mayServe() || (socket.destroy(), upstream.destroy()))
+    splice(socket, upstream.on('error', () => undefined))
+    return true
+  }
+
+  #waitForChange(): Promise<void> {
+    return new Promise((resolve) => {
+      const resume = (): void => {
+        clearTimeout(timer)
+        this.#waiting.delete(resume)
+        resolve()
+      }
+      const timer = setTimeout(resume, RETRY_INTERVAL_MS)
+      this.#waiting.add(resume)
+    })
+  }
+}
+
+/** Copies bytes both ways. When one side closes, the other closes after it has sent what it received. */
+function splice(a: Socket, b: Socket): void {
+  for (const [from, to] of [[a, b], [b, a]] as const) {
+    if (from.destroyed) to.destroy()
+    from.once('close', () => to.destroySoon()).pipe(to)
+  }
+}

@@ -1,0 +1,43 @@
+/** The entries behind the state registry. */
+import { ownBytes } from '../../store/bytes.ts'
+import type { Range, Write } from '../../store/contract.ts'
+
+/** Keys with their new values. An undefined value deletes the key, if it exists. */
+export type EntryChanges = readonly (readonly [key: string, value: string | undefined])[]
+
+export type EntryListener = (key: string, value: string | undefined) => void
+
+export interface RegistryEntries {
+  /** Calls the listener with every entry, oldest first, and then with each change once it is durable. */
+  follow(listener: EntryListener): void
+  /** Applies all changes or none. */
+  write(changes: EntryChanges): Promise<void>
+}
+
+const NOTHING = { bytes: Buffer.alloc(0) }
+
+/** The entries of a keyspace that only this process writes. */
+export class KeyspaceEntries implements RegistryEntries {
+  readonly #range: Range
+  readonly #listeners: EntryListener[] = []
+
+  constructor(range: Range) {
+    this.#range = range
+  }
+
+  follow(listener: EntryListener): void {
+    const entries = this.#range.list('').entries.toSorted((a, b) => a.revision - b.revision)
+    for (const { key, bytes } of entries) listener(key, bytes.toString())
+    this.#listeners.push(listener)
+  }
+
+  async write(changes: EntryChanges): Promise<void> {
+    await this.#range.write(
+      changes.flatMap(([key, value]): Write[] => {
+        if (value !== undefined) return [{ type: 'put', key, encode: () => ({ bytes: ownBytes(value) }) }]
+        return this.#range.latest(key) === undefined ? [] : [{ type: 'delete', key, encode: () => NOTHING }]
+      }),
+    )
+    for (const [key, value] of changes) for (const listener of this.#listeners) listener(key, value)
+  }
+}

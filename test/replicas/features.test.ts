@@ -1,0 +1,174 @@
+/** Features that involve more than one replica. test/node/replicas.test.ts has exec, port-forward and network isolation. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer, get } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { after, before, describe, it } from 'node:test'
+import { systemClock } from '../../src/client/clock.ts'
+import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
+import { runNodeTunnel } from '../../src/client/node-tunnel/node-tunnel.ts'
+import { resources } from '../../src/client/resources.ts'
+import { Streams } from '../../src/client/streams/streams.ts'
+import { silentLog } from '../../src/cluster/log.ts'
+import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
+import { installClusterApi, ManagementCluster } from '../support/cluster-api.ts'
+import { eventually } from '../support/eventually.ts'
+import { at, deploy } from '../support/managers.ts'
+import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
+import { closedPort } from '../support/processes.ts'
+import { ReplicaSet } from '../support/replicas.ts'
+import { end } from '../support/tenantry.ts'
+
+const inDefault = { namespace: 'default' }
+/** The first replica starts alone, so it keeps shard 0. It leaves in the last tests. */
+const [LEAVING, STAYING] = ['127.0.0.2', '127.0.0.3']
+
+describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
+  let server: PostgresServer
+  let set: ReplicaSet
+  /** Each of these runs after the first replica has handed its clusters over. */
+  const afterMove = new Map<string, () => Promise<unknown>>()
+  before(async () => {
+    server = await PostgresServer.start()
+    set = await ReplicaSet.create(server)
+    set.flags = `--lease-duration 60 --audit-dir ${set.host.path('audit')} --rules {"ingressClasses":["web"],"exclusiveHosts":true}`
+    await installClusterApi(set.host.client)
+    await set.host.client.create(resources.ingressclasses, { metadata: { name: 'web' }, spec: { controller: 'example.com/web' } })
+    await set.start(2)
+    await set.start(3)
+    await set.balanced(2)
+  })
+  after(async () => {
+    await set?.[Symbol.asyncDispose]()
+    await server[Symbol.asyncDispose]()
+  })
+
+  /** Returns a client that connects through the replica that stays. */
+  async function createTenant(holder: string, prefix: string, spec: object = {}) {
+    const name = await set.findName(holder, prefix)
+    await set.host.create(name, { spec })
+    await set.host.phase(name, 'Running')
+    return { name, tenant: await set.connect(name, STAYING) }
+  }
+  async function run(words: string): Promise<string> {
+    const { code, stdout, stderr } = await set.cli.run(`${words} --kubeconfig ${set.host.path('kubeconfig')}`)
+    assert.equal(code, 0, stderr)
+    return stdout
+  }
+
+  it('restore a backup as a copy on another replica', async () => {
+    const { name, tenant } = await createTenant(LEAVING, 'original')
+    await tenant.create(resources.configmaps, { metadata: { name: 'saved' } }, inDefault)
+    const file = set.host.path('backup')
+    await run(`backup ${name} -o ${file}`)
+    const copy = await set.findName(STAYING, 'copy')
+    await run(`restore ${file} --as ${copy} --timeout 600`)
+    await (await set.connect(copy, LEAVING)).get(resources.configmaps, 'saved', inDefault)
+
+    // A paused cluster restores its backup when it resumes, and by then the file is on a replica that is gone.
+    const setPaused = (paused: boolean) =>
+      set.host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { paused } } }, at)
+    await tenant.delete(resources.configmaps, 'saved', inDefault)
+    await setPaused(true)
+    await set.host.phase(name, 'Paused')
+    await run(`restore ${file} --timeout 600`)
+    afterMove.set('wait for a new upload instead of serving unrestored data', async () => {
+      await setPaused(false)
+      const { status } = await set.host.phase(name, 'Waiting')
+      assert.match(status!.conditions!.find(({ type }) => type === 'Ready')!.message, /another replica/)
+      await run(`restore ${file} --timeout 600`)
+      await eventually('the backup is restored', () => tenant.get(resources.configmaps, 'saved', inDefault))
+    })
+  })
+
+  it("never give a copied VirtualCluster the state of another replica's cluster", async () => {
+    const { name } = await createTenant(LEAVING, 'owner')
+    const { annotations, uid } = (await set.host.get(name)).metadata
+    const copy = await set.findName(STAYING, 'copied')
+    await set.host.create(copy, { metadata: { annotations } })
+    assert.ok(!Object.values((await set.host.phase(copy, 'Running')).metadata.annotations!).includes(uid!))
+  })
+
+  it('log the address of a forwarded client in the audit log', async () => {
+    const policy = { rules: [{ level: 'Metadata', verbs: ['get'], resources: [{ resources: ['namespaces'] }] }] }
+    const { name, tenant } = await createTenant(LEAVING, 'audited', { audit: { policy } })
+    const readLog = () => readFileSync(set.host.path(`audit/${at.namespace}.${name}.log`), 'utf8')
+    const { server: url, ca, clientCertificate: cert, clientKey: key } = parseKubeconfig(await set.readKubeconfig(name, STAYING))
+    const [response] = await once(get(`${url}/api/v1/namespaces/kube-public`, { ca, cert, key, localAddress: '127.0.0.9', agent: false }), 'response') // prettier-ignore
+    response.resume()
+    await eventually('the event is written', () => readLog().includes('"sourceIPs":["127.0.0.9"]'))
+    afterMove.set('continue the audit log in a shared directory', async () => {
+      await tenant.get(resources.namespaces, 'kube-node-lease')
+      await eventually('both events are in the file', () => /kube-public.*kube-node-lease/s.test(readLog()))
+    })
+  })
+
+  it('keep a host name exclusive between tenants of different replicas', async () => {
+    const tenants = await Promise.all([LEAVING, STAYING].map((holder, i) => createTenant(holder, `publisher${i}`)))
+    const spec = { ingressClassName: 'web', rules: [{ host: 'shop.example' }] }
+    await Promise.all(tenants.map(({ tenant }) => tenant.create(resources.ingresses, { metadata: { name: 'shop' }, spec }, inDefault))) // prettier-ignore
+    const listHolders = async () => (await set.host.client.list(resources.ingresses)).items.map(({ metadata }) => metadata.uid)
+    const holders = await eventually('one tenant has the name, and the other knows why not', async () => {
+      const events = await Promise.all(tenants.map(({ tenant }) => tenant.list(resources.events, inDefault)))
+      const uids = await listHolders()
+      return JSON.stringify(events).includes('already in use') && uids.length === 1 && uids
+    })
+    afterMove.set('leave a host name with its holder', async () => assert.deepEqual(await listHolders(), holders))
+  })
+
+  it('enforce the quota, and serve explain and ui', async () => {
+    const { name, tenant } = await createTenant(LEAVING, 'limited', { isolation: { quota: { pods: '2' } } })
+    await deploy(tenant)
+    const check = async () => {
+      const pod = { metadata: { name: 'third' }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
+      await assert.rejects(tenant.create(resources.pods, pod, inDefault), /exceeded quota/)
+      assert.match(await run(`explain deployment/web --cluster ${name}`), /web-/)
+      const { child, line } = await set.cli.start(`ui --no-open --kubeconfig ${set.host.path('kubeconfig')}`)
+      await using _ = { [Symbol.asyncDispose]: async () => void (await end(child, 'SIGKILL')) }
+      const cookie = (await fetch(line, { redirect: 'manual' })).headers.get('set-cookie')!.split(';')[0]!
+      const changes = await fetch(new URL(`/changes?cluster=${at.namespace}/${name}`, line), { headers: { cookie } })
+      let text = ''
+      for await (const piece of changes.body!.pipeThrough(new TextDecoderStream())) if ((text += piece).includes('web-')) break
+      assert.match(text, /web-/)
+    }
+    await check()
+    afterMove.set('enforce the quota, and serve explain and ui', check)
+  })
+
+  it("reach a kubelet through a node's forwarded tunnel", async () => {
+    const { name, tenant } = await createTenant(LEAVING, 'own', { nodes: 'own' })
+    const now = Date.now()
+    const { certificate: cert, key } = issueCertificate(createCa({ commonName: 'kubelet', now }), { commonName: 'node', usage: 'server', now }) // prettier-ignore
+    const kubelet = createServer({ cert, key }, (_, response) => response.end('kubelet')).listen(0, '127.0.0.1').unref()
+    await once(kubelet, 'listening')
+    const closed = await closedPort()
+    const status = { addresses: [{ type: 'InternalIP', address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port: closed.port } } } // prettier-ignore
+    await tenant.create(resources.nodes, { metadata: { name: 'far' }, status })
+    const stop = new AbortController()
+    const streams = new Streams(parseKubeconfig(await set.readKubeconfig(name, STAYING)))
+    const target = { host: '127.0.0.1', port: (kubelet.address() as AddressInfo).port }
+    void runNodeTunnel({ server: streams, node: 'far', kubelet: target, clock: systemClock, random: () => 0, log: silentLog }, stop.signal) // prettier-ignore
+    const check = () => eventually('the kubelet answers', async () => (await tenant.raw('GET', '/api/v1/nodes/far/proxy/metrics')) === 'kubelet') // prettier-ignore
+    await check()
+    afterMove.set('accept the tunnel of a node again', () => check().finally(() => (stop.abort(), closed[Symbol.dispose]())))
+  })
+
+  it('run the Cluster API provider on one replica', async () => {
+    const management = new ManagementCluster(set.host.client, at.namespace)
+    const provide = async (name: string) => {
+      await management.create(name)
+      await management.condition(name, 'Available', 'True')
+    }
+    assert.equal((await set.readHolders())[0], LEAVING)
+    await provide('before')
+    assert.doesNotMatch(set.replicas.get(STAYING)!.log, /starting the Cluster API provider/)
+    afterMove.set('run the Cluster API provider', () => provide('after'))
+  })
+
+  it('after a handover', async (t) => {
+    assert.equal(await end(set.replicas.get(LEAVING)!.child, 'SIGTERM'), 0)
+    await set.balanced(1)
+    for (const [title, check] of afterMove) await t.test(title, async () => void (await check()))
+  })
+})
