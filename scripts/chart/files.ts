@@ -2,6 +2,7 @@
 import { dump } from 'js-yaml'
 import { TEMPLATES } from '../../src/install/objects.ts'
 import { OPTIONS, optionNames, type OptionSpec } from '../../src/install/options.ts'
+import { REPLICA_ERRORS } from '../../src/install/values.ts'
 import { POLICY_WARNINGS } from '../../src/manager/escalation/host.ts'
 import { POLICY_MINOR_VERSION } from '../../src/manager/escalation/policy.ts'
 import { printDocuments } from './go-template.ts'
@@ -44,6 +45,12 @@ WARNING: without persistence every virtual cluster is lost when the manager's po
 {{- end }}
 {{- if and .Values.database.migrateTo (not .Values.database.existingSecret) }}
 {{- fail "database.migrateTo needs database.existingSecret" }}
+{{- end }}
+{{- if and (gt (int .Values.replicas) 1) (not .Values.database.existingSecret) }}
+{{- fail "${REPLICA_ERRORS.noDatabase}" }}
+{{- end }}
+{{- if and (gt (int .Values.replicas) 1) .Values.database.migrateTo }}
+{{- fail "${REPLICA_ERRORS.migrating}" }}
 {{- end }}
 {{- if and .Values.escalationPolicy.enabled (semverCompare "<1.${POLICY_MINOR_VERSION}.0-0" .Capabilities.KubeVersion.Version) }}
 WARNING: ${POLICY_WARNINGS.unsupported}.

@@ -149,7 +149,7 @@ function expression(value: Value, root: Root): string {
     }
     case 'text': {
       const values = value.parts.filter((part) => typeof part !== 'string')
-      const format = value.parts.map((part) => (typeof part === 'string' ? part.replaceAll('%', '%%') : '%s')).join('')
+      const format = value.parts.map((part) => (typeof part === 'string' ? part.replaceAll('%', '%%') : '%v')).join('')
       return `printf ${JSON.stringify(format)} ${values.map((one) => nested(expression(one, root))).join(' ')}`
     }
     case 'release':

@@ -2,7 +2,7 @@
 import { all, given, not, option, or, text, when, type Template } from './template.ts'
 import type { Options } from './values.ts'
 
-const hasDatabase = given('database.existingSecret')
+export const hasDatabase = given('database.existingSecret')
 export const isMigrating = all(hasDatabase, given('database.migrateTo'))
 
 /** With a database, only a migration needs the volume. Without the volume, the pod can start on any node. */

@@ -8,6 +8,7 @@ import { each, given, ifGiven, item, merged, namespace, option, text, when, type
 import {
   buildDisruptionBudget,
   buildNetworkPolicy,
+  buildSpreadAffinity,
   CONTAINER_SECURITY_CONTEXT,
   image,
   metadata,
@@ -43,11 +44,6 @@ const container: Members = {
   volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }],
 }
 
-const spreadOver = (topologyKey: string): Members => ({
-  weight: 100,
-  podAffinityTerm: { topologyKey, labelSelector: { matchLabels: SELECTOR } },
-})
-
 const deployment: Members = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -67,14 +63,7 @@ const deployment: Members = {
         priorityClassName,
         nodeSelector: ifGiven('nodeSelector'),
         tolerations: ifGiven('tolerations'),
-        affinity: {
-          podAntiAffinity: {
-            preferredDuringSchedulingIgnoredDuringExecution: [
-              spreadOver('kubernetes.io/hostname'),
-              spreadOver('topology.kubernetes.io/zone'),
-            ],
-          },
-        },
+        affinity: buildSpreadAffinity(SELECTOR),
         imagePullSecrets: when(given('image.pullSecrets'), [each('image.pullSecrets', { name: item })]),
         securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
         containers: [container],

@@ -24,6 +24,7 @@ const servicemonitors: Resource = {
 /** In deletion order: workloads first, and the objects that they depend on last. */
 export const INSTALLED_KINDS: readonly InstalledKind[] = [
   { resource: servicemonitors },
+  { resource: { ...servicemonitors, resource: 'prometheusrules', kind: 'PrometheusRule' } },
   { resource: workloads.statefulsets },
   { resource: resources.deployments },
   { resource: workloads.daemonsets },
@@ -37,6 +38,7 @@ export const INSTALLED_KINDS: readonly InstalledKind[] = [
   { resource: resources.roles, anywhere: true },
   { resource: resources.serviceaccounts },
   { resource: resources.secrets },
+  { resource: resources.configmaps },
   { resource: resources.priorityclasses },
   { resource: resources.persistentvolumeclaims, holds: 'the state of all virtual clusters' },
   { resource: resources.customresourcedefinitions, holds: 'all objects of its kind' },

@@ -17,6 +17,7 @@ import { virtualClusterCrd } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
 import { DNS_NAME, dnsAdmissionPolicy, dnsDisruptionBudget, dnsNetworkPolicy, dnsObjects } from './dns.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
+import { grafanaDashboard, prometheusRule } from './monitoring.ts'
 import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-agent.ts'
 import {
   CLUSTER_API_PERMISSIONS,
@@ -199,6 +200,7 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
     ),
   ],
   manager: [claim, governingService, disruptionBudget, networkPolicy, manager, serviceMonitor],
+  monitoring: [prometheusRule, grafanaDashboard],
 }
 
 /** Returns the CRD's spec with another default for `spec.placement`. */

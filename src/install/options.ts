@@ -114,6 +114,20 @@ export const OPTIONS = {
     about: 'A PersistentVolumeClaim in this namespace to use instead of a new one.',
   },
 
+  replicas: {
+    type: 'integer',
+    default: 1,
+    about:
+      'Manager pods, which share the virtual clusters and take over from each other. More than one needs database.existingSecret.',
+    least: 1,
+    most: 64,
+  },
+  'audit.existingClaim': {
+    type: 'text',
+    default: '',
+    about:
+      "A PersistentVolumeClaim in this namespace for the audit logs of virtual clusters. Several replicas need ReadWriteMany. Empty: the manager's data directory, which with a database is lost with the pod.",
+  },
   'database.existingSecret': {
     type: 'text',
     default: '',
@@ -185,7 +199,7 @@ export const OPTIONS = {
   },
   nodeSelector: { type: 'map', default: {}, about: "Node selector of the manager's pod and the DNS pods." },
   tolerations: { type: 'objects', default: [], about: "Tolerations of the manager's pod and the DNS pods." },
-  affinity: { type: 'object', default: {}, about: "Affinity of the manager's pod." },
+  affinity: { type: 'object', default: {}, about: "Affinity of the manager's pods. Empty: with a database, they prefer different nodes and zones." },
   labels: {
     type: 'map',
     default: {},
@@ -220,6 +234,16 @@ export const OPTIONS = {
     about: 'Create a ServiceMonitor for the Prometheus Operator.',
   },
   'serviceMonitor.interval': { type: 'text', default: '30s', about: 'Scrape interval of the ServiceMonitor.' },
+  'prometheusRule.enabled': {
+    type: 'boolean',
+    default: false,
+    about: 'Create alert rules for the Prometheus Operator. They use the metrics that the ServiceMonitor collects.',
+  },
+  'grafanaDashboard.enabled': {
+    type: 'boolean',
+    default: false,
+    about: "Create a ConfigMap with a dashboard, labelled grafana_dashboard=1 for Grafana's sidecar.",
+  },
   'networkPolicy.enabled': {
     type: 'boolean',
     default: false,
@@ -236,7 +260,7 @@ export const OPTIONS = {
     type: 'integer',
     default: 1,
     about:
-      '1: a node drain evicts the manager, and virtual clusters are unavailable until it has restarted. 0: a drain blocks until you delete the pod.',
+      '1: a node drain evicts one manager pod at a time; with a single one, virtual clusters are unavailable until it has restarted. 0: a drain blocks until you delete the pod.',
     least: 0,
     most: 1,
   },

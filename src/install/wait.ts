@@ -10,6 +10,7 @@ export interface WaitOptions {
   readonly namespace: string
   /** Name of the claim that holds the data, if there is one. */
   readonly claim: string | undefined
+  readonly replicas: number
   readonly signal: AbortSignal
   /** Called whenever the reason for waiting changes. */
   onWait(says: string): void
@@ -17,29 +18,35 @@ export interface WaitOptions {
 
 /** Resolves once the manager and the DNS pods are ready. @throws the reason of the signal */
 export async function waitForManager(client: Client, options: WaitOptions): Promise<void> {
-  const { namespace, claim, signal, onWait } = options
+  const { namespace, claim, replicas, signal, onWait } = options
   const named = (name: string) => ({ namespace, fieldSelector: `metadata.name=${name}` })
   const about = (name: string) =>
     client.informer(resources.events, { namespace, fieldSelector: `involvedObject.name=${name}` })
-  const pod = `${NAME}-0`
+  // A rollout replaces the pod with the highest number first.
+  const podNames = Array.from({ length: replicas }, (_, i) => `${NAME}-${replicas - 1 - i}`)
   const sets = client.informer(workloads.statefulsets, named(NAME))
-  const pods = client.informer(resources.pods, named(pod))
+  const pods = podNames.map((name) => client.informer(resources.pods, named(name)))
   const deployments = client.informer(resources.deployments, named(DNS_NAME))
   const claims = claim === undefined ? undefined : client.informer(resources.persistentvolumeclaims, named(claim))
-  const events = [about(NAME), about(pod), ...(claim === undefined ? [] : [about(claim)])]
-  const all: Informer[] = [sets, pods, deployments, ...(claims === undefined ? [] : [claims]), ...events]
+  const events = [about(NAME), ...podNames.map(about), ...(claim === undefined ? [] : [about(claim)])]
+  const all: Informer[] = [sets, ...pods, deployments, ...(claims === undefined ? [] : [claims]), ...events]
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const aborted = (): void => reject(signal.reason as Error)
   let lastReason = ''
   const check = (): void => {
     if (!all.every((informer) => informer.synced)) return
-    const manager = describeProgress({
+    const shared = {
       set: sets.get(namespace, NAME),
-      pod: pods.get(namespace, pod),
       claim: claim === undefined ? undefined : claims!.get(namespace, claim),
       events: events.flatMap((informer) => informer.list()),
-    })
-    const { done, says } = manager.done ? describeDnsProgress(deployments.get(namespace, DNS_NAME)) : manager
+    }
+    const waiting = podNames
+      .map((name, i) => {
+        const progress = describeProgress({ ...shared, pod: pods[i]!.get(namespace, name) })
+        return replicas === 1 ? progress : { ...progress, says: `${name}: ${progress.says}` }
+      })
+      .find(({ done }) => !done)
+    const { done, says } = waiting ?? describeDnsProgress(deployments.get(namespace, DNS_NAME))
     if (done) return resolve()
     if (says !== lastReason) onWait(says)
     lastReason = says

@@ -1,4 +1,4 @@
-/** The manager's workload: a StatefulSet with one replica, which guarantees that two pods never share the volume. */
+/** The manager's workload: a StatefulSet, which guarantees that two pods never share the volume, and replaces replicas one at a time. */
 import type { KubeObject } from '../machinery/object.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
 import { MANAGER_SERVICE_NAME } from '../manager/networking/installation.ts'
@@ -23,7 +23,7 @@ import {
   type Template,
   type When,
 } from './template.ts'
-import { DATABASE_ENV, hasVolume, isMigrating, MIGRATION_ARGS, STORE_ARG } from './database.ts'
+import { DATABASE_ENV, hasDatabase, hasVolume, isMigrating, MIGRATION_ARGS, STORE_ARG } from './database.ts'
 
 export const NAME = 'tenantry'
 /** The ports for probes and metrics. They must match cli/serving/pod.ts. */
@@ -112,6 +112,17 @@ export const CONTAINER_SECURITY_CONTEXT: Members = {
   capabilities: { drop: ['ALL'] },
 }
 
+/** Unlike a topology spread constraint on both keys, this also spreads pods over nodes that have no zone. */
+export const buildSpreadAffinity = (selector: Members): Members => ({
+  podAntiAffinity: {
+    preferredDuringSchedulingIgnoredDuringExecution: ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'].map(
+      (topologyKey) => ({ weight: 100, podAffinityTerm: { topologyKey, labelSelector: { matchLabels: selector } } }),
+    ),
+  },
+})
+
+const hasAuditVolume = given('audit.existingClaim')
+
 const metricsToken: Members = { name: option('metrics.tokenSecret'), key: 'token' }
 
 export const probe = (path: string, more: Members): Members => ({
@@ -135,6 +146,7 @@ const container: Members = {
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
     when(given('dnsPortRange'), text('--dns-port-range=', option('dnsPortRange'))),
     when(hasDnsPods, text('--dns-pods-namespace=', namespace)),
+    when(hasAuditVolume, '--audit-dir=/audit'),
     each('extraArgs'),
   ],
   env: [
@@ -158,6 +170,7 @@ const container: Members = {
   volumeMounts: [
     { name: 'data', mountPath: '/data' },
     { name: 'tmp', mountPath: '/tmp' },
+    when(hasAuditVolume, { name: 'audit', mountPath: '/audit' }),
   ],
 }
 
@@ -180,7 +193,7 @@ export const manager: Members = {
   kind: 'StatefulSet',
   metadata: metadata(NAME, { namespace }),
   spec: {
-    replicas: 1,
+    replicas: option('replicas'),
     serviceName: MANAGER_SERVICE_NAME,
     // With OrderedReady, a pod that never became ready would block the rollout of the fix.
     podManagementPolicy: 'Parallel',
@@ -198,7 +211,7 @@ export const manager: Members = {
         priorityClassName,
         nodeSelector: ifGiven('nodeSelector'),
         tolerations: ifGiven('tolerations'),
-        affinity: ifGiven('affinity'),
+        affinity: when(given('affinity'), option('affinity'), when(hasDatabase, buildSpreadAffinity(SELECTOR))),
         imagePullSecrets: when(given('image.pullSecrets'), [each('image.pullSecrets', { name: item })]),
         securityContext: {
           runAsNonRoot: true,
@@ -219,6 +232,7 @@ export const manager: Members = {
             { name: 'data', emptyDir: {} },
           ),
           { name: 'tmp', emptyDir: {} },
+          when(hasAuditVolume, { name: 'audit', persistentVolumeClaim: { claimName: option('audit.existingClaim') } }),
         ],
       },
     },

@@ -31,6 +31,8 @@ const TAKEN: readonly {
   { set: ['persistence.enabled=false'] },
   { set: ['persistence.existingClaim=mine'] },
   { set: ['database.existingSecret=db'] },
+  { set: ['replicas=3,database.existingSecret=db,audit.existingClaim=logs'] },
+  { set: ['prometheusRule.enabled=true,grafanaDashboard.enabled=true'] },
   { set: ['database.existingSecret=db,database.migrateTo=sqlite'] },
   { set: ['persistence.size=100Gi,persistence.storageClass=fast,persistence.accessMode=ReadWriteOncePod'] },
   { set: ['namespaces={team-a,team-b}'] },
@@ -84,6 +86,7 @@ podDisruptionBudget: {maxUnavailable: 0}
 ]
 
 const REJECTED = [
+  'replicas=2', 'replicas=0', 'replicas=2,database.existingSecret=db,database.migrateTo=postgres',
   'persistance.size=1Gi', 'storageClass=x', 'persistence=1', 'persistence=null', 'persistence.size=much', 'persistence.size=null', 'persistence.enabled=maybe', 'image.tag=20240101',
   'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}',
 ] // prettier-ignore

@@ -135,6 +135,7 @@ export const command: Command = {
     await waitForRollout(host.client, {
       namespace,
       timeout,
+      replicas: options.get('replicas') as number,
       claim: claim === '' ? 'tenantry-data' : (claim as string | undefined),
     })
     printMessage(`tenantry ${version} is ready; next: tenantry create NAME`)
@@ -165,7 +166,7 @@ function writeProviders(directory: string, files: Readonly<Record<string, string
 
 async function waitForRollout(
   client: Client,
-  { namespace, timeout, claim }: { namespace: string; timeout: number; claim: string | undefined },
+  { namespace, timeout, replicas, claim }: { namespace: string; timeout: number; replicas: number; claim: string | undefined },
 ): Promise<void> {
   let last = ''
   const onWait = (reason: string): void => {
@@ -174,7 +175,7 @@ async function waitForRollout(
   }
   const signal = AbortSignal.timeout(timeout * 1000)
   try {
-    await waitForManager(client, { namespace, claim, signal, onWait })
+    await waitForManager(client, { namespace, claim, replicas, signal, onWait })
   } catch (error) {
     if (!signal.aborted) throw toCliError(error, 'cannot watch the rollout')
     throw new CliError(
