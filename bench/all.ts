@@ -20,6 +20,7 @@ const RUNS = [
   { title: 'Virtual clusters', command: ['--expose-gc', 'bench/tenants.ts'] },
   { title: 'The dedicated engine', command: ['bench/dedicated.ts'] },
   { title: 'The manager of an installation', command: ['bench/manager.ts'] },
+  { title: 'Three replicas compared with one manager', command: ['bench/replicas.ts'] },
   { title: 'Pods at a steady rate', command: ['bench/pods.ts', 'steady'] },
   { title: 'Pods in bursts', command: ['--max-old-space-size=6000', 'bench/pods.ts', 'burst'] },
   { title: 'One greedy tenant', command: ['bench/pods.ts', 'greedy'] },

@@ -25,6 +25,12 @@ persistence:
   accessMode: ReadWriteOnce
   # A PersistentVolumeClaim in this namespace to use instead of a new one.
   existingClaim: ''
+# Manager pods, which share the virtual clusters and take over from each other. More than one needs database.existingSecret.
+replicas: 1
+
+audit:
+  # A PersistentVolumeClaim in this namespace for the audit logs of virtual clusters. Several replicas need ReadWriteMany. Empty: the manager's data directory, which with a database is lost with the pod.
+  existingClaim: ''
 
 database:
   # Secret in the namespace of the installation with the PostgreSQL URL in the key "url", and optionally "encryptionKeys" and "ca.crt". The manager then has no volume; to keep existing data, set database.migrateTo first. Empty: SQLite on the volume.
@@ -63,7 +69,7 @@ priorityClassName: ''
 nodeSelector: {}
 # Tolerations of the manager's pod and the DNS pods.
 tolerations: []
-# Affinity of the manager's pod.
+# Affinity of the manager's pods. Empty: with a database, they prefer different nodes and zones.
 affinity: {}
 # Labels for every object of the installation.
 labels: {}
@@ -89,6 +95,14 @@ serviceMonitor:
   # Scrape interval of the ServiceMonitor.
   interval: 30s
 
+prometheusRule:
+  # Create alert rules for the Prometheus Operator. They use the metrics that the ServiceMonitor collects.
+  enabled: false
+
+grafanaDashboard:
+  # Create a ConfigMap with a dashboard, labelled grafana_dashboard=1 for Grafana's sidecar.
+  enabled: false
+
 networkPolicy:
   # Create NetworkPolicies that allow the traffic of the manager and the DNS pods, for namespaces that deny traffic by default.
   enabled: false
@@ -96,7 +110,7 @@ networkPolicy:
 podDisruptionBudget:
   # Create PodDisruptionBudgets for the manager and the DNS pods.
   enabled: true
-  # 1: a node drain evicts the manager, and virtual clusters are unavailable until it has restarted. 0: a drain blocks until you delete the pod.
+  # 1: a node drain evicts one manager pod at a time; with a single one, virtual clusters are unavailable until it has restarted. 0: a drain blocks until you delete the pod.
   maxUnavailable: 1
 
 nodeServices:

@@ -1,5 +1,11 @@
 /** The port on which a cluster listens, and its TLS credentials. */
-import { createUnboundListener, listen, type Credentials, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
+import {
+  createUnboundListener,
+  listen,
+  type Credentials,
+  type Listener,
+  type ListenOptions,
+} from '../apiserver/transport/listen.ts'
 import type { ClusterIdentity } from './pki/identity.ts'
 import { candidatePorts } from './startup/ports.ts'
 import type { ClusterOptions } from './contract.ts'

@@ -13,7 +13,13 @@ function toQuery(query: string, after: readonly (string | Value)[] = []): Value 
   return text(...query.split(OWN).flatMap((part, i) => (i === 0 ? [part] : [...matchers, part])), ...after)
 }
 
-const alert = (name: string, severity: 'critical' | 'warning', pending: string, expr: Value, summary: string): Members => ({
+const alert = (
+  name: string,
+  severity: 'critical' | 'warning',
+  pending: string,
+  expr: Value,
+  summary: string,
+): Members => ({
   alert: `Tenantry${name}`,
   expr,
   for: pending,

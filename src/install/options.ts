@@ -199,7 +199,11 @@ export const OPTIONS = {
   },
   nodeSelector: { type: 'map', default: {}, about: "Node selector of the manager's pod and the DNS pods." },
   tolerations: { type: 'objects', default: [], about: "Tolerations of the manager's pod and the DNS pods." },
-  affinity: { type: 'object', default: {}, about: "Affinity of the manager's pods. Empty: with a database, they prefer different nodes and zones." },
+  affinity: {
+    type: 'object',
+    default: {},
+    about: "Affinity of the manager's pods. Empty: with a database, they prefer different nodes and zones.",
+  },
   labels: {
     type: 'map',
     default: {},

@@ -9,7 +9,8 @@ function render(...set: string[]) {
   const place = { namespace: 'here', version: '0.1.0', serves: () => true }
   const objects = renderObjects(resolveOptions(mergeSources({ set })), place)
   for (const object of objects) getInstalledKind(object)
-  return (kind: string, name = 'tenantry'): any => objects.find((one) => one.kind === kind && one.metadata.name === name)
+  return (kind: string, name = 'tenantry'): any =>
+    objects.find((one) => one.kind === kind && one.metadata.name === name)
 }
 
 test('replicas are spread over nodes and zones, and a drain evicts one at a time', () => {
@@ -17,7 +18,11 @@ test('replicas are spread over nodes and zones, and a drain evicts one at a time
   const { replicas, template } = find('StatefulSet').spec
   const preferred = template.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution
   assert.deepEqual(
-    [replicas, preferred.map(({ podAffinityTerm }: any) => podAffinityTerm.topologyKey), template.spec.priorityClassName],
+    [
+      replicas,
+      preferred.map(({ podAffinityTerm }: any) => podAffinityTerm.topologyKey),
+      template.spec.priorityClassName,
+    ],
     [3, ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'], 'tenantry'],
   )
   assert.equal(find('PodDisruptionBudget').spec.maxUnavailable, 1)
@@ -31,7 +36,10 @@ test('scaling changes no pod, and a single manager on SQLite has no affinity', (
 
 test('several replicas need a database, and cannot migrate', () => {
   assert.throws(() => render('replicas=2'), /replicas above 1 needs PostgreSQL: set database.existingSecret/)
-  assert.throws(() => render('replicas=2,database.existingSecret=db,database.migrateTo=postgres'), /migrate with replicas=1/)
+  assert.throws(
+    () => render('replicas=2,database.existingSecret=db,database.migrateTo=postgres'),
+    /migrate with replicas=1/,
+  )
 })
 
 test('audit.existingClaim gives all replicas one audit directory', () => {

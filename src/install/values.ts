@@ -8,7 +8,8 @@ export class OptionError extends Error {}
 
 export const REPLICA_ERRORS = {
   noDatabase: 'replicas above 1 needs PostgreSQL: set database.existingSecret, because SQLite has only one manager',
-  migrating: 'database.migrateTo needs the volume of a single manager: migrate with replicas=1, then remove database.migrateTo and scale up',
+  migrating:
+    'database.migrateTo needs the volume of a single manager: migrate with replicas=1, then remove database.migrateTo and scale up',
 } as const
 
 export interface ValueSources {
@@ -44,7 +45,8 @@ export function resolveOptions(given: Values): Options {
   }
   if (out.get('database.migrateTo') !== '' && out.get('database.existingSecret') === '')
     throw new OptionError('database.migrateTo needs database.existingSecret')
-  if (out.get('replicas') !== 1 && out.get('database.existingSecret') === '') throw new OptionError(REPLICA_ERRORS.noDatabase)
+  if (out.get('replicas') !== 1 && out.get('database.existingSecret') === '')
+    throw new OptionError(REPLICA_ERRORS.noDatabase)
   if (out.get('replicas') !== 1 && out.get('database.migrateTo') !== '') throw new OptionError(REPLICA_ERRORS.migrating)
   return out
 }

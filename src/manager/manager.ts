@@ -288,7 +288,8 @@ export class Manager {
     this.#reconciler = reconciler
     const startup = { virtualClusters: informer, states, log }
     const resume = (selects: (cluster: string) => boolean): Promise<void> => {
-      const runIfSelected: RunIfHeld = (cluster, work) => (selects(cluster) ? this.#runIfHeld(cluster, work) : undefined)
+      const runIfSelected: RunIfHeld = (cluster, work) =>
+        selects(cluster) ? this.#runIfHeld(cluster, work) : undefined
       for (const deletion of resumeDeletions(startup, reconciler, this.#services, runIfSelected))
         this.#queue.trackDeletion(deletion)
       return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)

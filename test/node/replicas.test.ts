@@ -57,7 +57,10 @@ async function exposeOnNode(node: RealNode, port: number): Promise<Disposable> {
   const path = join(node.logs, 'postgres.sock')
   const server = createServer((client) => {
     const target = connect({ host: '127.0.0.1', port, noDelay: true })
-    client.on('error', () => target.destroy()).pipe(target.on('error', () => client.destroy())).pipe(client)
+    client
+      .on('error', () => target.destroy())
+      .pipe(target.on('error', () => client.destroy()))
+      .pipe(client)
   })
   await once(server.listen(path), 'listening')
   const relay = `const net = require('node:net')
@@ -128,7 +131,11 @@ test('an installation with three replicas survives upgrades and the loss of a no
   const lookupsBefore = (await readLookups()).length
 
   const waitForShares = (count: number) =>
-    eventually(`${count} replicas have equal shares`, async () => haveEqualShares(await readHolders(url), count), LONG_MS)
+    eventually(
+      `${count} replicas have equal shares`,
+      async () => haveEqualShares(await readHolders(url), count),
+      LONG_MS,
+    )
   const findPodOn = async (name: string) =>
     (await host.run(`-n tenantry get pods -l tenantry.dev/component=manager --field-selector spec.nodeName=${name} -o jsonpath={.items[0].metadata.name}`)) // prettier-ignore
   /** Returns the kubeconfig of a new virtual cluster that a replica holds. */
@@ -144,7 +151,9 @@ test('an installation with three replicas survives upgrades and the loss of a no
     using load = await ClientGoLoad.start(text)
     await change()
     const { failures, leasesLost, requests, resumes, slow } = await load.stop()
-    t.diagnostic(`${requests} requests, the slowest ${Math.max(0, ...slow.map(([, ms]) => ms))} ms; ${resumes} watches resumed`)
+    t.diagnostic(
+      `${requests} requests, the slowest ${Math.max(0, ...slow.map(([, ms]) => ms))} ms; ${resumes} watches resumed`,
+    )
     assert.deepEqual({ failures, leasesLost }, { failures: [], leasesLost: 0 })
     assert.ok(resumes > 0, 'the virtual cluster has not moved')
   }
@@ -175,7 +184,9 @@ test('an installation with three replicas survives upgrades and the loss of a no
     const version = await tenant.run('exec client -c client -- kubectl get --raw /version')
     assert.match(version, /gitVersion/)
     const { status } = JSON.parse(await host.run('-n tenantry get pod tenantry-0 -o json'))
-    const probe = await tenant.try(`exec client -c client -- curl --silent --max-time 3 http://${status.podIP}:8081/readyz`)
+    const probe = await tenant.try(
+      `exec client -c client -- curl --silent --max-time 3 http://${status.podIP}:8081/readyz`,
+    )
     assert.notEqual(probe.code, 0)
     let port: string | undefined
     const fetchName = async () => {
@@ -204,7 +215,9 @@ test('an installation with three replicas survives upgrades and the loss of a no
     }),
   )
 
-  await t.test('no lookup has failed so far', async () => assert.doesNotMatch((await readLookups()).slice(lookupsBefore), /failed/))
+  await t.test('no lookup has failed so far', async () =>
+    assert.doesNotMatch((await readLookups()).slice(lookupsBefore), /failed/),
+  )
 
   await t.test('the other replicas take over from one whose node is cut off', async () => {
     await host.run('uncordon node-2')

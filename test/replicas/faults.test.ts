@@ -46,7 +46,11 @@ const FAULTS = {
   // The host has no fence, so its path loses what it held back. The database's path delivers it late.
   'cut from the host': ({ toHost }) => (toHost.cut(), () => toHost.heal(false)),
   'cut from the database': ({ toDatabase }) => (toDatabase.cut(), () => toDatabase.heal()),
-  'cut from both': ({ toHost, toDatabase }) => (toHost.cut(), toDatabase.cut(), () => (toHost.heal(false), toDatabase.heal())),
+  'cut from both': ({ toHost, toDatabase }) => (
+    toHost.cut(),
+    toDatabase.cut(),
+    () => (toHost.heal(false), toDatabase.heal())
+  ),
 } satisfies Record<string, Fault>
 
 /** Faults that affect all replicas, during which no write need succeed. */
@@ -82,14 +86,17 @@ class World {
       this.tenants.push({ name, uid: metadata.uid!, register })
     }
     set.host.audit((event) => {
-      if (event.objectRef?.resource === 'configmaps' && event.responseObject?.['data']?.count) this.hostWrites.push(event)
+      if (event.objectRef?.resource === 'configmaps' && event.responseObject?.['data']?.count)
+        this.hostWrites.push(event)
     })
   }
 
   /** Waits until each tenant has acknowledged more writes than can have been in flight. */
   async progress(): Promise<void> {
     const goals = this.tenants.map(({ register }) => register.acknowledged + 2 * ADDRESSES.length)
-    await eventually('all tenants take writes', () => this.tenants.every(({ register }, i) => register.acknowledged >= goals[i]!))
+    await eventually('all tenants take writes', () =>
+      this.tenants.every(({ register }, i) => register.acknowledged >= goals[i]!),
+    )
   }
 
   async findHolder({ name }: Tenant): Promise<ReplicaProcess> {
@@ -115,7 +122,9 @@ class World {
   }
 
   listViolations(): string[] {
-    return this.tenants.flatMap(({ name, register }) => checkHistory(register.history).map((text) => `${name}: ${text}`))
+    return this.tenants.flatMap(({ name, register }) =>
+      checkHistory(register.history).map((text) => `${name}: ${text}`),
+    )
   }
 
   /** A second writer would write an older value, or write while another replica does. */
@@ -123,7 +132,10 @@ class World {
     const byObject = Map.groupBy(this.hostWrites, ({ responseObject }) => responseObject!.metadata.uid)
     return [...byObject.values()].flatMap((writes) =>
       writes
-        .toSorted((a, b) => Number(a.responseObject!.metadata.resourceVersion) - Number(b.responseObject!.metadata.resourceVersion))
+        .toSorted(
+          (a, b) =>
+            Number(a.responseObject!.metadata.resourceVersion) - Number(b.responseObject!.metadata.resourceVersion),
+        )
         .flatMap((write, i, all) => {
           const previous = all[i - 1]
           if (previous === undefined || previous.sourceIPs![0] === write.sourceIPs![0]) return []
@@ -157,25 +169,33 @@ describe('three replicas under faults', { skip: skipWithoutPostgres() }, () => {
       // A short fault ends at any point of the takeover, or before it.
       const durationMs = name in OUTAGES || random.next() < 0.3 ? random.next() * 2 * LEASE_SECONDS * 1000 : undefined
       const tenant = random.of(world.tenants)
-      await t.test(`round ${round}: ${name}, ${durationMs === undefined ? 'until the takeover' : `${durationMs.toFixed(0)} ms`}`, async () => {
-        await world.progress()
-        const victim = await world.findHolder(tenant)
-        const endFault = await fault(victim, world)
-        if (durationMs !== undefined) await delay(durationMs)
-        else {
-          await eventually('its shards have moved', async () => !(await world.set.readHolders()).includes(victim.address))
+      await t.test(
+        `round ${round}: ${name}, ${durationMs === undefined ? 'until the takeover' : `${durationMs.toFixed(0)} ms`}`,
+        async () => {
           await world.progress()
-        }
-        await world.recover(endFault)
-        assert.deepEqual([...world.listViolations(), ...world.listHostViolations()].slice(0, 5), [])
-      })
+          const victim = await world.findHolder(tenant)
+          const endFault = await fault(victim, world)
+          if (durationMs !== undefined) await delay(durationMs)
+          else {
+            await eventually(
+              'its shards have moved',
+              async () => !(await world.set.readHolders()).includes(victim.address),
+            )
+            await world.progress()
+          }
+          await world.recover(endFault)
+          assert.deepEqual([...world.listViolations(), ...world.listHostViolations()].slice(0, 5), [])
+        },
+      )
     }
     await world.progress()
     for (const { register } of world.tenants) register.isWriting = false
     await eventually('the host has the last values', async () => {
       const { items } = await world.set.host.client.list(resources.configmaps)
       const onHost = items.flatMap((item) => item['data']?.count ?? []).map(Number)
-      const latest = world.tenants.map(({ register }) => register.history.findLast(({ type }) => type === 'read')!.count)
+      const latest = world.tenants.map(
+        ({ register }) => register.history.findLast(({ type }) => type === 'read')!.count,
+      )
       return latest.every((count) => onHost.includes(count))
     })
     assert.deepEqual(world.listViolations(), [])
@@ -184,7 +204,8 @@ describe('three replicas under faults', { skip: skipWithoutPostgres() }, () => {
     t.diagnostic(`${world.tenants.reduce((sum, { register }) => sum + register.history.length, 0)} operations`)
   })
 
-  const skip = process.env['TENANTRY_CONTROLS'] !== 'all' && 'a control: TENANTRY_CONTROLS=all runs it, as .ci/full does'
+  const skip =
+    process.env['TENANTRY_CONTROLS'] !== 'all' && 'a control: TENANTRY_CONTROLS=all runs it, as .ci/full does'
   it('lose an acknowledged write if commits do not check the epoch', { skip }, async (t) => {
     await using cleanup = new AsyncDisposableStack()
     const world = await createWorld(cleanup, FENCE)

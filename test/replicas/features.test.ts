@@ -34,7 +34,10 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     set = await ReplicaSet.create(server)
     set.flags = `--lease-duration 60 --audit-dir ${set.host.path('audit')} --rules {"ingressClasses":["web"],"exclusiveHosts":true}`
     await installClusterApi(set.host.client)
-    await set.host.client.create(resources.ingressclasses, { metadata: { name: 'web' }, spec: { controller: 'example.com/web' } })
+    await set.host.client.create(resources.ingressclasses, {
+      metadata: { name: 'web' },
+      spec: { controller: 'example.com/web' },
+    })
     await set.start(2)
     await set.start(3)
     await set.balanced(2)
@@ -94,7 +97,12 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     const policy = { rules: [{ level: 'Metadata', verbs: ['get'], resources: [{ resources: ['namespaces'] }] }] }
     const { name, tenant } = await createTenant(LEAVING, 'audited', { audit: { policy } })
     const readLog = () => readFileSync(set.host.path(`audit/${at.namespace}.${name}.log`), 'utf8')
-    const { server: url, ca, clientCertificate: cert, clientKey: key } = parseKubeconfig(await set.readKubeconfig(name, STAYING))
+    const {
+      server: url,
+      ca,
+      clientCertificate: cert,
+      clientKey: key,
+    } = parseKubeconfig(await set.readKubeconfig(name, STAYING))
     const [response] = await once(get(`${url}/api/v1/namespaces/kube-public`, { ca, cert, key, localAddress: '127.0.0.9', agent: false }), 'response') // prettier-ignore
     response.resume()
     await eventually('the event is written', () => readLog().includes('"sourceIPs":["127.0.0.9"]'))
@@ -108,7 +116,8 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     const tenants = await Promise.all([LEAVING, STAYING].map((holder, i) => createTenant(holder, `publisher${i}`)))
     const spec = { ingressClassName: 'web', rules: [{ host: 'shop.example' }] }
     await Promise.all(tenants.map(({ tenant }) => tenant.create(resources.ingresses, { metadata: { name: 'shop' }, spec }, inDefault))) // prettier-ignore
-    const listHolders = async () => (await set.host.client.list(resources.ingresses)).items.map(({ metadata }) => metadata.uid)
+    const listHolders = async () =>
+      (await set.host.client.list(resources.ingresses)).items.map(({ metadata }) => metadata.uid)
     const holders = await eventually('one tenant has the name, and the other knows why not', async () => {
       const events = await Promise.all(tenants.map(({ tenant }) => tenant.list(resources.events, inDefault)))
       const uids = await listHolders()
@@ -129,7 +138,8 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
       const cookie = (await fetch(line, { redirect: 'manual' })).headers.get('set-cookie')!.split(';')[0]!
       const changes = await fetch(new URL(`/changes?cluster=${at.namespace}/${name}`, line), { headers: { cookie } })
       let text = ''
-      for await (const piece of changes.body!.pipeThrough(new TextDecoderStream())) if ((text += piece).includes('web-')) break
+      for await (const piece of changes.body!.pipeThrough(new TextDecoderStream()))
+        if ((text += piece).includes('web-')) break
       assert.match(text, /web-/)
     }
     await check()
@@ -140,7 +150,9 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     const { name, tenant } = await createTenant(LEAVING, 'own', { nodes: 'own' })
     const now = Date.now()
     const { certificate: cert, key } = issueCertificate(createCa({ commonName: 'kubelet', now }), { commonName: 'node', usage: 'server', now }) // prettier-ignore
-    const kubelet = createServer({ cert, key }, (_, response) => response.end('kubelet')).listen(0, '127.0.0.1').unref()
+    const kubelet = createServer({ cert, key }, (_, response) => response.end('kubelet'))
+      .listen(0, '127.0.0.1')
+      .unref()
     await once(kubelet, 'listening')
     const closed = await closedPort()
     const status = { addresses: [{ type: 'InternalIP', address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port: closed.port } } } // prettier-ignore
@@ -151,7 +163,9 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     void runNodeTunnel({ server: streams, node: 'far', kubelet: target, clock: systemClock, random: () => 0, log: silentLog }, stop.signal) // prettier-ignore
     const check = () => eventually('the kubelet answers', async () => (await tenant.raw('GET', '/api/v1/nodes/far/proxy/metrics')) === 'kubelet') // prettier-ignore
     await check()
-    afterMove.set('accept the tunnel of a node again', () => check().finally(() => (stop.abort(), closed[Symbol.dispose]())))
+    afterMove.set('accept the tunnel of a node again', () =>
+      check().finally(() => (stop.abort(), closed[Symbol.dispose]())),
+    )
   })
 
   it('run the Cluster API provider on one replica', async () => {

@@ -71,7 +71,11 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
       assert.ok(resumes >= ROUNDS, 'the virtual cluster has not moved')
     }
     const pauses = reports
-      .flatMap(({ slow }) => moves.map(([from, to]) => Math.max(0, ...slow.filter(([at, ms]) => at + ms >= from && at <= to).map(([, ms]) => ms))))
+      .flatMap(({ slow }) =>
+        moves.map(([from, to]) =>
+          Math.max(0, ...slow.filter(([at, ms]) => at + ms >= from && at <= to).map(([, ms]) => ms)),
+        ),
+      )
       .toSorted((a, b) => a - b)
     const sum = (field: 'requests' | 'resumes' | 'relists') => reports.reduce((all, report) => all + report[field], 0)
     t.diagnostic(

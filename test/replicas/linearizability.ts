@@ -36,7 +36,8 @@ export function checkHistory(history: readonly Operation[]): string[] {
   const byEnd = succeeded.toSorted((a, b) => a.end - b.end)
   let [next, newest] = [0, undefined as Operation | undefined]
   for (const operation of succeeded.toSorted((a, b) => a.start - b.start)) {
-    for (; byEnd[next]!.end < operation.start; next++) if (byEnd[next]!.count > (newest?.count ?? -1)) newest = byEnd[next]
+    for (; byEnd[next]!.end < operation.start; next++)
+      if (byEnd[next]!.count > (newest?.count ?? -1)) newest = byEnd[next]
     if (newest !== undefined && operation.count < newest.count + (operation.type === 'write' ? 1 : 0))
       violations.push(`stale: ${describe(operation)} began after ${describe(newest)}`)
   }

@@ -74,7 +74,9 @@ export class Register implements AsyncDisposable {
       stream.on('response', (response) => (status = response[':status']!))
       stream.setEncoding('utf8').on('data', (piece) => (body += piece))
       stream.on('error', () => undefined)
-      stream.on('close', () => resolve({ status: body.trimEnd().endsWith('}') && stream.rstCode === 0 ? status : 0, body }))
+      stream.on('close', () =>
+        resolve({ status: body.trimEnd().endsWith('}') && stream.rstCode === 0 ? status : 0, body }),
+      )
       if (object !== undefined) stream.end(JSON.stringify(object))
     })
   }
@@ -84,7 +86,10 @@ export class Register implements AsyncDisposable {
     if (known !== undefined && !known.closed && !known.destroyed) return known
     const { server, ca, clientCertificate: cert, clientKey: key } = this.#connection
     const session = connect(`https://${address}:${new URL(server).port}`, { ca, cert, key })
-    this.#sessions.set(address, session.on('error', () => undefined))
+    this.#sessions.set(
+      address,
+      session.on('error', () => undefined),
+    )
     return session
   }
 

@@ -52,7 +52,8 @@ describe('two replicas', { skip: skipWithoutPostgres() }, () => {
 
   /** Every response through the second replica must be current, from its first one on. */
   async function checkReturn(mode: string): Promise<void> {
-    const readEach = () => Promise.all(tenants.map(({ viaSecond }) => eventually('a read succeeds', () => readMode(viaSecond))))
+    const readEach = () =>
+      Promise.all(tenants.map(({ viaSecond }) => eventually('a read succeeds', () => readMode(viaSecond))))
     assert.deepEqual(await readEach(), [mode, mode])
     await set.balanced(2)
     assert.deepEqual(await readEach(), [mode, mode])
@@ -79,7 +80,10 @@ describe('two replicas', { skip: skipWithoutPostgres() }, () => {
     assert.match(second.log, /joining the replicas again/)
   })
 
-  for (const [place, path] of [['host', 'toHost'], ['database', 'toDatabase']] as const)
+  for (const [place, path] of [
+    ['host', 'toHost'],
+    ['database', 'toDatabase'],
+  ] as const)
     it(`take over from one that is cut off from the ${place}`, async () => {
       second[path].cut()
       await checkTakeover(place)
@@ -92,7 +96,10 @@ describe('two replicas', { skip: skipWithoutPostgres() }, () => {
     await checkTakeover('killed')
     for (const { name } of tenants) await set.host.client.delete(resources.virtualclusters, name, at)
     await eventually('nothing is left', async () => {
-      const ports = await query(set.url, "SELECT FROM tenantry.entries WHERE convert_from(key, 'UTF8') LIKE '%/ports//%'")
+      const ports = await query(
+        set.url,
+        "SELECT FROM tenantry.entries WHERE convert_from(key, 'UTF8') LIKE '%/ports//%'",
+      )
       const ranges = await query(set.url, 'SELECT FROM tenantry.ranges')
       return ports.length === 0 && ranges.length === 1 && (await set.host.listSyncedObjects()).length === 0
     })

@@ -25,7 +25,10 @@ export class NetworkPath implements Disposable {
   private constructor(target: number, source: string) {
     this.#server = createServer((client) => {
       const server = connect({ host: '127.0.0.1', port: target, localAddress: source })
-      for (const [from, to] of [[client, server], [server, client]] as const) {
+      for (const [from, to] of [
+        [client, server],
+        [server, client],
+      ] as const) {
         this.#sockets.add(from.setNoDelay().on('error', () => undefined))
         from.on('data', (bytes: Buffer) => this.#pass(() => to.write(from === client ? this.rewrite(bytes) : bytes)))
         from.once('close', () => (this.#sockets.delete(from), this.#pass(() => to.destroySoon())))
@@ -82,7 +85,8 @@ export function haveEqualShares(holders: Holders, replicas: number): boolean {
 
 /** Returns a name for a virtual cluster that the replica of this name would hold. */
 export function findName(holders: Holders, replica: string, prefix: string): string {
-  for (let i = 0; i < 10_000; i++) if (holders[getShard(`${at.namespace}/${prefix}-${i}`)] === replica) return `${prefix}-${i}`
+  for (let i = 0; i < 10_000; i++)
+    if (holders[getShard(`${at.namespace}/${prefix}-${i}`)] === replica) return `${prefix}-${i}`
   throw new Error(`${replica} holds no shard`)
 }
 
@@ -123,7 +127,11 @@ export class ReplicaSet implements AsyncDisposable {
   }
 
   /** Starts a replica at 127.0.0.N. @param directory @default a new one, as on another machine */
-  async start(n: number, directory = `data-${++this.#starts}`, env: Record<string, string> = {}): Promise<ReplicaProcess> {
+  async start(
+    n: number,
+    directory = `data-${++this.#starts}`,
+    env: Record<string, string> = {},
+  ): Promise<ReplicaProcess> {
     const address = `127.0.0.${n}`
     const hostPort = Number(new URL(parseKubeconfig(this.host.kubeconfig).server).port)
     const toHost = this.#cleanup.use(await NetworkPath.open(hostPort, address))
@@ -134,7 +142,10 @@ export class ReplicaSet implements AsyncDisposable {
     const kubeconfig = this.host.path(`kubeconfig-${n}`)
     writeFileSync(kubeconfig, this.host.kubeconfig.replace(`:${hostPort}`, `:${toHost.port}`))
     const words = `manager --kubeconfig ${kubeconfig} --data-dir ${this.host.path(directory)} --address ${address} --store postgres ${this.flags}`
-    const { child } = await this.cli.start(words.trim(), { ...env, TENANTRY_DATABASE_URL: withPort(this.url, toDatabase.port) })
+    const { child } = await this.cli.start(words.trim(), {
+      ...env,
+      TENANTRY_DATABASE_URL: withPort(this.url, toDatabase.port),
+    })
     const replica = { address, child, toHost, toDatabase, log: '' }
     child.stderr!.on('data', (piece) => {
       replica.log += piece
@@ -156,7 +167,8 @@ export class ReplicaSet implements AsyncDisposable {
       if (!haveEqualShares(holders, count)) return false
       const { items } = await this.host.client.list<VirtualCluster>(resources.virtualclusters, at)
       const isServed = ({ metadata, status }: VirtualCluster) =>
-        status?.replica === holders[getShard(`${at.namespace}/${metadata.name!}`)] && /^(Running|Paused)$/.test(status!.phase)
+        status?.replica === holders[getShard(`${at.namespace}/${metadata.name!}`)] &&
+        /^(Running|Paused)$/.test(status!.phase)
       return items.every(isServed) && items
     })
   }
@@ -168,7 +180,9 @@ export class ReplicaSet implements AsyncDisposable {
   /** Returns a cluster's kubeconfig for connecting through the replica at an address. */
   async readKubeconfig(name: string, address: string): Promise<string> {
     const { data } = await this.host.client.get(resources.secrets, `${name}-kubeconfig`, at)
-    return Buffer.from(data.kubeconfig, 'base64').toString().replace(/https:\/\/127\.0\.0\.\d+/, `https://${address}`)
+    return Buffer.from(data.kubeconfig, 'base64')
+      .toString()
+      .replace(/https:\/\/127\.0\.0\.\d+/, `https://${address}`)
   }
 
   async connect(name: string, address: string): Promise<HttpsClient> {

@@ -50,6 +50,10 @@ spec:
           type: string
           jsonPath: .spec.placement
           priority: 1
+        - name: Replica
+          type: string
+          jsonPath: .status.replica
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -503,6 +507,9 @@ spec:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                   description: The manager's host rules that differ from the defaults.
+                replica:
+                  type: string
+                  description: 'The manager replica that serves the virtual cluster: the name of its pod, or else its address. Absent on SQLite.'
                 kubeconfigSecret:
                   type: string
                   description: The Secret in this namespace that holds a kubeconfig.

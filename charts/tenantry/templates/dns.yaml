@@ -33,9 +33,9 @@ spec:
           - endpointslices
   matchConditions:
     - name: dns-pods
-      expression: {{ printf "request.userInfo.username == 'system:serviceaccount:%s:tenantry-dns'" .Release.Namespace | toJson }}
+      expression: {{ printf "request.userInfo.username == 'system:serviceaccount:%v:tenantry-dns'" .Release.Namespace | toJson }}
   validations:
-    - expression: {{ printf "oldObject.metadata.?labels[?'tenantry.dev/answers'].orValue('') != '' && oldObject.metadata.?annotations[?'tenantry.dev/installation'].orValue('') == '%s'" .Release.Namespace | toJson }}
+    - expression: {{ printf "oldObject.metadata.?labels[?'tenantry.dev/answers'].orValue('') != '' && oldObject.metadata.?annotations[?'tenantry.dev/installation'].orValue('') == '%v'" .Release.Namespace | toJson }}
       message: DNS pods may change only the EndpointSlices of virtual clusters of their installation
     - expression: object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations && object.?ports == oldObject.?ports
       message: DNS pods may change only the endpoints of an EndpointSlice
@@ -506,15 +506,15 @@ spec:
       containers:
         - name: dns
           {{- if .Values.image.digest }}
-          image: {{ printf "%s@%s" .Values.image.repository .Values.image.digest | toJson }}
+          image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:
             - dns
             {{- range .Values.namespaces }}
-            - {{ printf "--namespace=%s" . | toJson }}
+            - {{ printf "--namespace=%v" . | toJson }}
             {{- end }}
           env:
             - name: POD_IPS

@@ -144,7 +144,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  replicas: 1
+  replicas: {{ .Values.replicas | toJson }}
   serviceName: tenantry-manager
   podManagementPolicy: Parallel
   selector:
@@ -185,6 +185,24 @@ spec:
       {{- if .Values.affinity }}
       affinity:
         {{- toYaml .Values.affinity | nindent 8 }}
+      {{- else }}
+      {{- if .Values.database.existingSecret }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    tenantry.dev/component: manager
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    tenantry.dev/component: manager
+      {{- end }}
       {{- end }}
       {{- if .Values.image.pullSecrets }}
       imagePullSecrets:
@@ -206,14 +224,14 @@ spec:
       initContainers:
         - name: migrate-store
           {{- if .Values.image.digest }}
-          image: {{ printf "%s@%s" .Values.image.repository .Values.image.digest | toJson }}
+          image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:
             - migrate-store
-            - {{ printf "--to=%s" .Values.database.migrateTo | toJson }}
+            - {{ printf "--to=%v" .Values.database.migrateTo | toJson }}
             - --data-dir=/data
           env:
             {{- if .Values.database.existingSecret }}
@@ -259,32 +277,36 @@ spec:
               mountPath: /data
             - name: tmp
               mountPath: /tmp
+            {{- if .Values.audit.existingClaim }}
+            - name: audit
+              mountPath: /audit
+            {{- end }}
       {{- end }}
       containers:
         - name: manager
           {{- if .Values.image.digest }}
-          image: {{ printf "%s@%s" .Values.image.repository .Values.image.digest | toJson }}
+          image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:
             - manager
             {{- range .Values.namespaces }}
-            - {{ printf "--namespace=%s" . | toJson }}
+            - {{ printf "--namespace=%v" . | toJson }}
             {{- end }}
             {{- if and .Values.nodeServices.enabled (not .Values.namespaces) }}
             - --service-gate
             {{- end }}
             {{- if and .Values.nodeServices.enabled (not .Values.namespaces) }}
             {{- if .Values.image.digest }}
-            - {{ printf "%s@%s" .Values.image.repository .Values.image.digest | toJson }}
+            - {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
             {{- else }}
-            - {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+            - {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
             {{- end }}
             {{- end }}
             {{- if .Values.database.existingSecret }}
-            - {{ printf "--store=%s" (default "postgres" .Values.database.migrateTo) | toJson }}
+            - {{ printf "--store=%v" (default "postgres" .Values.database.migrateTo) | toJson }}
             {{- end }}
             - --store-limit
             - {{ .Values.storeLimit | toJson }}
@@ -292,10 +314,13 @@ spec:
             - --no-escalation-policy
             {{- end }}
             {{- if .Values.dnsPortRange }}
-            - {{ printf "--dns-port-range=%s" .Values.dnsPortRange | toJson }}
+            - {{ printf "--dns-port-range=%v" .Values.dnsPortRange | toJson }}
             {{- end }}
             {{- if .Values.dns.replicas }}
-            - {{ printf "--dns-pods-namespace=%s" .Release.Namespace | toJson }}
+            - {{ printf "--dns-pods-namespace=%v" .Release.Namespace | toJson }}
+            {{- end }}
+            {{- if .Values.audit.existingClaim }}
+            - --audit-dir=/audit
             {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
@@ -389,6 +414,10 @@ spec:
               mountPath: /data
             - name: tmp
               mountPath: /tmp
+            {{- if .Values.audit.existingClaim }}
+            - name: audit
+              mountPath: /audit
+            {{- end }}
       volumes:
         {{- if not (and (not (and .Values.database.existingSecret .Values.database.migrateTo)) (not (and .Values.persistence.enabled (not .Values.database.existingSecret)))) }}
         - name: data
@@ -400,6 +429,11 @@ spec:
         {{- end }}
         - name: tmp
           emptyDir: {}
+        {{- if .Values.audit.existingClaim }}
+        - name: audit
+          persistentVolumeClaim:
+            claimName: {{ .Values.audit.existingClaim | toJson }}
+        {{- end }}
 {{- if .Values.serviceMonitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -176,9 +176,9 @@ spec:
       containers:
         - name: node
           {{- if .Values.image.digest }}
-          image: {{ printf "%s@%s" .Values.image.repository .Values.image.digest | toJson }}
+          image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:

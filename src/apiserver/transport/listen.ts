@@ -102,7 +102,8 @@ export function createUnboundListener(options: ListenOptions): Listener {
 }
 
 /** Identifies a TCP connection, and the TLS socket on top of it. */
-const toEndpoints = ({ remoteAddress, remotePort, localPort }: Socket): string => `${remoteAddress} ${remotePort} ${localPort}`
+const toEndpoints = ({ remoteAddress, remotePort, localPort }: Socket): string =>
+  `${remoteAddress} ${remotePort} ${localPort}`
 
 interface Adopted {
   readonly socket: Socket
@@ -324,7 +325,8 @@ class ClusterListener implements Listener, ConnectionContext {
     socket.on('error', () => undefined)
     if (socket.destroyed) return
     const adopted = this.#adopted?.get(toEndpoints(socket))
-    if (adopted?.clientAddress !== undefined) Object.defineProperty(socket, 'remoteAddress', { value: adopted.clientAddress })
+    if (adopted?.clientAddress !== undefined)
+      Object.defineProperty(socket, 'remoteAddress', { value: adopted.clientAddress })
     const Http2 = this.#http2 === 'node' ? NodeHttp2Connection : Http2Connection
     const isHttp2 = socket.alpnProtocol === 'h2'
     const open = (context: ConnectionContext): Connection => new (isHttp2 ? Http2 : Http1Connection)(socket, context)
@@ -338,7 +340,10 @@ class ClusterListener implements Listener, ConnectionContext {
   async #close(): Promise<void> {
     const gone = Promise.all([
       new Promise((resolve) => this.#server.close(resolve)),
-      ...Array.from(this.#adopted?.values() ?? [], ({ socket }) => new Promise((resolve) => socket.once('close', resolve))),
+      ...Array.from(
+        this.#adopted?.values() ?? [],
+        ({ socket }) => new Promise((resolve) => socket.once('close', resolve)),
+      ),
     ])
     for (const connection of this.#connections.keys()) connection.close()
     const timer = setTimeout(() => {
@@ -356,5 +361,6 @@ class ClusterListener implements Listener, ConnectionContext {
 const formatEnds = (socket: Socket): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`
 
 async function pollUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
-  for (const deadline = monotonic() + timeoutMs; !isDone() && monotonic() < deadline; ) await delay(DRAIN_POLL_INTERVAL_MS)
+  for (const deadline = monotonic() + timeoutMs; !isDone() && monotonic() < deadline;)
+    await delay(DRAIN_POLL_INTERVAL_MS)
 }

@@ -166,7 +166,12 @@ function writeProviders(directory: string, files: Readonly<Record<string, string
 
 async function waitForRollout(
   client: Client,
-  { namespace, timeout, replicas, claim }: { namespace: string; timeout: number; replicas: number; claim: string | undefined },
+  {
+    namespace,
+    timeout,
+    replicas,
+    claim,
+  }: { namespace: string; timeout: number; replicas: number; claim: string | undefined },
 ): Promise<void> {
   let last = ''
   const onWait = (reason: string): void => {

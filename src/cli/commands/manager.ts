@@ -17,7 +17,14 @@ import { databaseOptions, takeStoreSettings } from '../serving/database.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
-import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../serving/pod.ts'
+import {
+  readOwnPod,
+  POD_DATA_DIR,
+  POD_LOCAL_METRICS_PORT,
+  POD_METRICS_PORT,
+  POD_PROBE_PORT,
+  type Pod,
+} from '../serving/pod.ts'
 import { serveProbes, type Check } from '../serving/probes.ts'
 import { readEgressFlags, egressOptions } from '../serving/egress.ts'
 import { readPolicyFlags, rulesOptions } from '../serving/rules.ts'

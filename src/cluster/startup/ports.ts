@@ -13,7 +13,11 @@ const MAX_ATTEMPTS = 10
  * @param before the previous port, or 0 for a new cluster
  * @param random returns a number in [0, 1)
  */
-export function* candidatePorts(before: number, random: () => number, attempts = MAX_ATTEMPTS): Generator<number, void> {
+export function* candidatePorts(
+  before: number,
+  random: () => number,
+  attempts = MAX_ATTEMPTS,
+): Generator<number, void> {
   if (before !== 0) yield before
   for (let i = 0; i < attempts; i++) yield FIRST + Math.floor(random() * COUNT)
 }

@@ -399,7 +399,8 @@ export const virtualClusterCrd: KubeObject = {
                   },
                   replica: {
                     type: 'string',
-                    description: 'The manager replica that serves the virtual cluster: the name of its pod, or else its address. Absent on SQLite.',
+                    description:
+                      'The manager replica that serves the virtual cluster: the name of its pod, or else its address. Absent on SQLite.',
                   },
                   kubeconfigSecret: {
                     type: 'string',

@@ -108,7 +108,8 @@ export class ReconcileQueue {
             `virtual cluster ${flow} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,
             { id: gone },
           )
-      } else if ((await reconciler.reconcile(object, signal)) === 'requeue-after-lease') this.addAfter(item, leaseDurationMs)
+      } else if ((await reconciler.reconcile(object, signal)) === 'requeue-after-lease')
+        this.addAfter(item, leaseDurationMs)
       queue.forget(flow, key)
     } catch (error) {
       if (signal.aborted) return

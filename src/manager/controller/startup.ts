@@ -40,7 +40,9 @@ export function resumeDeletions(
         log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) })
     }
   }
-  return states.tombstones.filter(({ of }) => !terminating.has(of)).flatMap((tombstone) => runIfHeld(tombstone.of, (signal) => resume(tombstone, signal)) ?? [])
+  return states.tombstones
+    .filter(({ of }) => !terminating.has(of))
+    .flatMap((tombstone) => runIfHeld(tombstone.of, (signal) => resume(tombstone, signal)) ?? [])
 }
 
 /** Removes an earlier manager's address from the endpoints of this manager's paused and failed virtual clusters. */

@@ -69,7 +69,10 @@ export class DnsServers {
 
   constructor(options: DnsServersOptions) {
     this.#options = options
-    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, { ...options.services.dnsPorts, claim: options.claimPort })
+    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, {
+      ...options.services.dnsPorts,
+      claim: options.claimPort,
+    })
   }
 
   /** The node's search domains, which pods get after those of their cluster. */

@@ -85,7 +85,8 @@ export class HeldShards {
   add(shards: readonly number[]): void {
     const added = shards.filter((shard) => !this.#held.has(shard))
     if (added.length === 0) return
-    for (const shard of added) this.#held.set(shard, { phase: 'loading', leaving: new AbortController(), work: new Set() })
+    for (const shard of added)
+      this.#held.set(shard, { phase: 'loading', leaving: new AbortController(), work: new Set() })
     const load = this.#load(added).finally(() => this.#loads.delete(load))
     this.#loads.add(load)
   }
@@ -98,11 +99,13 @@ export class HeldShards {
   /** Resolves when the virtual clusters of these shards have been reconciled. */
   async settled(shards: readonly number[]): Promise<void> {
     await this.started()
-    for (const shard of shards) for (const cluster of this.workload.listClusters(shard)) await this.workload.settled(cluster)
+    for (const shard of shards)
+      for (const cluster of this.workload.listClusters(shard)) await this.workload.settled(cluster)
   }
 
   enqueueAll(): void {
-    for (const shard of this.#held.keys()) for (const cluster of this.workload.listClusters(shard)) this.workload.enqueue(cluster)
+    for (const shard of this.#held.keys())
+      for (const cluster of this.workload.listClusters(shard)) this.workload.enqueue(cluster)
   }
 
   /** Stops a shard, unless it is no longer movable. @param onRemoved called in the same tick in which the shard is removed */

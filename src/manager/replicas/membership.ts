@@ -158,7 +158,11 @@ export class Membership implements Leadership {
     await this.#lease.join(candidate, signal)
     this.#details = { ...own, lease: this.#lease.uid }
     const { clock, leaseDurationMs } = this.#options
-    for (const waiting = AbortSignal.any([signal, this.signal]); ; await pause(clock, leaseDurationMs / HEARTBEATS_PER_LEASE, waiting)) {
+    for (
+      const waiting = AbortSignal.any([signal, this.signal]);
+      ;
+      await pause(clock, leaseDurationMs / HEARTBEATS_PER_LEASE, waiting)
+    ) {
       try {
         await this.#renewal.run()
         await this.#table.join(this.#describe())
@@ -231,7 +235,8 @@ export class Membership implements Leadership {
       if (await send()) channel.validity.extend(sent)
       else this.end(`${channel.name} no longer lists this replica`)
     } catch (error) {
-      if (channel.works && !this.signal.aborted) log.warn(`this replica cannot reach ${channel.name}`, { error: String(error) })
+      if (channel.works && !this.signal.aborted)
+        log.warn(`this replica cannot reach ${channel.name}`, { error: String(error) })
       channel.works = false
       throw error
     }
@@ -248,7 +253,10 @@ export class Membership implements Leadership {
     })
     const { entries } = this.#lease
     const ids = new Set([...entries.keys(), ...this.#view.members.keys()])
-    this.#host.others.observe(ids.values().map((id) => [id, entries.get(id)]), this.steady())
+    this.#host.others.observe(
+      ids.values().map((id) => [id, entries.get(id)]),
+      this.steady(),
+    )
     this.#resignIfBehind(this.#database, this.#host, (id) => getEntryState(entries.get(id)) === 'reaches-database')
   }
 
@@ -262,7 +270,10 @@ export class Membership implements Leadership {
     })
     for (const move of moves) this.#moves.delete(move)
     const { members } = this.#view
-    this.#database.others.observe(members.values().map(({ id, beat }) => [id, beat]), this.steady())
+    this.#database.others.observe(
+      members.values().map(({ id, beat }) => [id, beat]),
+      this.steady(),
+    )
     this.#resignIfBehind(this.#host, this.#database, (id) => members.get(id)!.reachesHost)
     this.signal.throwIfAborted()
     await this.#options.onView(this.#view)
@@ -278,7 +289,10 @@ export class Membership implements Leadership {
       id !== own && state === 'active' && reaches(id) && working.others.getSilenceMs(id) < leaseDurationMs / 3
     if (failing.works || !this.#view.members.values().some(isAhead)) failing.behindSince = undefined
     // In an outage that affects all replicas, they notice its start and its end up to a timeout apart.
-    else if (this.steady() - (failing.behindSince ??= this.steady()) >= leaseDurationMs * 0.6 && !failing.validity.isValid)
+    else if (
+      this.steady() - (failing.behindSince ??= this.steady()) >= leaseDurationMs * 0.6 &&
+      !failing.validity.isValid
+    )
       this.end(`this replica cannot reach ${failing.name}, and another replica can`)
   }
 
@@ -297,7 +311,9 @@ export class Membership implements Leadership {
       if (!isSilent && !hasEnded) continue
       if (entry !== undefined && !(await this.#lease.evict(id, entry)) && !hasEnded) continue
       await this.#table.evict(id, hasEnded ? undefined : beat)
-      log.warn(`the replica ${name} ${hasEnded ? 'has ended' : 'is not responding'}; the others take over its virtual clusters`)
+      log.warn(
+        `the replica ${name} ${hasEnded ? 'has ended' : 'is not responding'}; the others take over its virtual clusters`,
+      )
       await this.sync()
     }
     for (const [id, entry] of entries) {

@@ -219,7 +219,9 @@ export class Replica {
           `the replica ${foreign.name} uses the same database with another host cluster or another first --namespace; give each installation its own database`,
         )
       if (sameAddress === undefined || logged || clock.steady() - since < sameAddress.leaseDurationMs / 5) continue
-      log.info(`another replica has the address ${this.#host}; waiting until it stops. To run both, give each its own --address`)
+      log.info(
+        `another replica has the address ${this.#host}; waiting until it stops. To run both, give each its own --address`,
+      )
       logged = true
     }
   }
@@ -237,7 +239,11 @@ export class Replica {
     shards.add(own.filter((shard) => !membership.isMoving(shard)).toArray())
     const moves = this.#plan()
     const takes = moves.filter(({ from, to }) => to === this.#id && !view.members.has(from ?? ''))
-    if (takes.length > 0) void membership.sync(takes).then(() => this.#announcement.run(), () => undefined)
+    if (takes.length > 0)
+      void membership.sync(takes).then(
+        () => this.#announcement.run(),
+        () => undefined,
+      )
     if (moves.some(({ from }) => from === this.#id)) void this.#handover.run()
   }
 
@@ -279,7 +285,12 @@ export class Replica {
     }
     if (batch.length === 0) return
     this.#isHandingOver = true
-    await Promise.all(Array.from(Map.groupBy(batch, ({ to }) => to), ([to, moves]) => this.#handOverTo(to, moves)))
+    await Promise.all(
+      Array.from(
+        Map.groupBy(batch, ({ to }) => to),
+        ([to, moves]) => this.#handOverTo(to, moves),
+      ),
+    )
     this.#isHandingOver = false
     await this.membership.sync().catch(() => undefined)
   }
@@ -339,14 +350,16 @@ export class Replica {
   /** A request only speeds up what a replica would find out by itself, so failures are ignored. */
   async #callPeers(request: PeerRequest): Promise<void> {
     const { membership } = this
-    const peers = membership.view.members.values().filter((one) => one.peer.host !== this.#host && membership.isResponsive(one))
+    const peers = membership.view.members
+      .values()
+      .filter((one) => one.peer.host !== this.#host && membership.isResponsive(one))
     await Promise.all(peers.map((peer) => this.#call(peer, request)))
   }
 
   async #waitUntil(isDone: () => boolean, timeoutMs: number): Promise<void> {
     const { clock } = this.#options
     const { signal } = this.membership
-    for (const deadline = clock.steady() + timeoutMs; !signal.aborted && !isDone() && clock.steady() < deadline; )
+    for (const deadline = clock.steady() + timeoutMs; !signal.aborted && !isDone() && clock.steady() < deadline;)
       await pause(clock, POLL_INTERVAL_MS, signal).catch(() => undefined)
   }
 }

@@ -132,11 +132,15 @@ export class Router {
   }
 
   /** Serves a connection that another replica forwards. It is never forwarded again. Resolves with false to refuse it. */
-  async acceptForwarded(socket: Socket, incoming: Incoming & { readonly client: string }, accept: () => void): Promise<boolean> {
+  async acceptForwarded(
+    socket: Socket,
+    incoming: Incoming & { readonly client: string },
+    accept: () => void,
+  ): Promise<boolean> {
     this.#track(socket)
     // The sender may know of a move that this replica has not read yet.
     if (this.#options.route(incoming.cluster).to === 'peer') await this.#options.refresh()
-    for (const deadline = performance.now() + MAX_PEER_WAIT_MS; !socket.destroyed && performance.now() < deadline; ) {
+    for (const deadline = performance.now() + MAX_PEER_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(incoming.cluster)
       if (route.to === 'peer' || route.to === 'nowhere') break
       if (route.to === 'local' && (await this.#serveLocally(socket, route.plane, incoming.client, accept))) {
@@ -151,10 +155,13 @@ export class Router {
   /** Asks the clients whose connections a replica forwards to connect again, and waits for their running requests. */
   async drainForwardedBy(replica: string): Promise<void> {
     const fromReplica = [...this.#incoming].filter(([, { from }]) => from === replica)
-    const drains = Array.from(Map.groupBy(fromReplica, ([, { cluster }]) => cluster), async ([cluster, entries]) => {
-      const route = this.#options.route(cluster)
-      if (route.to === 'local') await route.plane.connections?.redirect(entries.map(([socket]) => socket))
-    })
+    const drains = Array.from(
+      Map.groupBy(fromReplica, ([, { cluster }]) => cluster),
+      async ([cluster, entries]) => {
+        const route = this.#options.route(cluster)
+        if (route.to === 'local') await route.plane.connections?.redirect(entries.map(([socket]) => socket))
+      },
+    )
     await Promise.all(drains)
   }
 
@@ -171,7 +178,7 @@ export class Router {
   async #serve(socket: Socket, cluster: string): Promise<void> {
     this.#track(socket)
     const request = { type: 'forward', cluster, client: socket.remoteAddress ?? '', from: this.#options.id } as const
-    for (const deadline = performance.now() + MAX_WAIT_MS; !socket.destroyed && performance.now() < deadline; ) {
+    for (const deadline = performance.now() + MAX_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(cluster)
       if (route.to === 'nowhere') break
       if (route.to === 'local' && (await this.#serveLocally(socket, route.plane))) return
@@ -203,7 +210,10 @@ export class Router {
     accept?.()
     // Another process cannot know that this replica was evicted, so the check applies to each piece of a request.
     socket.on('data', () => this.#options.mayServe() || (socket.destroy(), upstream.destroy()))
-    splice(socket, upstream.on('error', () => undefined))
+    splice(
+      socket,
+      upstream.on('error', () => undefined),
+    )
     return true
   }
 
@@ -222,7 +232,10 @@ export class Router {
 
 /** Copies bytes both ways. When one side closes, the other closes after it has sent what it received. */
 function splice(a: Socket, b: Socket): void {
-  for (const [from, to] of [[a, b], [b, a]] as const) {
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+  ] as const) {
     if (from.destroyed) to.destroy()
     from.once('close', () => to.destroySoon()).pipe(to)
   }

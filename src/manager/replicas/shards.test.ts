@@ -15,7 +15,7 @@ function apply(holders: readonly (string | null)[], available: string[], fixed: 
 }
 
 test('getShard is the same in every release', () => {
-  assert.deepEqual(['tenantry/a', 'tenantry/b', 'team/prod'].map(getShard), [60,23,49])
+  assert.deepEqual(['tenantry/a', 'tenantry/b', 'team/prod'].map(getShard), [60, 23, 49])
 })
 
 test('planMoves gives a new replica its share with the fewest moves, and then has nothing to do', () => {

@@ -109,7 +109,12 @@ export class StateRegistry {
     this.#deleted.add(id)
     this.#owners.delete(id)
     this.#storedBy.delete(id)
-    for (const [of, ids] of this.#onHost) if (ids.includes(id)) this.#onHost.set(of, ids.filter((other) => other !== id))
+    for (const [of, ids] of this.#onHost)
+      if (ids.includes(id))
+        this.#onHost.set(
+          of,
+          ids.filter((other) => other !== id),
+        )
   }
 
   /** Finds the state of a virtual cluster and reserves it, so that no other cluster gets it. */

@@ -100,7 +100,12 @@ async function start(
   const proxy = await replica?.openApiPort(keyOf(object), previousPort)
   try {
     const seen = revision > 0 && { seen: { revision, older } as const }
-    return await engines[object.spec.engine].ensure({ ...spec, ...seen, ...(proxy && { proxy }), ...(pausedAt !== undefined && { pausedAt }) })
+    return await engines[object.spec.engine].ensure({
+      ...spec,
+      ...seen,
+      ...(proxy && { proxy }),
+      ...(pausedAt !== undefined && { pausedAt }),
+    })
   } catch (error) {
     if (!(error instanceof StaleStateError)) throw error
     throw new RecoveryRequiredError(

@@ -1,0 +1,94 @@
+/**
+ * Scale-out: the CPU time of the busiest of three replicas, relative to a single manager, for the same work. Each set-up gets
+ * a new host and a new database, creates the virtual clusters, and runs their pods. All managers use PostgreSQL, whose own
+ * CPU time is not counted.
+ *
+ * Usage: node bench/replicas.ts [VIRTUAL CLUSTERS] [PODS IN EACH]
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { HttpsClient } from '../src/client/https.ts'
+import { parseKubeconfig } from '../src/client/kubeconfig.ts'
+import { resources } from '../src/client/resources.ts'
+import { Semaphore } from '../src/machinery/semaphore.ts'
+import type { VirtualCluster } from '../src/manager/api/virtual-cluster.ts'
+import { eventually } from '../test/support/eventually.ts'
+import { PostgresServer } from '../test/support/postgres.ts'
+import { haveEqualShares, readHolders } from '../test/support/replicas.ts'
+import { end, Tenantry } from '../test/support/tenantry.ts'
+import { readRss, report } from './report.ts'
+
+const CLUSTERS = Number(process.argv[2] ?? 300)
+const PODS = Number(process.argv[3] ?? 20)
+const CONCURRENT_TENANTS = 16
+const TIMEOUT_MS = 1_800_000
+const at = { namespace: 'tenantry' }
+const inDefault = { namespace: 'default' }
+
+/** Linux counts in hundredths of a second. */
+function readCpuSeconds(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[11]) + Number(fields[12])) / 100
+}
+
+async function runTenant(host: HttpsClient, name: string): Promise<void> {
+  await host.create(resources.virtualclusters, { metadata: { name }, spec: {} }, at)
+  const isRunning = async () =>
+    (await host.get<VirtualCluster>(resources.virtualclusters, name, at)).status?.phase === 'Running'
+  await eventually(`${name} runs`, isRunning, TIMEOUT_MS)
+  const { data } = await host.get(resources.secrets, `${name}-kubeconfig`, at)
+  const tenant = new HttpsClient(parseKubeconfig(Buffer.from(data.kubeconfig as string, 'base64').toString()))
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
+  const spec = { replicas: PODS, selector: { matchLabels: labels }, template }
+  await tenant.create(resources.deployments, { metadata: { name: 'web' }, spec }, inDefault)
+  for (let isReady = false; !isReady;)
+    for await (const { object } of tenant.watch(resources.deployments, inDefault))
+      if ((isReady = (object as { status?: { readyReplicas?: number } }).status?.readyReplicas === PODS)) break
+  await tenant.close()
+}
+
+/** Returns the usage of each manager, the busiest first. */
+async function measure(server: PostgresServer, count: number): Promise<{ cpuSeconds: number; residentMiB: number }[]> {
+  await using cleanup = new AsyncDisposableStack()
+  const cli = cleanup.use(new Tenantry())
+  const start = async (words: string): Promise<number> => {
+    const { child } = await cli.start(words)
+    cleanup.defer(async () => void (await end(child, 'SIGKILL')))
+    return child.pid!
+  }
+  const file = join(cli.home, 'host')
+  await start(`cluster --store memory --nodes ${Math.ceil((CLUSTERS * PODS) / 100)} --write-kubeconfig ${file}`)
+  const host = cleanup.adopt(new HttpsClient(parseKubeconfig(readFileSync(file, 'utf8'))), (client) => client.close())
+  await host.create(resources.namespaces, { metadata: { name: at.namespace } })
+  const url = await server.createDatabase()
+  const pids: number[] = []
+  for (let i = 0; i < count; i++)
+    pids.push(await start(`manager --kubeconfig ${file} --data-dir ${join(cli.home, `data-${i}`)} --database-url ${url} --address 127.0.0.${i + 2}`)) // prettier-ignore
+  await eventually('the shares are equal', async () => haveEqualShares(await readHolders(url), count))
+
+  const before = pids.map(readCpuSeconds)
+  const turns = new Semaphore(CONCURRENT_TENANTS)
+  await Promise.all(Array.from({ length: CLUSTERS }, (_, i) => turns.take(() => runTenant(host, `t-${i}`))))
+  return pids
+    .map((pid, i) => ({ cpuSeconds: readCpuSeconds(pid) - before[i]!, residentMiB: readRss(pid) }))
+    .sort((a, b) => b.cpuSeconds - a.cpuSeconds)
+}
+
+await using server = await PostgresServer.start()
+const [single] = await measure(server, 1)
+const replicas = await measure(server, 3)
+const list = (field: 'cpuSeconds' | 'residentMiB'): string => replicas.map((one) => one[field].toFixed(0)).join(', ')
+report({
+  name: `CPU of the busiest of three replicas, ${CLUSTERS} virtual clusters, ${CLUSTERS * PODS} pods`,
+  value: replicas[0]!.cpuSeconds / single!.cpuSeconds,
+  unit: 'ratio',
+  goal: { sign: '<=', value: 0.55 },
+  comparison: `single manager ${single!.cpuSeconds.toFixed(0)} s, replicas ${list('cpuSeconds')} s`,
+})
+report({
+  name: 'resident memory of the largest of three replicas',
+  value: Math.max(...replicas.map(({ residentMiB }) => residentMiB)) / single!.residentMiB,
+  unit: 'ratio',
+  comparison: `single manager ${single!.residentMiB.toFixed(0)} MiB, replicas ${list('residentMiB')} MiB`,
+})
