@@ -11,9 +11,6 @@ import { annotations, DOMAIN, identityOf } from '../../identity.ts'
 
 export const STORAGE_KINDS = ['PersistentVolumeClaim', 'VolumeSnapshot'] as const
 
-export const isStorageKind = (kind: string): kind is StorageKind =>
-  kind === 'PersistentVolumeClaim' || kind === 'VolumeSnapshot'
-
 /** The name of the tenant's volume or content, on a host object that has been retained at some time. */
 const VOLUME_ANNOTATION = `${DOMAIN}/volume`
 /** The host object's own name. A copy under another name does not match it and is ignored. */
