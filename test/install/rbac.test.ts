@@ -132,9 +132,10 @@ function rights(programs: string | undefined, current: boolean): void {
     await t.test('grants between namespaces', () => grants(host, tenants.red))
     await t.test('a conflicting foreign namespace', () => namespaceInTheWay(host, tenants.red))
     await t.test('a retained volume in another namespace', () => moveRetainedVolume(host, tenants.red))
-    await t.test('a retained snapshot in another namespace', async () => {
+    await t.test('a retained snapshot in another namespace', async (step) => {
       const red = new HttpsClient(parseKubeconfig(tenants.red))
-      await moveRetainedSnapshot(red, host, 'public').finally(() => red.close())
+      step.after(() => red.close())
+      await moveRetainedSnapshot(red, host, 'public')
     })
     await t.test('connections into pods', () => connections(host, tenants.red, resizes))
     await t.test('a virtual cluster that fails again and again', () => failing(host))
