@@ -244,13 +244,16 @@ test('a create that loses the race for a name leaves the host Service of the win
 
   // The loser learns that the tenant has no such Service only when that is no longer true.
   const get = client.get.bind(client)
-  t.mock.method(client, 'get', (...words: Parameters<typeof get>) =>
-    get(...words).finally(() => {
-      if (words[0].resource !== 'services') return undefined
-      looked.resolve()
-      return winner
-    }),
-  )
+  t.mock.method(client, 'get', async (...words: Parameters<typeof get>) => {
+    try {
+      return await get(...words)
+    } finally {
+      if (words[0].resource === 'services') {
+        looked.resolve()
+        await winner
+      }
+    }
+  })
   assert.match(
     await getRejection(tenant.client.create(resources.services, service('web'), at)),
     /^409 .*already exists/,
