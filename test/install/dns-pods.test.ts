@@ -15,6 +15,7 @@ import { resources } from '../../src/client/resources.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { createCluster, type HostCluster } from '../../src/index.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
+import type { Endpoint } from '../../src/manager/networking/installation.ts'
 import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
 import { toLoopback } from '../support/loopback-pods.ts'
@@ -92,7 +93,7 @@ suite('the DNS pods of an installation', () => {
 
   async function readSlice(service: string): Promise<{ port: number; ips: string[] }> {
     const { ports, endpoints } = await host.client.get(resources.endpointslices, `${service}-ipv4`, at)
-    return { port: ports[0].port, ips: (endpoints ?? []).map(({ addresses }: any) => addresses[0]).toSorted() }
+    return { port: ports[0].port, ips: (endpoints ?? []).map(({ addresses }: Endpoint) => addresses[0]).toSorted() }
   }
 
   /** Returns the addresses of a name, or the error code. */

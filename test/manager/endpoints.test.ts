@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
+import type { Endpoint } from '../../src/manager/networking/installation.ts'
 import { addressed, MANAGER_IP, openTenant } from '../support/addressed.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost } from '../support/managers.ts'
@@ -10,7 +11,7 @@ const pod = { namespace: 'tenantry', name: 'tenantry-0' }
 
 async function listEndpoints(host: ManagedHost): Promise<string[]> {
   const { items } = await host.client.list(resources.endpointslices, { ...at, labelSelector: 'tenantry.dev/answers' })
-  return items.flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }: any) => addresses))
+  return items.flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }: Endpoint) => addresses))
 }
 
 test('a manager in a pod is selected by label in NetworkPolicies, and leaves the endpoints when it stops', async () => {

@@ -10,6 +10,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import type { KubeObject } from '../../src/machinery/object.ts'
+import type { Endpoint } from '../../src/manager/networking/installation.ts'
 import { buildEarlierCommit, commitOrThis, REPOSITORY } from '../support/earlier-commit.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
@@ -126,9 +128,9 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
 
   const listEndpoints = async (service: string): Promise<string[]> => {
     const { endpoints } = JSON.parse(await host.run(`-n tenantry get endpointslice ${service}-ipv4 -o json`))
-    return (endpoints ?? []).map(({ targetRef }: any) => targetRef?.name).toSorted()
+    return (endpoints ?? []).map(({ targetRef }: Endpoint) => targetRef?.name).toSorted()
   }
-  const listDnsPods = async (): Promise<any[]> =>
+  const listDnsPods = async (): Promise<KubeObject[]> =>
     JSON.parse(await host.run('-n tenantry get pods -l tenantry.dev/component=dns -o json')).items
   /** Waits until two DNS pods remain and both are the endpoints. */
   const waitForDnsPods = () =>
@@ -136,7 +138,7 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
       'two DNS pods serve the tenant',
       async () => {
         const pods = await listDnsPods()
-        const names = pods.map(({ metadata }) => metadata.name).toSorted()
+        const names = pods.map(({ metadata }) => metadata.name!).toSorted()
         assert.deepEqual(await listEndpoints('team-dns'), names)
         return names.length === 2 && pods
       },
@@ -144,7 +146,7 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
     )
   const waitForApi = () =>
     eventually('the API server answers', async () => (await tenant.run('get --raw /readyz')) === 'ok', 300_000)
-  const killContainer = (pod: any) => node.killContainers('tenantry', 'dns', pod.metadata.name)
+  const killContainer = (pod: KubeObject) => node.killContainers('tenantry', 'dns', pod.metadata.name)
 
   await t.test('a running pod keeps its resolver address through the upgrade to DNS pods', async () => {
     await waitForLookups()
@@ -157,11 +159,11 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
   })
 
   await t.test("network isolation allows the tenant's DNS port, and neither the link nor a pod's address", async () => {
-    const [{ status }] = await waitForDnsPods()
+    const { status } = (await waitForDnsPods())[0]!
     const readyz = await host.try(`exec ${inClient} -- curl --silent --max-time 3 http://${status.podIP}:8081/readyz`)
     assert.notEqual(readyz.code, 0)
     const { items } = JSON.parse(await host.run('get networkpolicies -A -o json'))
-    const rules = JSON.stringify(items.map(({ spec }: any) => spec))
+    const rules = JSON.stringify(items.map(({ spec }: KubeObject) => spec))
     const managerIp = await host.run('-n tenantry get pod tenantry-0 -o jsonpath={.status.podIP}')
     for (const text of [`${status.podIP}/32`, `${managerIp}/32`, '"port":10999']) assert.ok(!rules.includes(text), text)
   })
@@ -191,9 +193,9 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
       await host.run('-n tenantry wait --for=delete pod/tenantry-0 --timeout=300s')
       assert.deepEqual(await listEndpoints('team'), [])
       const [first, second] = await waitForDnsPods()
-      await host.run(`-n tenantry delete pod ${first.metadata.name} --wait=false`)
+      await host.run(`-n tenantry delete pod ${first!.metadata.name} --wait=false`)
       await waitForDnsPods()
-      await host.run(`-n tenantry delete pod ${second.metadata.name} --force --grace-period=0`)
+      await host.run(`-n tenantry delete pod ${second!.metadata.name} --force --grace-period=0`)
       await waitForDnsPods()
       await absence
     }),

@@ -10,8 +10,8 @@ const network = process.env['POD_NETWORK']
 if (network !== undefined) {
   // oxlint-disable-next-line typescript/unbound-method
   const { connect } = Socket.prototype
-  Socket.prototype.connect = function (this: Socket, options: any, ...rest: unknown[]) {
-    const mapped = typeof options?.host === 'string' ? { ...options, host: toLoopback(network, options.host) } : options
+  Socket.prototype.connect = function (this: Socket, options: { host?: string }, ...rest: unknown[]) {
+    const mapped = typeof options.host === 'string' ? { ...options, host: toLoopback(network, options.host) } : options
     return Reflect.apply(connect, this, [mapped, ...rest])
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { connect, createServer, type TLSSocket } from 'node:tls'
+import { parseJson } from '../../machinery/codec/json.ts'
 
 /** Node supports pre-shared keys without any certificate only up to TLS 1.2. The cipher has forward secrecy. */
 const TLS_OPTIONS = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const
@@ -49,7 +50,7 @@ export class Link<In, Out> {
       partial = lines.pop()!
       try {
         if (partial.length > MAX_LINE_LENGTH) throw new Error('the peer sent a message that is too long')
-        for (const line of lines) if (line !== '') handlers.onMessage(JSON.parse(line) as In)
+        for (const line of lines) if (line !== '') handlers.onMessage(parseJson(line) as In)
       } catch (error) {
         socket.destroy()
         handlers.onInvalid?.(error)

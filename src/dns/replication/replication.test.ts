@@ -6,6 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { eventually } from '../../../test/support/eventually.ts'
 import { resources } from '../../client/resources.ts'
+import type { ZoneService } from '../contract.ts'
 import { createZoneCluster } from '../fixture.ts'
 import { parseName } from '../name.ts'
 import { CODE, TYPE } from '../record.ts'
@@ -78,7 +79,7 @@ test('a replica gives the same answers as its cluster, after the snapshot and af
   const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]
   const { spec } = await cluster.service('web', { ports })
   await cluster.service('alias', { type: 'ExternalName', externalName: 'web.default.svc.cluster.local' })
-  const hostNameOf = ({ metadata }: any) => `${metadata.name}-x.host`
+  const hostNameOf = ({ metadata }: ZoneService) => `${metadata.name}-x.host`
   const content = new ClusterContent(client, hostNameOf)
   const { sender, publish } = await open('manager')
   content.onChange((key) => sender.markChanged('a', key))
@@ -137,7 +138,7 @@ test("a slice's record is bounded, and keeps the first address of every endpoint
   })
   const record = new ClusterContent(client, () => '').read('EndpointSlice/default/s')!
   assert.deepEqual(
-    record['endpoints'].map(({ addresses }: any) => addresses),
+    record['endpoints'].map(({ addresses }: { addresses: string[] }) => addresses),
     endpoints.map(({ addresses }) => addresses.slice(0, 4)),
   )
 })
