@@ -10,8 +10,9 @@ const network = process.env['POD_NETWORK']
 if (network !== undefined) {
   // oxlint-disable-next-line typescript/unbound-method
   const { connect } = Socket.prototype
-  Socket.prototype.connect = function (this: Socket, options: { host?: string }, ...rest: unknown[]) {
-    const mapped = typeof options.host === 'string' ? { ...options, host: toLoopback(network, options.host) } : options
+  Socket.prototype.connect = function (this: Socket, options: unknown, ...rest: unknown[]) {
+    const { host } = options as { host?: string }
+    const mapped = host === undefined ? options : { ...(options as object), host: toLoopback(network, host) }
     return Reflect.apply(connect, this, [mapped, ...rest])
   }
 }
