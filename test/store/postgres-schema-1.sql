@@ -16,7 +16,7 @@ CREATE TABLE tenantry.entries (
     key_id text,
     value bytea
 )
-WITH (fillfactor='80');
+WITH (fillfactor='70');
 ALTER TABLE ONLY tenantry.entries ALTER COLUMN value SET COMPRESSION lz4;
 CREATE SEQUENCE tenantry.epochs
     START WITH 1

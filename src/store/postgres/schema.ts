@@ -40,7 +40,7 @@ const VERSION_1 = `
     key_id text,
     value bytea,
     PRIMARY KEY (range, hash)
-  ) WITH (fillfactor = 80);
+  ) WITH (fillfactor = 70);
   CREATE INDEX entries_key_id ON tenantry.entries (key_id) WHERE key_id IS NOT NULL;
   DO $$ BEGIN
     ALTER TABLE tenantry.entries ALTER value SET COMPRESSION lz4;

@@ -39,6 +39,9 @@ export const IDENTIFY = `
   ON CONFLICT (id) DO UPDATE SET seed = ranges.seed
   RETURNING seed`
 
+/** The offset keeps the planner from evaluating this once for each row. */
+const COMMIT_BYTES = "SELECT convert_to($2, 'UTF8') || $3 AS bytes OFFSET 0"
+
 /**
  * Writes the changes of those keyspaces whose holder, epoch and revision are as expected, and returns their slots.
  * Parameters: the holder, all keys and values in two parts, five arrays of fences and seven of changes.
@@ -59,22 +62,22 @@ export const COMMIT = `
     RETURNING r.number, locked.slot
   ),
   changes AS (
-    SELECT advanced.number, c.*,
-      substring((SELECT convert_to($2, 'UTF8') || $3) FROM c.at FOR c.key_bytes + greatest(c.value_bytes, 0)) AS bytes
+    SELECT advanced.number, c.*
     FROM unnest($9::integer[], $10::integer[], $11::integer[], $12::integer[], $13::text[], $14::bigint[], $15::bigint[])
       AS c (slot, at, key_bytes, value_bytes, key_id, revision, created)
       JOIN advanced USING (slot)
   ),
   deleted AS (
     DELETE FROM tenantry.entries e USING changes c
-    WHERE c.value_bytes = ${removed} AND e.range = c.number AND e.hash = sha256(c.bytes)
+    WHERE c.value_bytes = ${removed} AND e.range = c.number
+      AND e.hash = sha256(substring((${COMMIT_BYTES}) FROM c.at FOR c.key_bytes))
   ),
   written AS (
     INSERT INTO tenantry.entries (range, hash, key, key_id, value, revision, created)
-    SELECT number, sha256(substring(bytes FOR key_bytes)), substring(bytes FOR key_bytes), key_id,
-      CASE WHEN value_bytes <> ${tombstone} THEN substring(bytes FROM key_bytes + 1) END,
+    SELECT number, sha256(substring(bytes FROM at FOR key_bytes)), substring(bytes FROM at FOR key_bytes), key_id,
+      CASE WHEN value_bytes <> ${tombstone} THEN substring(bytes FROM at + key_bytes FOR value_bytes) END,
       revision, created
-    FROM changes WHERE value_bytes <> ${removed}
+    FROM (${COMMIT_BYTES}) data, changes WHERE value_bytes <> ${removed}
     ON CONFLICT (range, hash) DO UPDATE
     SET key_id = excluded.key_id, value = excluded.value, revision = excluded.revision, created = excluded.created
   )
