@@ -29,7 +29,7 @@ test('an installation with a database has a volume and an init container only wh
 test('the manager and the migration read the URL from the Secret', () => {
   const { pod } = render('database.existingSecret=db', 'database.migrateTo=postgres')
   for (const { env } of [pod.containers[0], pod.initContainers[0]])
-    assert.deepEqual(env.find(({ name }: any) => name === 'TENANTRY_DATABASE_URL').valueFrom, {
+    assert.deepEqual(env.find(({ name }: { name: string }) => name === 'TENANTRY_DATABASE_URL').valueFrom, {
       secretKeyRef: { name: 'db', key: 'url', optional: false },
     })
 })

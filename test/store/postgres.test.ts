@@ -98,7 +98,7 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
       await one.write([put(KEY, 'first')])
       const taken = await second.open('one')
       const results = await Promise.allSettled([one.write([put(KEY, 'late')]), two.write([put(KEY, 'other')])])
-      assert.deepEqual(results.map((result: any) => result.reason?.code), ['fenced', undefined]) // prettier-ignore
+      assert.deepEqual(results.map((result) => result.status === 'rejected' && result.reason.code), ['fenced', false]) // prettier-ignore
       assert.match(fenced.join(), /keyspace one is no longer held by this process/)
       await assert.rejects(one.write([put(KEY, 'later')]), { code: 'fenced' })
       await taken.write([put(KEY, 'second')])
@@ -167,7 +167,7 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
 
   describe('encryption', () => {
     const readRaw = async (url: string) =>
-      (await query(url, 'SELECT value FROM tenantry.entries')).map(({ value }) => value.toString()).join()
+      (await query(url, 'SELECT value FROM tenantry.entries')).map(({ value }) => String(value)).join()
 
     it('encrypts Secrets and private keys, also those that were stored before there was a key', async () => {
       const url = await server.createDatabase()
@@ -225,7 +225,8 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
       const url = await server.createDatabase()
       const connections = [1, 2, 3].map(() => new Connection(parseDatabaseUrl(url), 120_000))
       const later = [...MIGRATIONS, 'ALTER TABLE tenantry.ranges ADD later text']
-      await Promise.all(connections.map((one) => migrateSchema(one, later).finally(() => one.close())))
+      await Promise.all(connections.map((one) => migrateSchema(one, later)))
+      await Promise.all(connections.map((one) => one.close()))
       await assert.rejects(open(url), { code: 'format', message: new RegExp(`has version ${later.length}, .*upgrade`) })
     })
 

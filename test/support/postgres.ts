@@ -44,7 +44,7 @@ async function stop(child: ChildProcess | undefined, signal: NodeJS.Signals): Pr
 }
 
 /** Runs statements on a connection of their own. */
-export async function query<Row = any>(url: string, text: string): Promise<Row[]> {
+export async function query<Row = Record<string, unknown>>(url: string, text: string): Promise<Row[]> {
   const connection = new Connection(parseDatabaseUrl(url), 120_000)
   try {
     return [...(await connection.run<Row>(text))]
@@ -117,7 +117,7 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** Runs statements as the superuser, in the database of a URL. */
-  query<Row = any>(text: string, url = '/postgres'): Promise<Row[]> {
+  query<Row = Record<string, unknown>>(text: string, url = '/postgres'): Promise<Row[]> {
     return query(`postgres://postgres@127.0.0.1:${this.port}${url.slice(url.lastIndexOf('/'))}`, text)
   }
 

@@ -176,7 +176,7 @@ async function withDedicatedFile(
 ): Promise<void> {
   const directory = join(dataDir, DEDICATED_DIRECTORY, stateId)
   mkdirSync(directory, { recursive: true, mode: 0o700 })
-  const file = await openFile(directory)
-  await work(file).finally(() => file.close())
+  await using resources = new AsyncDisposableStack()
+  await work(resources.adopt(await openFile(directory), close))
   report(`copied ${DEDICATED_DIRECTORY}/${stateId}`)
 }
