@@ -112,7 +112,7 @@ class World {
       const start = performance.now()
       const text = `SELECT value FROM tenantry.entries JOIN tenantry.ranges ON number = range
         WHERE id = 'virtual/${uid}' AND key = 'core/configmaps/default/settings'`
-      const [{ value }] = await query(this.set.url, text)
+      const { value } = (await query(this.set.url, text))[0]!
       // The database is ahead of a holder that has not received the response to its commit yet, so only older values count.
       const stored = JSON.parse(String(value))
       const newest = register.history.findLast(({ outcome, end }) => outcome === 'ok' && end < start)!

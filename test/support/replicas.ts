@@ -74,7 +74,7 @@ type Holders = readonly (string | null)[]
 
 export async function readHolders(url: string): Promise<Holders> {
   const text = "SELECT details::json->>'name' AS name FROM tenantry.shards LEFT JOIN tenantry.replicas ON id = holder ORDER BY number" // prettier-ignore
-  return (await query(url, text)).map(({ name }) => name)
+  return (await query<{ name: string | null }>(url, text)).map(({ name }) => name)
 }
 
 export function haveEqualShares(holders: Holders, replicas: number): boolean {
