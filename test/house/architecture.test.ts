@@ -27,10 +27,10 @@ const LAYERS = [
 ]
 /** The same order for the files and folders directly inside these layers. */
 const SUBLAYERS = {
-  manager: `setup.ts manager.ts metrics.ts cluster-api controller escalation backup engines memory networking pod-proxy isolation
+  manager: `setup.ts manager.ts metrics.ts cluster-api controller escalation backup replicas engines memory networking pod-proxy isolation
     state leader-election api`,
   syncer: `syncer.ts fixture.ts explain engine lifecycle work tenant from-host host resources translate types.ts policy throttle identity.ts`,
-  cluster: `cluster.ts controllers.ts listener.ts apiserver.ts apiserver raw.ts simulated.ts contract.ts runtime startup
+  cluster: `cluster.ts controllers.ts proxied.ts listener.ts apiserver.ts apiserver raw.ts simulated.ts contract.ts runtime startup
     authentication backup pki storage builtin.ts version.ts log.ts`,
 }
 /** The parts of the syncer that treat all synced kinds alike. */

@@ -3,13 +3,13 @@ import type { Informer } from '../../client/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { Phase, VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Transfers } from '../backup/transfers.ts'
-import type { ReconcileQueue } from '../controller/queue.ts'
-import type { ClusterTracker } from '../controller/tracker.ts'
+import type { ReconcileQueue } from './queue.ts'
+import type { ClusterTracker } from './tracker.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
-import type { Workload } from './held-shards.ts'
-import type { Route } from './router.ts'
-import { getShard } from './shards.ts'
+import type { Workload } from '../replicas/held-shards.ts'
+import type { Route } from '../replicas/router.ts'
+import { getShard } from '../replicas/shards.ts'
 
 /** The holder of this shard runs what an installation needs once. */
 const FIRST_SHARD = 0
