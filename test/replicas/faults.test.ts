@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
-import { deploy, type AuditEvent } from '../support/managers.ts'
+import { running, web, type AuditEvent } from '../support/managers.ts'
 import { PostgresServer, query, skipWithoutPostgres } from '../support/postgres.ts'
 import { ReplicaSet, type ReplicaProcess } from '../support/replicas.ts'
 import { end } from '../support/tenantry.ts'
@@ -21,6 +21,7 @@ const SEED = Number(process.env['TENANTRY_FAULT_SEED'] ?? 1)
 const LEASE_SECONDS = Number(process.env['TENANTRY_FAULT_LEASE_SECONDS'] ?? 6)
 const NUMBERS = [2, 3, 4]
 const ADDRESSES = NUMBERS.map((n) => `127.0.0.${n}`)
+const SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { count: '0' } }
 const FENCE = 'r.holder = $1 AND r.epoch = fence.epoch AND r.revision = fence.previous'
 
 interface Tenant {
@@ -77,12 +78,14 @@ class World {
     const { set } = this
     await Promise.all(NUMBERS.map((n) => set.start(n)))
     await set.balanced(NUMBERS.length)
-    for (const [i, address] of ADDRESSES.entries()) {
-      const name = await set.findName(address, `tenant${i}`)
+    for (const name of ['red', 'green', 'blue']) {
       const { metadata } = await set.host.create(name)
       await set.host.phase(name, 'Running')
-      await deploy(await set.connect(name, address))
-      const register = cleanup.use(new Register(await set.readKubeconfig(name, address), ADDRESSES))
+      const tenant = await set.connect(name, ADDRESSES[0]!)
+      for (const [resource, body] of [[resources.configmaps, SETTINGS], [resources.deployments, web]] as const)
+        await eventually(`${body.kind} is written`, () => tenant.patch(resource, body.metadata.name!, { type: 'apply', body }, { namespace: 'default', fieldManager: 'test' })) // prettier-ignore
+      await running(tenant, 2)
+      const register = cleanup.use(new Register(await set.readKubeconfig(name, ADDRESSES[0]!), ADDRESSES))
       this.tenants.push({ name, uid: metadata.uid!, register })
     }
     set.host.audit((event) => {

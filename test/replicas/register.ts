@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import type { Operation } from './linearizability.ts'
 
-/** The pods of `deploy` use this ConfigMap, so the syncer copies each value to the host. */
+/** The pods of `web` use this ConfigMap, so the syncer copies each value to the host. */
 const PATH = '/api/v1/namespaces/default/configmaps/settings'
 const REQUEST_TIMEOUT_MS = 30_000
 const MAX_OPEN_READS = 100
