@@ -49,6 +49,8 @@ export class Http2Connection implements Connection, StreamConnection {
   #rest: Buffer = NOTHING
   #head: Head | undefined
   /** The highest stream ID that the client has used. */
+  #highest = 0
+  /** The highest one that is served. Later streams crossed a GOAWAY; their frames are ignored, and the client retries. */
   #last = 0
   /** The client's initial window: bytes that it accepts of each new response. */
   #window = WINDOW
@@ -248,7 +250,7 @@ export class Http2Connection implements Connection, StreamConnection {
   }
 
   #data(flags: number, id: number, payload: Buffer): void {
-    if (id === 0 || id > this.#last) throw new ConnectionError(CODE.protocol, 'DATA frame on an idle stream')
+    if (id === 0 || id > this.#highest) throw new ConnectionError(CODE.protocol, 'DATA frame on an idle stream')
     this.#open -= payload.length
     if (this.#open < 0) throw new ConnectionError(CODE.flowControl, 'DATA exceeds the flow-control window')
     const exchange = this.#exchanges.get(id)
@@ -308,7 +310,9 @@ export class Http2Connection implements Connection, StreamConnection {
       return
     }
     // Ignore a stream that the server closed before the client learned of it.
-    if (id <= this.#last || this.#leaving) return
+    if (id <= this.#highest) return
+    this.#highest = id
+    if (this.#leaving) return
     this.#last = id
     const { limits } = this.#around
     if (this.#exchanges.size >= limits.streams || this.#isFull()) return this.#refuse(id, CODE.refused)
@@ -351,7 +355,7 @@ export class Http2Connection implements Connection, StreamConnection {
 
   #reset(stream: number, payload: Buffer): void {
     sized(payload.length === 4)
-    if (stream === 0 || stream > this.#last)
+    if (stream === 0 || stream > this.#highest)
       throw new ConnectionError(CODE.protocol, 'RST_STREAM frame on an idle stream')
     const exchange = this.#exchanges.get(stream)
     if (exchange === undefined) return
@@ -368,7 +372,7 @@ export class Http2Connection implements Connection, StreamConnection {
         throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
       return this.outbox.widen(by)
     }
-    if (stream > this.#last) throw new ConnectionError(CODE.protocol, 'WINDOW_UPDATE frame on an idle stream')
+    if (stream > this.#highest) throw new ConnectionError(CODE.protocol, 'WINDOW_UPDATE frame on an idle stream')
     const exchange = this.#exchanges.get(stream)
     if (exchange === undefined) return
     if (by === 0) return this.#wrong(exchange, CODE.protocol)
