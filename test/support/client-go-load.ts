@@ -39,7 +39,10 @@ export class ClientGoLoad implements Disposable {
 
   async stop(): Promise<LoadReport> {
     this.#child.stdin!.end()
-    return JSON.parse((await this.#lines.next()).value)
+    const report: LoadReport = JSON.parse((await this.#lines.next()).value)
+    // A reflector answers 410 with a new list, whether it arrives as the response or as an event.
+    const failures = report.failures.filter((text) => !text.startsWith('watch: too old resource version'))
+    return { ...report, failures, relists: report.relists + report.failures.length - failures.length }
   }
 
   [Symbol.dispose](): void {

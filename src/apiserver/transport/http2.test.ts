@@ -211,7 +211,10 @@ test('a request that crosses a GOAWAY is ignored, and the running one is answere
   const body = (stream: number) => frame(TYPE.data, FLAG.endStream, stream, Buffer.from('body'))
   const late = [open(3), body(3), frame(TYPE.window, 0, 3, numbers(1)), frame(TYPE.reset, 0, 3, numbers(CODE.none))]
   const leave = frame(TYPE.goaway, 0, 0, numbers(0, CODE.none))
-  const frames = await collectFrames([PREFACE, frame(TYPE.settings, 0, 0), open(1), leave, ...late, body(1)], () => false)
+  const frames = await collectFrames(
+    [PREFACE, frame(TYPE.settings, 0, 0), open(1), leave, ...late, body(1)],
+    () => false,
+  )
   const payloadsOf = (wanted: number) => frames.filter(({ type }) => type === wanted).map(({ payload }) => payload)
   assert.deepEqual(payloadsOf(TYPE.goaway), [numbers(1, CODE.none)])
   assert.deepEqual(payloadsOf(TYPE.data).map(String), ['body'])

@@ -236,6 +236,8 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
   const waiting = new AbortController()
   const start = async (): Promise<void> => {
     if (pod !== undefined || health.hasRun) await waitForHost(host, log, waiting.signal)
+    // Clients wait while a replica starts the clusters that are handed to it, and cold code is ten times slower.
+    if (database !== undefined && !health.hasRun) await (await import('../serving/warm-up.ts')).warmUp()
     await manager.start()
     if (waiting.signal.aborted) return
     health.isReady = health.hasRun = true
