@@ -138,7 +138,7 @@ test(
       const row = page.getByRole('row').filter({ has: page.getByRole('link', { name: 'team-a' }) })
       await row.getByRole('cell', { name: /^(< )?[\d.]+ m?s$/ }).waitFor()
       await eventually('the command line shows it, too', async () =>
-        /^team-a .* \d+ms$/m.test((await cli.run(`top --kubeconfig ${file}`)).stdout),
+        /^team-a .* \d+ms /m.test((await cli.run(`top --kubeconfig ${file}`)).stdout),
       )
     } finally {
       await chrome.close()
