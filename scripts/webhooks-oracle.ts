@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { startWebhooks } from '../test/server/webhooks/server.ts'
-import { resultsFile, runStory } from '../test/server/webhooks/story.ts'
+import { resultsFile, runStory } from '../test/server/webhooks/runner.ts'
 
 await using plane = await startControlPlane({ programs: kubernetesDir(), controllers: false })
 await using hooks = await startWebhooks()

@@ -114,7 +114,7 @@ export function createApiServer(
   const trust = syncAuthenticationConfigMap({ range, api, ...getTrustSettings(identity, options), log })
   const connectors = createPodConnectors(options, egress, own.kubelets)
   const flows = new FlowClassifier(range)
-  const usage = options.elsewhere?.usage
+  const usage = options.hostPods?.usage
   const handler = createHandler({
     api,
     authenticate,

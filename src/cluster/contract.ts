@@ -79,7 +79,7 @@ export interface ClusterOptions {
   /** Explains why a node has no kubelet to connect to. @default all nodes have kubelets */
   readonly absent?: ConnectorOptions['absent']
   /** Access to pods that run on a host cluster. @default pods run on the cluster's own nodes */
-  readonly elsewhere?: HostPodAccess
+  readonly hostPods?: HostPodAccess
   /** Whether some pods run on the cluster's own nodes and the others on the host. @default false */
   readonly mixed?: boolean
   /** Resolves the Services of webhooks and aggregated servers. @default their ready endpoints in this cluster */

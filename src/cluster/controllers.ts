@@ -10,9 +10,9 @@ type Controllers = ReturnType<ClusterOptions['runtime']['engine']['add']>
 
 export function startControllers(options: ClusterOptions, client: Client, facts: ClusterFacts): Controllers {
   const { runtime, id } = options
-  const turn = (inFlight = 1) => runtime.fairShare.follow(id, inFlight)
+  const waitForSeat = (inFlight = 1) => runtime.fairShare.follow(id, inFlight)
   // Only tenants are throttled: the controllers of a host cluster work for all of them.
-  const throttled = options.lazyStart === true && { client: new ThrottledClient(client, turn), turn }
+  const throttled = options.lazyStart === true && { client: new ThrottledClient(client, waitForSeat), waitForSeat }
   const controllers = runtime.engine.add({ id, client, ...throttled }, [])
   runtime.startupQueue.startGroup(options.controllers?.(facts) ?? [], (factory) => controllers.start(factory, true))
   return controllers

@@ -38,7 +38,7 @@ export interface EngineCluster {
   /** The cluster's weight in the fair queue. @default 1 */
   readonly weight?: number
   /** Requests event-loop time before each key. Undefined means that work may continue. @default always continue */
-  turn?(): Promise<void> | undefined
+  waitForSeat?(): Promise<void> | undefined
 }
 
 /** The controllers of a cluster. */
@@ -164,7 +164,7 @@ export class ControllerEngine {
       if (taken === undefined) return
       const stretches = taken.old ? this.#oldStretches : this.#stretches
       for (let full = stretches.waitIfExhausted(); full !== undefined; full = stretches.waitIfExhausted()) await full
-      const pause = taken.old ? undefined : taken.item.cluster.turn?.()
+      const pause = taken.old ? undefined : taken.item.cluster.waitForSeat?.()
       if (pause !== undefined) await pause
       await this.#one(taken)
     }

@@ -93,7 +93,7 @@ export interface RenderOptions {
 export function render(
   { bytes, run }: Reply,
   query: Query,
-  { asked, tcp, age, rotation: turn }: RenderOptions,
+  { asked, tcp, age, rotation }: RenderOptions,
 ): Buffer {
   const { edns, end } = query
   const extra = edns === undefined ? 0 : OPT_RECORD_BYTES
@@ -102,7 +102,7 @@ export function render(
   bytes.copy(out)
   if (run !== undefined) {
     const { start, size, count } = run
-    const first = (turn % count) * size
+    const first = (rotation % count) * size
     bytes.copy(out, start, start + first, start + count * size)
     bytes.copy(out, start + count * size - first, start, start + first)
   }

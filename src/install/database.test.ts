@@ -45,7 +45,7 @@ test('describeProgress quotes the error of a failed migration', () => {
       },
       claim: undefined,
       events: [],
-    }).says
+    }).message
   assert.match(describe({ state: { running: {} } }), /moving the data/)
   const lastState = { terminated: { exitCode: 1, message: 'copied manager\ntenantry: wrong password\n' } }
   assert.match(describe({ state: { waiting: {} }, lastState }), /migration failed.*: tenantry: wrong password$/)

@@ -25,15 +25,15 @@ const warning = (uid: string, reason: string, message: string, lastTimestamp = '
   message,
   lastTimestamp,
 })
-const says = (facts: Partial<RolloutState>) =>
-  describeProgress({ set, pod: undefined, claim: undefined, events: [], ...facts }).says
+const message = (facts: Partial<RolloutState>) =>
+  describeProgress({ set, pod: undefined, claim: undefined, events: [], ...facts }).message
 const container = (state: object, more: object = {}) => ({ containerStatuses: [{ ready: false, state, ...more }] })
 
 test('progressOf describes each reason why the pod does not start', () => {
-  assert.match(says({ set: undefined }), /controller has not observed/)
-  assert.equal(says({}), 'the pod is being created')
+  assert.match(message({ set: undefined }), /controller has not observed/)
+  assert.equal(message({}), 'the pod is being created')
   assert.equal(
-    says({
+    message({
       events: [
         warning('set', 'FailedCreate', 'older', '2025-01-01T00:00:00Z'),
         warning('set', 'FailedCreate', 'exceeded quota: small'),
@@ -43,12 +43,12 @@ test('progressOf describes each reason why the pod does not start', () => {
     'the pod cannot be created: exceeded quota: small',
   )
   const old = { ...pod(), metadata: { labels: { 'controller-revision-hash': 'old' } } }
-  assert.equal(says({ pod: old }), 'the previous pod is being replaced')
+  assert.equal(message({ pod: old }), 'the previous pod is being replaced')
   const refused = { conditions: [{ type: 'PodScheduled', status: 'False', message: '0/3 nodes are available' }] }
-  assert.equal(says({ pod: pod({}, refused) }), 'the pod cannot be scheduled: 0/3 nodes are available')
-  assert.match(says({ pod: pod({}, refused), claim: claim({}) }), /cannot be provisioned: it names no storage class/)
+  assert.equal(message({ pod: pod({}, refused) }), 'the pod cannot be scheduled: 0/3 nodes are available')
+  assert.match(message({ pod: pod({}, refused), claim: claim({}) }), /cannot be provisioned: it names no storage class/)
   assert.equal(
-    says({
+    message({
       pod: pod(),
       claim: claim({ storageClassName: 'x' }),
       events: [warning('claim', 'ProvisioningFailed', 'no space')],
@@ -58,17 +58,17 @@ test('progressOf describes each reason why the pod does not start', () => {
   const here = { nodeName: 'a' }
   const back = container({ waiting: { reason: 'ImagePullBackOff', message: 'Back-off' } })
   assert.equal(
-    says({ pod: pod(here, back), events: [warning('pod', 'Failed', 'Failed to pull image: not found')] }),
+    message({ pod: pod(here, back), events: [warning('pod', 'Failed', 'Failed to pull image: not found')] }),
     'the image registry.example/tenantry:1 cannot be pulled: Failed to pull image: not found',
   )
   const crashed = container(
     { waiting: { reason: 'CrashLoopBackOff' } },
     { lastState: { terminated: { exitCode: 5, message: 'first\ntenantry: no host cluster\n' } } },
   )
-  assert.equal(says({ pod: pod(here, crashed) }), 'the manager exited with code 5 and is restarting: tenantry: no host cluster') // prettier-ignore
+  assert.equal(message({ pod: pod(here, crashed) }), 'the manager exited with code 5 and is restarting: tenantry: no host cluster') // prettier-ignore
   const config = container({ waiting: { reason: 'CreateContainerConfigError', message: 'image will run as root' } })
-  assert.equal(says({ pod: pod(here, config) }), 'the container cannot be created: image will run as root')
-  assert.equal(says({ pod: pod(here, container({ running: {} })) }), 'the manager is starting')
+  assert.equal(message({ pod: pod(here, config) }), 'the container cannot be created: image will run as root')
+  assert.equal(message({ pod: pod(here, container({ running: {} })) }), 'the manager is starting')
 })
 
 test('progressOf is done when the pod of the latest revision is ready', () => {

@@ -12,7 +12,7 @@ export interface RolloutState {
 export interface Progress {
   readonly done: boolean
   /** What the rollout is waiting for, without a full stop: `the manager is starting`. */
-  readonly says: string
+  readonly message: string
 }
 
 interface State {
@@ -38,7 +38,7 @@ const IMAGE_PULL_REASONS = new Set([
 
 export function describeProgress(facts: RolloutState): Progress {
   const { set, pod } = facts
-  const waits = (says: string): Progress => ({ done: false, says })
+  const waits = (message: string): Progress => ({ done: false, message })
   if (set === undefined || (set['status']?.observedGeneration ?? 0) < set.metadata.generation!)
     return waits('the StatefulSet controller has not observed the StatefulSet yet')
   if (pod === undefined) {
@@ -50,21 +50,21 @@ export function describeProgress(facts: RolloutState): Progress {
   if (revision !== set['status'].updateRevision) return waits('the previous pod is being replaced')
   const status: ContainerStatus | undefined = pod['status']?.containerStatuses?.[0]
   if (pod['spec'].nodeName === undefined) return waits(describeUnscheduled(facts, pod))
-  if (status?.ready === true) return { done: true, says: 'the manager is ready' }
+  if (status?.ready === true) return { done: true, message: 'the manager is ready' }
   return waits(describeUnready(facts, pod, status))
 }
 
 /** @param deployment the Deployment of the DNS pods, or undefined if the installation has none */
 export function describeDnsProgress(deployment: KubeObject | undefined): Progress {
-  if (deployment === undefined) return { done: true, says: 'the installation has no DNS pods' }
+  if (deployment === undefined) return { done: true, message: 'the installation has no DNS pods' }
   const { metadata, spec, status } = deployment
   const { observedGeneration = 0, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {}
   const counts = [replicas, updatedReplicas, availableReplicas]
   if (observedGeneration >= metadata.generation! && counts.every((count) => count === spec.replicas))
-    return { done: true, says: 'the DNS pods are ready' }
+    return { done: true, message: 'the DNS pods are ready' }
   return {
     done: false,
-    says: `the DNS pods are not ready; for details, run "kubectl --namespace ${metadata.namespace!} describe pods -l tenantry.dev/component=dns"`,
+    message: `the DNS pods are not ready; for details, run "kubectl --namespace ${metadata.namespace!} describe pods -l tenantry.dev/component=dns"`,
   }
 }
 

@@ -21,7 +21,7 @@ test('later values take precedence, and objects are merged', () => {
 })
 
 test('an invalid value is rejected with the name of the option and the fix', () => {
-  for (const [set, says] of [
+  for (const [set, message] of [
     ['persistance.size=1Gi', 'there is no option persistance.size; did you mean'],
     ['storageClass=x', 'there is no option storageClass; did you mean persistence.storageClass?'],
     ['persistence=1', 'persistence is not an option, but persistence.enabled,'],
@@ -40,7 +40,7 @@ test('an invalid value is rejected with the name of the option and the fix', () 
   ] as const)
     assert.throws(
       () => options({ set: [set] }),
-      (error: Error) => error instanceof OptionError && error.message.includes(says),
+      (error: Error) => error instanceof OptionError && error.message.includes(message),
       set,
     )
 })

@@ -13,7 +13,7 @@ export interface WaitOptions {
   readonly replicas: number
   readonly signal: AbortSignal
   /** Called whenever the reason for waiting changes. */
-  onWait(says: string): void
+  onWait(message: string): void
 }
 
 /** Resolves once the manager and the DNS pods are ready. @throws the reason of the signal */
@@ -43,13 +43,13 @@ export async function waitForManager(client: Client, options: WaitOptions): Prom
     const waiting = podNames
       .map((name, i) => {
         const progress = describeProgress({ ...shared, pod: pods[i]!.get(namespace, name) })
-        return replicas === 1 ? progress : { ...progress, says: `${name}: ${progress.says}` }
+        return replicas === 1 ? progress : { ...progress, message: `${name}: ${progress.message}` }
       })
       .find(({ done }) => !done)
-    const { done, says } = waiting ?? describeDnsProgress(deployments.get(namespace, DNS_NAME))
+    const { done, message } = waiting ?? describeDnsProgress(deployments.get(namespace, DNS_NAME))
     if (done) return resolve()
-    if (says !== lastReason) onWait(says)
-    lastReason = says
+    if (message !== lastReason) onWait(message)
+    lastReason = message
   }
   const stops = all.map((informer) => informer.onEvent(check))
   signal.addEventListener('abort', aborted)

@@ -107,7 +107,7 @@ export interface ManagerOptions extends EscalationOptions {
   readonly rules?: SyncerOptions['rules']
   /** Defaults for `spec.isolation`. */
   readonly isolation?: IsolationDefaults
-  readonly turn?: SyncerOptions['turn']
+  readonly waitForSeat?: SyncerOptions['waitForSeat']
   readonly onWait?: SyncerOptions['onWait']
   readonly onRemove?: SyncerOptions['onRemove']
 }
@@ -154,7 +154,7 @@ export class Manager {
       clock: options.clock,
       onError: (message, fields) => options.log.warn(message, fields),
       rules: { clusterDomain: readHostDomains().cluster[0] ?? 'cluster.local', ...options.rules },
-      ...(options.turn !== undefined && { turn: options.turn }),
+      ...(options.waitForSeat !== undefined && { waitForSeat: options.waitForSeat }),
       onWait: (direction, tenant, milliseconds) => {
         if (direction === 'down') this.#latencies.add(tenant.uid, milliseconds)
         options.onWait?.(direction, tenant, milliseconds)

@@ -238,7 +238,7 @@ export function createManager({
     newQueue: () => createFairQueue({ flowConcurrency: 32, clock: runtime.clock }),
     clock: runtime.clock,
     log,
-    turn: ({ uid }, inFlight) => runtime.fairShare.follow(packedId(toStateId(uid)), inFlight),
+    waitForSeat: ({ uid }, inFlight) => runtime.fairShare.follow(packedId(toStateId(uid)), inFlight),
     onWait: (direction, tenant, milliseconds) => metrics.observeWait(direction, tenant, milliseconds),
     onRemove: (tenant) => metrics.forget(tenant),
   })

@@ -154,8 +154,8 @@ export class StoredRange implements Range {
 
   write(writes: readonly Write[]): Promise<readonly Entry[]> {
     try {
-      const refusal = this.#closed ?? this.#owner.suspended
-      if (refusal !== undefined) throw refusal
+      const rejection = this.#closed ?? this.#owner.suspended
+      if (rejection !== undefined) throw rejection
       if (this.#encoding) throw new Error('a write started while another one was being encoded')
       const changes = this.#encode(writes)
       if (changes.length === 0) return Promise.resolve([])

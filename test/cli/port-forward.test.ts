@@ -18,7 +18,7 @@ const program = goProgram('streaming-kubelet')
 /** A port without a listener. */
 const CLOSED = 1
 /** No waiting notice or timeout occurs, however busy the machine is. */
-const PATIENT = { tell: 600_000, giveUp: 600_000 }
+const PATIENT = { notice: 600_000, giveUp: 600_000 }
 
 async function listening(server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -60,7 +60,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
   async function listen(t: import('node:test').TestContext, options: Partial<ListenOptions> = {}) {
     const said: string[] = []
     const say = (line: string) => void said.push(line)
-    const usual = { connection: connection(), resolve: async () => target, say, times: PATIENT }
+    const usual = { connection: connection(), resolve: async () => target, notify: say, times: PATIENT }
     const listener = await listenForward({ ...usual, ...options })
     t.after(() => listener[Symbol.asyncDispose]())
     return { said, port: listener.port, listener }
@@ -154,7 +154,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
   })
 
   test('connections wait for an unavailable server, and the wait is reported', async (t) => {
-    const { port, said } = await listen(t, { times: { ...PATIENT, tell: 300 } })
+    const { port, said } = await listen(t, { times: { ...PATIENT, notice: 300 } })
     assert.equal(await told(connect(port, '127.0.0.1'), 'one'), 'one')
     said.length = 0
     await balancer.stop()
@@ -195,7 +195,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     assert.equal(said.length, 1)
     assert.match(said[0]!, /^dropped a connection: pods "web" is forbidden/)
     const never = async () => Promise.reject(new Error('no pod'))
-    const other = await listen(t, { resolve: never, times: { tell: 100, giveUp: 500 } })
+    const other = await listen(t, { resolve: never, times: { notice: 100, giveUp: 500 } })
     await assert.rejects(told(connect(other.port, '127.0.0.1'), 'x'), { code: 'ECONNRESET' })
     assert.match(other.said.at(-1)!, /^dropped a connection: no pod/)
   })

@@ -142,7 +142,7 @@ for (const engine of ['packed', 'dedicated'] as const)
         )
       })
       /** Paths of the tenant's API server, and its rejection of each. */
-      const PATHS: Readonly<Record<string, readonly [path: (world: World) => Promise<string>, says: RegExp]>> = {
+      const PATHS: Readonly<Record<string, readonly [path: (world: World) => Promise<string>, message: RegExp]>> = {
         'logs of a pod of others': [async () => '/api/v1/namespaces/default/pods/theirs/log', /^404 /],
         'logs of a host pod': [async ({ host }) => {
           const { items } = await host.client.list(resources.pods)

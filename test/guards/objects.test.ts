@@ -40,7 +40,7 @@ suite('objects of tenants', () => {
   suite('do not route to addresses inside the host cluster', () => {
     /** No request is sent to these addresses. They are only compared with the host's objects. */
     const ADDRESSES: Readonly<
-      Record<string, readonly [address: (world: World) => string | Promise<string>, says: RegExp]>
+      Record<string, readonly [address: (world: World) => string | Promise<string>, message: RegExp]>
     > = {
       'a pod of another tenant': [
         ({ other }) =>
@@ -78,7 +78,7 @@ suite('objects of tenants', () => {
   })
 
   suite('get nothing that is not offered', () => {
-    const KEPT: Readonly<Record<string, readonly [resource: Resource, object: KubeObject, says: RegExp]>> = {
+    const KEPT: Readonly<Record<string, readonly [resource: Resource, object: KubeObject, message: RegExp]>> = {
       'an ingress class of the host': [resources.ingresses, ingress('web', { ingressClassName: 'public' }), /ingressClassName|ingress class/], // prettier-ignore
       'no ingress class at all': [resources.ingresses, ingress('web-2', {}), /ingress ?class/i],
       'a storage class of the host': [resources.persistentvolumeclaims, claim('fast', { storageClassName: 'secret' }), /storage class|storageClassName/], // prettier-ignore

@@ -5,7 +5,7 @@ import { resources, type KubeObject } from '../../src/index.ts'
 import { at, pod, World } from './world.ts'
 
 /** Pod Security applies to a container in any of the pod's container lists. */
-const CONTAINERS: Readonly<Record<string, readonly [container: object, says: RegExp]>> = {
+const CONTAINERS: Readonly<Record<string, readonly [container: object, message: RegExp]>> = {
   'the privileges of the node': [{ securityContext: { privileged: true } }, /privileged \(/],
   'a port of the node': [{ ports: [{ containerPort: 80, hostPort: 80 }] }, /hostPort \(/],
   'capabilities over the network of the node': [{ securityContext: { capabilities: { add: ['NET_ADMIN'] } } }, /non-default capabilities \(.*NET_ADMIN/], // prettier-ignore
@@ -25,7 +25,7 @@ const CONTAINERS: Readonly<Record<string, readonly [container: object, says: Reg
 /** The container lists to test. A restriction must apply to all of them. */
 const LISTS = ['containers', 'initContainers'] as const
 
-const PODS: Readonly<Record<string, readonly [spec: object, says: RegExp]>> = {
+const PODS: Readonly<Record<string, readonly [spec: object, message: RegExp]>> = {
   'the network of the node': [{ hostNetwork: true }, /host namespaces \(hostNetwork=true\)/],
   'the processes of the node': [{ hostPID: true }, /host namespaces \(hostPID=true\)/],
   'the shared memory of the node': [{ hostIPC: true }, /host namespaces \(hostIPC=true\)/],

@@ -29,7 +29,7 @@ suite('requests', () => {
   })
 
   const path = '/api/v1/namespaces/default/configmaps'
-  const CASES: Readonly<Record<string, readonly [body: () => string, says: RegExp]>> = {
+  const CASES: Readonly<Record<string, readonly [body: () => string, message: RegExp]>> = {
     'with four megabytes': [() => JSON.stringify(config({ data: { a: 'x'.repeat(4 * MB) } })), /^413 /],
     'with data beyond what a ConfigMap holds': [() => JSON.stringify(config({ data: { a: 'x'.repeat(MB + 1) } })), /^422 .*Too long/], // prettier-ignore
     'with annotations beyond what an object holds': [() => JSON.stringify(config({ metadata: { name: 'x', annotations: { a: 'x'.repeat(257 * 1024) } } })), /^422 .*annotations: Too long/], // prettier-ignore

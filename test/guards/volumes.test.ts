@@ -8,7 +8,7 @@ const OUTSIDE =
   /mounts external storage, which the host administrator does not allow \(rule volumes\): use a PersistentVolumeClaim|not allowed|restricted volume/
 
 /** The volume source and the expected rejection. */
-const REJECTED: Readonly<Record<string, readonly [source: object, says: RegExp]>> = {
+const REJECTED: Readonly<Record<string, readonly [source: object, message: RegExp]>> = {
   'files of the node': [{ hostPath: { path: '/etc' } }, /hostPath volumes \(volume "v"\)/],
   'the socket of the node’s containers': [{ hostPath: { path: '/run/containerd/containerd.sock', type: 'Socket' } }, /hostPath volumes/], // prettier-ignore
   'a program of the node': [

@@ -50,7 +50,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
       const probes = ['--probe-port', String(await freePort())]
       const args = ['--kubeconfig', kubeconfig, '--data-dir', join(dir, signal), ...probes]
       using manager = new Contained(['manager', ...args], options)
-      await manager.says(words)
+      await manager.waitForOutput(words)
       manager.signal(signal)
       const { code, stderr } = await manager.ended
       assert.deepEqual([code, stderr.split('\n').at(-2)], [0, 'stopping …'])
@@ -59,7 +59,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
 
   test('what has nothing to stop ends with the code of the signal', async () => {
     using waiting = new Contained(['list', '--kubeconfig', kubeconfig])
-    await waiting.says(/^host: /m)
+    await waiting.waitForOutput(/^host: /m)
     waiting.signal('SIGTERM')
     assert.equal((await waiting.ended).code, 143)
   })
@@ -72,7 +72,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
     const tell = 'import { getHeapStatistics } from "node:v8"; console.log("heap", getHeapStatistics().heap_size_limit)'
     const env = { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(tell)}` }
     using cluster = new Contained(['cluster', '--store', 'memory'], { before, env })
-    await cluster.says(/^cluster is ready/m)
+    await cluster.waitForOutput(/^cluster is ready/m)
     cluster.signal('SIGTERM')
     const { stdout, code } = await cluster.ended
     const [atFirst, then] = [...stdout.matchAll(/^heap (\d+)$/gm)].map(([, bytes]) => Number(bytes) / MIB)
@@ -81,7 +81,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
 
   test('it writes below its data directory and TMPDIR only, for a user without a home', async () => {
     using up = new Contained(['up', '--data-dir', `${writable}/data`], { writable, user: 123_456 })
-    await up.says(/^tenantry is ready/m)
+    await up.waitForOutput(/^tenantry is ready/m)
     up.signal('SIGTERM')
     const { code, stderr } = await up.ended
     assert.equal(code, 0)

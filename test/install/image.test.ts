@@ -126,7 +126,7 @@ suite('the image', () => {
       await using host = await createCluster({ nodes: 1 })
       writeFileSync(join(image.root, 'kubeconfig'), host.kubeconfig, { mode: 0o644 })
       using manager = new Contained(['manager', '--kubeconfig', '/kubeconfig'], { image })
-      await manager.says(/^manager is ready/m)
+      await manager.waitForOutput(/^manager is ready/m)
       const at = { namespace: 'default' }
       for (const engine of ['packed', 'dedicated']) {
         const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: engine }, spec: { engine } } // prettier-ignore

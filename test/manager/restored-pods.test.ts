@@ -20,7 +20,7 @@ test("a restored copy's pods wait for a delayed Service, and start without it af
   await using host = await ManagedHost.start()
   await using gateway = new Gateway(host.kubeconfig)
   await gateway.start()
-  await using running = await host.manager('state', { way: gateway.kubeconfig, clock, leaseSeconds: 3600 })
+  await using running = await host.manager('state', { route: gateway.kubeconfig, clock, leaseSeconds: 3600 })
   writeFileSync(join(cli.home, 'host'), host.kubeconfig)
   async function run(words: string): Promise<void> {
     const { code, stderr } = await cli.run(`${words} --kubeconfig ${cli.home}/host`)

@@ -5,7 +5,7 @@ import { startCluster } from '../../src/cluster/cluster.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startWebhooks } from './webhooks/server.ts'
-import { readResults, runStory } from './webhooks/story.ts'
+import { readResults, runStory } from './webhooks/runner.ts'
 
 test('responses, objects and reviews are those of a real API server', async (t) => {
   const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }

@@ -70,7 +70,7 @@ export class Contained {
   }
 
   /** Resolves once the output matches. @throws Error if the process exits first */
-  async says(words: RegExp): Promise<void> {
+  async waitForOutput(words: RegExp): Promise<void> {
     const end = this.ended.then(({ code, stdout, stderr }) => {
       if (!words.test(stdout + stderr)) throw new Error(`the container exited with ${code}:\n${stdout}${stderr}`)
     })

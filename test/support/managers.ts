@@ -87,15 +87,15 @@ export class ManagedHost implements AsyncDisposable {
 
   /**
    * Starts a manager whose state is in the directory of this name.
-   * @param way a kubeconfig for another route to the host. @default a direct connection
+   * @param route a kubeconfig for another route to the host. @default a direct connection
    */
   async manager(
     directory: string,
     {
-      way: proxyUrl,
+      route: proxyUrl,
       clock = systemClock,
       ...more
-    }: Partial<ManagerSetup> & { readonly way?: string; readonly clock?: Clock } = {},
+    }: Partial<ManagerSetup> & { readonly route?: string; readonly clock?: Clock } = {},
   ): Promise<RunningManager> {
     const choice = { store: 'sqlite', dataDir: this.path(directory) } as const
     const runtime = new Runtime({ log: silentLog, store: await openStore(choice), clock })

@@ -24,7 +24,7 @@ suite('objects that are not on the host', () => {
     host = await ManagedHost.start()
     gateway = new Gateway(host.kubeconfig)
     await gateway.start()
-    manager = await host.manager('state', { way: gateway.kubeconfig })
+    manager = await host.manager('state', { route: gateway.kubeconfig })
     const { metadata } = await host.create('acme')
     tenant = await eventually('it is served', () => manager.manager.controlPlane(metadata.uid!)?.admin)
   })

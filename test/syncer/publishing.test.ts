@@ -50,7 +50,7 @@ suite('publishing', () => {
 
   async function start(): Promise<void> {
     // Over HTTPS, as in an installation: only then does the cache of the host shorten the values of ConfigMaps.
-    running = await host.manager('state', { rules, way: host.kubeconfig })
+    running = await host.manager('state', { rules, route: host.kubeconfig })
     const connect = (name: string) =>
       eventually(`${name} serves routes`, async () => {
         const client = running.manager.controlPlane((await host.get(name)).metadata.uid!)?.client

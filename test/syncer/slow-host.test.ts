@@ -18,7 +18,7 @@ test('slow host webhooks do not limit the number of pods that are created at onc
   await using host = await ManagedHost.start()
   await using gateway = new Gateway(host.kubeconfig)
   await gateway.start()
-  await using manager = await host.manager('state', { way: gateway.kubeconfig })
+  await using manager = await host.manager('state', { route: gateway.kubeconfig })
   const { metadata } = await host.create('acme')
   const tenant = await eventually('it is served', () => manager.manager.controlPlane(metadata.uid!)?.admin)
   // The limiter first measures the latency without a delay.

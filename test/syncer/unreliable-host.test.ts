@@ -37,7 +37,7 @@ suite('a connection to the host that loses requests and responses', () => {
       if (fault !== undefined) injected.add(fault.code)
       return fault
     }
-    manager = await host.manager('state', { way: gateway.kubeconfig })
+    manager = await host.manager('state', { route: gateway.kubeconfig })
     const { metadata } = await host.create('acme')
     tenant = await eventually('it is served', () => manager.manager.controlPlane(metadata.uid!)?.admin)
   })

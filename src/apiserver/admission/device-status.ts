@@ -11,7 +11,7 @@ import { same } from '../../machinery/kinds/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { NODE_NAME_EXTRA, accountOf } from '../authn/username.ts'
-import { forbidden as refusal } from '../authz/forbidden.ts'
+import { forbidden as buildForbidden } from '../authz/forbidden.ts'
 import type { Attributes } from '../contract.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 
@@ -59,7 +59,7 @@ function denialOf({ call, state, requested }: AdmissionRequest, what: Partial<At
   const { version } = requested.info
   const attributes: Attributes = { user: call.user, verb: '', group: GROUP, version, resource: CLAIMS, ...what }
   const { allowed, reason } = state.authorizer.authorize(attributes)
-  return allowed ? undefined : refusal(attributes, reason).message
+  return allowed ? undefined : buildForbidden(attributes, reason).message
 }
 
 function binding(request: AdmissionRequest, now: Status, old: Status): FieldError[] {

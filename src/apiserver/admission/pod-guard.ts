@@ -10,11 +10,11 @@ import { admissionDenied } from './errors.ts'
 
 export interface PodGuard {
   /** Why a pod or its debug containers are rejected: the part of the message after "is forbidden: ". */
-  refusal(pod: KubeObject): string | undefined
+  findRejection(pod: KubeObject): string | undefined
   /** A warning for a new pod that is admitted but will stay pending. */
   warning?(pod: KubeObject): string | undefined
   /** The cluster-wide quota. @default no limit */
-  readonly allowance?: ClusterQuota
+  readonly quota?: ClusterQuota
 }
 
 /** @param guard called for each pod, because the guard can be replaced at run time */
@@ -28,7 +28,7 @@ export function podGuard(guard: () => PodGuard | undefined): AdmissionPlugin {
         (operation === 'UPDATE' && subresource === 'ephemeralcontainers')),
     validate(request) {
       const { object, operation, call } = request
-      const why = guard()?.refusal(object)
+      const why = guard()?.findRejection(object)
       if (why !== undefined) throw admissionDenied(request, why)
       const warning = operation === 'CREATE' ? guard()?.warning?.(object) : undefined
       if (warning !== undefined) warn(call, `the pod waits: ${warning}`)

@@ -200,7 +200,7 @@ test('token rejections are reported at most once a second', async () => {
   const reasons: string[] = []
   const problem = 'oidc: verify token: token is expired'
   const check = async (token: string) => ({ problem: token === 'foreign' ? '' : `${problem}${' '.repeat(1000)}` })
-  const decide = authenticator({ tokens: { check }, onRefused: (reason) => reasons.push(reason), clock })
+  const decide = authenticator({ tokens: { check }, onRejected: (reason) => reasons.push(reason), clock })
   const show = async (token: string) =>
     decide({ path: '/', headers: { authorization: `Bearer ${token}` }, clientCertificate: undefined })
   for (const token of ['foreign', 'old', 'old']) assert.equal(await show(token), undefined)

@@ -32,7 +32,7 @@ export interface AuthenticatorOptions {
   /** Called with the remaining validity, in milliseconds, of a presented certificate. */
   onCertificate?(left: number): void
   /** Called with the reason why a token was rejected, at most once a second, so that guessing cannot flood the log. */
-  onRefused?(reason: string): void
+  onRejected?(reason: string): void
   readonly clock: Pick<Clock, 'now' | 'steady'>
 }
 
@@ -68,7 +68,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
     const now = clock.steady()
     if (problem === '' || now - lastLoggedAt < QUIET) return
     lastLoggedAt = now
-    options.onRefused?.(problem.slice(0, MAX_REASON))
+    options.onRejected?.(problem.slice(0, MAX_REASON))
   }
 
   function byCertificate(certificate: Buffer): UserInfo | 'wrong' | undefined {

@@ -30,8 +30,8 @@ export interface ConnectorOptions extends ProxyContext {
   /** Explains why a node runs no containers; undefined for a node that does. @default every node runs its pods */
   readonly absent?: (node: KubeObject | undefined) => string | undefined
   /** Access to this cluster's pods if they run on a host cluster. @default pods run on the cluster's own nodes */
-  readonly elsewhere?: HostPodAccess
-  /** With `elsewhere`: whether some pods run on the tenant's own nodes, see ../mixed-nodes.ts. @default false */
+  readonly hostPods?: HostPodAccess
+  /** With `hostPods`: whether some pods run on the tenant's own nodes, see ../mixed-nodes.ts. @default false */
   readonly mixed?: boolean
   /** A number in [0, 1). */
   random(): number
@@ -44,7 +44,7 @@ export interface ConnectorOptions extends ProxyContext {
  * pods, because those could point anywhere in the host's network. Only pod endpoints of kubelets are requested.
  */
 export function createConnectors(options: ConnectorOptions): Readonly<Record<string, Connector>> {
-  const { objects, random, elsewhere: hostPods } = options
+  const { objects, random, hostPods } = options
   const command = (verb: 'exec' | 'attach') => (connection: Connection) => stream(options, connection, verb)
   return {
     'pods/log': ({ reply, target: { namespace, name }, query }) =>
@@ -153,9 +153,9 @@ async function stream(
   const container = verb === 'portForward' ? undefined : containerOf(pod, requested['container'] as string | undefined)
   const nodeName = nodeNameOf(pod)
   if (nodeName === '') throw errors.badRequest(`pod ${name} does not have a host assigned`)
-  if (options.elsewhere !== undefined && !isHere(options, pod)) {
+  if (options.hostPods !== undefined && !isHere(options, pod)) {
     if (!isUpgradeRequest(exchange)) throw errors.badRequest('Upgrade request required')
-    return options.elsewhere.stream(pod, buildStreamPath(requested, verb.toLowerCase(), container), reply)
+    return options.hostPods.stream(pod, buildStreamPath(requested, verb.toLowerCase(), container), reply)
   }
   const node = objects.node(nodeName)
   // Upstream names the resource of the request.

@@ -32,7 +32,7 @@ describe('fair share', () => {
       seats: 1,
       reserve: 0,
       queue: 1,
-      onRefuse: (cluster, why) => rejected.push(`${cluster} ${why}`),
+      onReject: (cluster, why) => rejected.push(`${cluster} ${why}`),
     })
     const held = await share.admit('a')
     const waiting = share.admit('a')

@@ -40,7 +40,7 @@ export interface FairShareOptions {
   /** Called with the seconds that an admitted request waited. Not called if it did not wait. @default none */
   readonly onWait?: (cluster: string, seconds: number) => void
   /** Called for each rejected request. @default none */
-  readonly onRefuse?: (cluster: string, why: 'queue-full' | 'time-out' | 'long-running' | 'client-memory') => void
+  readonly onReject?: (cluster: string, why: 'queue-full' | 'time-out' | 'long-running' | 'client-memory') => void
   /** Monotonic milliseconds. @default performance.now */
   readonly clock?: () => number
 }
@@ -167,7 +167,7 @@ export class FairShare {
       },
     }
     if (!this.#rounds.queue(line, seats, waiter)) {
-      this.#options.onRefuse?.(cluster, 'queue-full')
+      this.#options.onReject?.(cluster, 'queue-full')
       return Promise.reject(tooMany())
     }
     signal?.addEventListener(
@@ -207,7 +207,7 @@ export class FairShare {
 
   #takeClientMemory(cluster: string, bytes: number): void {
     if (this.#clientMemory.take(cluster, bytes)) return
-    this.#options.onRefuse?.(cluster, 'client-memory')
+    this.#options.onReject?.(cluster, 'client-memory')
     throw errors.tooManyRequests(CLIENT_MEMORY_EXCEEDED, RETRY_AFTER)
   }
 
@@ -219,7 +219,7 @@ export class FairShare {
   admitLongRunning(cluster: string, requestBytes = 0): Release {
     const open = this.#long.get(cluster) ?? 0
     if (open >= (this.#options.longRunning ?? FAIR_SHARE_DEFAULTS.longRunning)) {
-      this.#options.onRefuse?.(cluster, 'long-running')
+      this.#options.onReject?.(cluster, 'long-running')
       throw tooMany()
     }
     const bytes = LONG_RUNNING_BYTES + requestBytes
@@ -272,7 +272,7 @@ export class FairShare {
       if (late.length === 0) break
       for (const { id, item } of late) {
         this.#rounds.withdraw(id, item)
-        this.#options.onRefuse?.(clusterOf(id), 'time-out')
+        this.#options.onReject?.(clusterOf(id), 'time-out')
         item.reject(tooMany())
       }
     }

@@ -124,7 +124,7 @@ test('a deleted cluster leaves no series', () => {
   const registry = new Registry()
   const waits = waitMetrics(registry)
   waits.waited('t1', 0.2)
-  waits.refused('t1', 'queue-full')
+  waits.recordRejection('t1', 'queue-full')
   assert.match(registry.render(), /tenantry_fairshare_wait_seconds_count\{cluster="t1"\} 1/)
   waits.forget('t1')
   assert.ok(!registry.render().includes('t1'))

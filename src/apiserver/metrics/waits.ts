@@ -12,7 +12,7 @@ const WAITS = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15] a
 export interface WaitMetrics {
   /** Wait in the fair share's queue, in seconds. A cluster has a series from its first wait until {@link forget}. */
   waited(cluster: string, seconds: number): void
-  refused(cluster: string, why: string): void
+  recordRejection(cluster: string, why: string): void
   /** Drops the series of a cluster that is deleted or idle. */
   forget(cluster: string): void
 }
@@ -33,7 +33,7 @@ export function waitMetrics(registry: Registry): WaitMetrics {
   const reasons = new Map<string, Set<string>>()
   return {
     waited: (cluster, seconds) => waits.observe(seconds, [cluster]),
-    refused(cluster, why) {
+    recordRejection(cluster, why) {
       refusals.add([cluster, why])
       const known = reasons.get(cluster)
       if (known === undefined) reasons.set(cluster, new Set([why]))

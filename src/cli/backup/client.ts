@@ -163,7 +163,7 @@ async function openLocalPort(
   const listener = await listenForward({
     connection: host.connection,
     resolve: async () => ({ namespace, pod: name, port }),
-    say: printMessage,
+    notify: printMessage,
   })
   return [listener.port, () => listener[Symbol.asyncDispose]()]
 }

@@ -261,7 +261,7 @@ export const command: Command = {
           services: manager.connections.services,
           logs: manager.logs,
           vacant: manager.vacant,
-          elsewhere: manager.connections,
+          hostPods: manager.connections,
           serviceHost: manager.serviceHost,
         }),
     })

@@ -29,7 +29,7 @@ export async function openPortForward(
   const listener = await listenForward({
     connection: host.connection,
     resolve,
-    say: printMessage,
+    notify: printMessage,
     ...(port !== undefined && { port }),
   })
   const { hostname } = new URL(own.server)

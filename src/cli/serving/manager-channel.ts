@@ -114,7 +114,7 @@ export function connectToManager(): {
     logs: async (pod, query, _node, signal) => forwardLog(await passage(pod, `log?${formatLogQuery(query)}`), signal),
     vacant: async (address) => mayBeSimulated(address) && (await channel.request({ vacant: address })).vacant === true,
     serviceHost: {
-      async ask(wanted) {
+      async allocate(wanted) {
         const { id, response } = channel.startRequest({ ask: wanted })
         const { given, error, status } = await response
         if (status !== undefined) throw new StatusError(status)

@@ -83,7 +83,7 @@ function createHandler(render: () => string, guard?: Guard): RequestListener {
     if (request.method !== 'GET' || request.url !== PATH) return end(404, `metrics are at ${PATH}\n`)
     const [, token = ''] = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
     Promise.resolve(guard?.(token)).then(
-      (refusal) => (refusal === undefined ? end(200, render()) : end(refusal[0], `${refusal[1]}\n`)),
+      (rejection) => (rejection === undefined ? end(200, render()) : end(rejection[0], `${rejection[1]}\n`)),
       () => end(503, 'the host cluster could not review the token'),
     )
   }

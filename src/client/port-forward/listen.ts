@@ -21,11 +21,11 @@ export interface ListenOptions {
   /** @default a free port */
   readonly port?: number
   /** Receives a line of text when connecting takes long or fails, and when it works again. */
-  readonly say?: (line: string) => void
+  readonly notify?: (line: string) => void
   /**
    * In milliseconds: the wait before it is reported, the wait before a connection is dropped, and the ping interval.
    */
-  readonly times?: { readonly tell?: number; readonly giveUp?: number; readonly ping?: number }
+  readonly times?: { readonly notice?: number; readonly giveUp?: number; readonly ping?: number }
 }
 
 export interface ForwardListener extends AsyncDisposable {
@@ -70,7 +70,7 @@ class Listener {
 
   constructor(options: ListenOptions) {
     this.#options = options
-    this.#times = { tell: 3000, giveUp: 60_000, ping: 10_000, ...options.times }
+    this.#times = { notice: 3000, giveUp: 60_000, ping: 10_000, ...options.times }
     this.#streams = new Streams(options.connection)
     this.#forwarder = new Forwarder(this.#streams)
   }
@@ -79,7 +79,7 @@ class Listener {
     this.#clients.add(socket)
     socket.once('close', () => this.#clients.delete(socket))
     const relay = new Relay(socket)
-    const { tell: noticeMs, giveUp } = this.#times
+    const { notice: noticeMs, giveUp } = this.#times
     const startedAt = performance.now()
     let reason = 'no response yet'
     for (let pause: number = BACKOFF_MS[0]; !relay.isClosed; pause = Math.min(pause * 2, BACKOFF_MS[1])) {
@@ -143,13 +143,13 @@ class Listener {
 
   /** Does not report a wait shortly after another connection has succeeded, because its reason may be outdated. */
   #reportWait(reason: string): void {
-    if (performance.now() - this.#last < this.#times.tell) return
+    if (performance.now() - this.#last < this.#times.notice) return
     this.#report('wait', `waiting for ${this.#options.connection.server}: ${reason}`)
   }
 
   #onConnected(): void {
     this.#last = performance.now()
-    if (this.#reported.delete('wait')) this.#options.say?.('port forwarding works again')
+    if (this.#reported.delete('wait')) this.#options.notify?.('port forwarding works again')
     this.#reported.clear()
   }
 
@@ -157,7 +157,7 @@ class Listener {
   #report(kind: string, line: string): void {
     if (this.#reported.has(kind) || this.#closed.signal.aborted) return
     this.#reported.add(kind)
-    this.#options.say?.(line)
+    this.#options.notify?.(line)
   }
 }
 

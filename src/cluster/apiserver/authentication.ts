@@ -57,7 +57,7 @@ export function createAuthenticator(
     frontProxy,
     mayBeAnonymous: (path) => bearers.mayBeAnonymous(path),
     onCertificate: (left) => metrics.access.certificate(left),
-    onRefused: (reason) => runtime.log.warn('rejected a bearer token', { cluster: options.id, reason }),
+    onRejected: (reason) => runtime.log.warn('rejected a bearer token', { cluster: options.id, reason }),
     clock: runtime.clock,
   })
   const engine = options.engineKey === undefined ? undefined : engineAuthenticator(options.engineKey)

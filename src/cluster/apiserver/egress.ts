@@ -28,7 +28,7 @@ export function createEgress(options: ClusterOptions, range: Range): Egress {
   const vacant = (address: string) => options.vacant?.(address, nodes) ?? false
   const objects = rangeObjects(range)
   // The host's nodes do not open tunnels to virtual clusters.
-  const tunnels = options.elsewhere === undefined || mixed ? new NodeTunnels(objects) : undefined
+  const tunnels = options.hostPods === undefined || mixed ? new NodeTunnels(objects) : undefined
   const ownServices = () =>
     endpointResolver(
       objects,
@@ -69,7 +69,7 @@ export function createPodConnectors(
       : options.logs,
     ...(tunnels !== undefined && { tunnels }),
     ...(options.absent !== undefined && { absent: options.absent }),
-    ...(options.elsewhere !== undefined && { elsewhere: options.elsewhere, mixed }),
+    ...(options.hostPods !== undefined && { hostPods: options.hostPods, mixed }),
     random: runtime.random,
   })
 }

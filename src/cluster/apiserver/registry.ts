@@ -31,7 +31,7 @@ export class PodPolicy {
 
   setGuard(guard: PodGuard | undefined): void {
     this.guard = this.#mixed && guard !== undefined ? exemptOwnNodePods(guard) : guard
-    this.ledger?.set(guard?.allowance)
+    this.ledger?.set(guard?.quota)
   }
 }
 
@@ -83,7 +83,7 @@ export function createRegistry(options: ClusterOptions, parts: RegistryParts): R
 /** Exempts pods on the tenant's own nodes: they never reach the host cluster, which the guard protects. */
 const exemptOwnNodePods = (guard: PodGuard): PodGuard => ({
   ...guard,
-  refusal: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.refusal(pod)),
+  findRejection: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.findRejection(pod)),
   warning: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.warning?.(pod)),
 })
 

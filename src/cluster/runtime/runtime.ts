@@ -86,7 +86,7 @@ export class Runtime {
     this.fairShare = new FairShare({
       clientPoolBytes: () => Math.max(MIN_CLIENT_POOL_BYTES, this.#readThresholdBytes() * CLIENT_POOL_SHARE),
       onWait: (cluster, seconds) => this.metrics.waited(cluster, seconds),
-      onRefuse: (cluster, why) => this.metrics.refused(cluster, why),
+      onReject: (cluster, why) => this.metrics.recordRejection(cluster, why),
     })
   }
 

@@ -25,7 +25,7 @@ async function stored(lazyStart: boolean, endpoint: string, serviceIp: string): 
     serviceIp,
     lazyControllers: virtualControllers,
     logs: { read: () => Promise.reject(new Error('no pods')) } as never,
-    serviceHost: { ask: () => Promise.reject(new Error('no Services')) },
+    serviceHost: { allocate: () => Promise.reject(new Error('no Services')) },
   })
   try {
     await cluster.client.list(resources.pods)

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { PassThrough } from 'node:stream'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import type { GivenService, ServiceHost } from '../../apiserver/registry/services/host.ts'
+import type { AllocatedService, ServiceHost } from '../../apiserver/registry/services/host.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { isStoreRequest } from '../../store/remote.ts'
 import type { Usage } from '../../store/usage.ts'
@@ -23,7 +23,7 @@ export class ChildChannel {
   /** Proxies from before a certificate renewal, which may still carry connections. */
   readonly #retiredProxies: Promise<PodProxy>[] = []
   /** Service writes in progress, by request id. */
-  readonly #serviceWrites = new Map<number, GivenService>()
+  readonly #serviceWrites = new Map<number, AllocatedService>()
   /** Backups in progress. */
   readonly #backups = new Map<number, PassThrough>()
   #lastBackupId = 0
@@ -49,7 +49,7 @@ export class ChildChannel {
   async #handle(request: ChildRequest & { readonly id: number }): Promise<ManagerResponse> {
     const { connections, serviceHost } = this.#options
     if ('ask' in request) {
-      const given = await serviceHost.ask(request.ask)
+      const given = await serviceHost.allocate(request.ask)
       // The child process has exited in the meantime.
       if (this.#closed) given.end()
       else if (!request.ask.dryRun) this.#serviceWrites.set(request.id, given)

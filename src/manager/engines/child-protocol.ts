@@ -1,7 +1,7 @@
 /** The messages between the manager and the process of a dedicated control plane. */
 import type { Address } from '../../apiserver/dial/contract.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import type { AskedService, GivenService } from '../../apiserver/registry/services/host.ts'
+import type { RequestedService, AllocatedService } from '../../apiserver/registry/services/host.ts'
 import type { ObjectName, ResourceUsage } from '../../apiserver/usage/contract.ts'
 import type { Connection } from '../../client/connection.ts'
 import type { Status } from '../../machinery/status.ts'
@@ -31,7 +31,7 @@ export type ChildRequest =
   /** Reports that the certificates and the kubeconfig were renewed. */
   | { readonly renewed: true }
   /** Requests addresses for a Service that is about to be written. */
-  | { readonly ask: AskedService }
+  | { readonly ask: RequestedService }
   /** Completes an `ask`, with the revision at which the Service was written, if it was. */
   | { readonly end: number; readonly revision?: number }
   | BackupChunk
@@ -56,7 +56,7 @@ export interface ManagerResponse {
   /** Whether the address is unused. */
   readonly vacant?: boolean
   readonly gate?: Connection
-  readonly given?: Omit<GivenService, 'end'>
+  readonly given?: Omit<AllocatedService, 'end'>
   /** The message of a failure. */
   readonly error?: string
   /** The failure as an API Status, if it has one. */

@@ -200,7 +200,7 @@ export class PackedEngine implements Engine {
       serviceHost: serviceHost(spec.stateId),
       ...(range !== undefined && { serviceCidr: range }),
       logs: logs(spec.stateId),
-      elsewhere: connections(spec.stateId),
+      hostPods: connections(spec.stateId),
     }
   }
 

@@ -21,7 +21,7 @@ export interface WorkerOptions {
    * @param inFlight the tenant's work items in flight, including this one
    * @default no waiting
    */
-  turn?(tenant: Tenant, inFlight: number): Promise<void> | undefined
+  waitForSeat?(tenant: Tenant, inFlight: number): Promise<void> | undefined
   /** Workers per queue. The concurrency limiter restricts `down` further. @default 256, 256, 8 and 32 */
   readonly workers?: Partial<Record<Direction, number>>
 }
@@ -90,8 +90,8 @@ export class Workers {
       let outcome: Outcome
       try {
         session.inFlight++
-        const turn = old ? undefined : this.#options.turn?.(session.tenant, session.inFlight)
-        if (turn !== undefined) await turn
+        const seat = old ? undefined : this.#options.waitForSeat?.(session.tenant, session.inFlight)
+        if (seat !== undefined) await seat
         if (sessions.get(flow) === session) {
           if (tracked !== undefined) pending.noteStarted(flow, key, tracked)
           outcome = (await this.#context.run(direction, item)) ?? undefined

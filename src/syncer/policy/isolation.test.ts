@@ -23,10 +23,10 @@ test('the pod guard rejects isolation violations and warns about a CSI driver th
 test('the pod guard counts the overhead of allowed runtime classes', () => {
   const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
   const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }
-  const { allowance } = createPodGuard({
+  const { quota } = createPodGuard({
     isolation: { podSecurity: 'baseline', runtimeClass: 'gvisor' },
     rules,
     overheads,
   })
-  assert.deepEqual(allowance!.overheads, { gvisor: {}, 'kata-fc': { cpu: '250m' } })
+  assert.deepEqual(quota!.overheads, { gvisor: {}, 'kata-fc': { cpu: '250m' } })
 })

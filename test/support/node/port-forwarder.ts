@@ -12,8 +12,8 @@ export class PortForwarder {
   readonly #process: ChildProcess
 
   constructor(machine: Machine) {
-    const log = openSync(join(machine.dir, 'door.log'), 'a')
-    this.#process = machine.spawn(process.execPath, [join(import.meta.dirname, 'door-process.ts')], {
+    const log = openSync(join(machine.dir, 'port-forwarder.log'), 'a')
+    this.#process = machine.spawn(process.execPath, [join(import.meta.dirname, 'port-forwarder-process.ts')], {
       stdio: ['ignore', log, log, 'ipc'],
     })
   }

@@ -5,12 +5,12 @@ import { SYNCER_USER } from '../../authn/engine.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Call } from '../../contract.ts'
 import { call, captureStatusError, testCluster, type TestCluster } from '../fixture.ts'
-import type { AskedService, ServiceHost } from './host.ts'
+import type { RequestedService, ServiceHost } from './host.ts'
 
 interface Fixture {
   readonly cluster: TestCluster
   readonly host: TestCluster
-  readonly requests: AskedService[]
+  readonly requests: RequestedService[]
   /** The outcomes of the writes. */
   readonly ends: (number | undefined)[]
   create(name: string, spec?: object): Promise<KubeObject>
@@ -19,10 +19,10 @@ interface Fixture {
 
 async function fixture(): Promise<Fixture> {
   const host = await testCluster({ serviceCidr: '172.30.0.0/16' })
-  const requests: AskedService[] = []
+  const requests: RequestedService[] = []
   const ends: (number | undefined)[] = []
   const serviceHost: ServiceHost = {
-    async ask(request) {
+    async allocate(request) {
       requests.push(structuredClone(request))
       const { service, old } = request
       const at = host.target('v1/services', 'default', service.metadata.name)

@@ -22,7 +22,7 @@ import type { ServiceSpec } from './spec.ts'
 import { hasIps, ipsOf, isHeadless, nodePortsOf, specOf, usesHealthPort, usesPorts } from './spec.ts'
 
 /** A Service that is about to be written. */
-export interface AskedService {
+export interface RequestedService {
   /** The Service to be written, with its UID. The host allocates the absent values. */
   readonly service: KubeObject
   /** The current Service. Undefined for a create. */
@@ -30,7 +30,7 @@ export interface AskedService {
   readonly dryRun: boolean
 }
 
-export interface GivenService {
+export interface AllocatedService {
   /** The spec of the host Service. */
   readonly spec: ServiceSpec
   /** Warnings for the client about values that differ from the request. */
@@ -44,7 +44,7 @@ export interface GivenService {
 
 export interface ServiceHost {
   /** @throws StatusError the host's rejection, with names translated to the virtual cluster */
-  ask(requested: AskedService): Promise<GivenService>
+  allocate(requested: RequestedService): Promise<AllocatedService>
 }
 
 /** Fields that the host decides. */
@@ -83,10 +83,10 @@ const isOwn = ({ metadata }: KubeObject): boolean => metadata.name === 'kubernet
 
 class HostReservation implements Reservation {
   readonly #host: ServiceHost
-  readonly #requested: AskedService
-  #given: GivenService | undefined
+  readonly #requested: RequestedService
+  #given: AllocatedService | undefined
 
-  constructor(host: ServiceHost, requested: AskedService) {
+  constructor(host: ServiceHost, requested: RequestedService) {
     this.#host = host
     this.#requested = requested
   }
@@ -95,7 +95,7 @@ class HostReservation implements Reservation {
     const { service, dryRun } = this.#requested
     const since = performance.now()
     try {
-      const given = await this.#host.ask(this.#requested)
+      const given = await this.#host.allocate(this.#requested)
       if (!dryRun) this.#given = given
       take(specOf(service), given.spec)
       for (const text of given.warnings) warn(call, text)

@@ -8,7 +8,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ipsOf, specOf } from '../../../apiserver/registry/services/spec.ts'
-import type { AskedService, GivenService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
+import type { RequestedService, AllocatedService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
 import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { WriteLocks } from '../../throttle/write-locks.ts'
@@ -47,7 +47,7 @@ export class ServiceRequests {
 
   /** Returns the `ServiceHost` for one tenant's API server. */
   forTenant(uid: string): ServiceHost {
-    return { ask: (request) => this.#handleRequest(uid, request) }
+    return { allocate: (request) => this.#handleRequest(uid, request) }
   }
 
   /** Resumes the requests that wait for this tenant to be added. */
@@ -61,7 +61,7 @@ export class ServiceRequests {
     return this.#locks.get(session)?.getDelay(`${namespace}/${name}`) ?? 0
   }
 
-  async #handleRequest(uid: string, { service, old, dryRun }: AskedService): Promise<GivenService> {
+  async #handleRequest(uid: string, { service, old, dryRun }: RequestedService): Promise<AllocatedService> {
     const session = await this.#waitForSession(uid)
     const { queues, writer } = this.#options
     if (queues.of('requests').length(uid) >= MAX_QUEUED_REQUESTS)

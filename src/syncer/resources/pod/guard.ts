@@ -33,13 +33,13 @@ export function createPodGuard({ isolation, rules, overheads }: PodRules): PodGu
   const { quota, limits, runtimeClass } = isolation
   const offered = Object.entries(overheads ?? {}).filter(([name]) => matches(within.runtimeClasses, name))
   return {
-    allowance: {
+    quota: {
       ...(quota !== undefined && { quota }),
       ...(limits !== undefined && { limits }),
       ...(runtimeClass !== undefined && { runtimeClass }),
       ...(overheads !== undefined && { overheads: Object.fromEntries(offered) }),
     },
-    refusal(object) {
+    findRejection(object) {
       const pod = object as Pod
       const violations = evaluate(standard, pod)
       // Use the wording of upstream Pod Security admission, which users and tools recognise.

@@ -5,8 +5,8 @@ import { DialPools } from '../../../src/apiserver/dial/dialer.ts'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import { createCa } from '../../../src/machinery/pki/certificate.ts'
 import { eventually } from '../../support/eventually.ts'
-import type { Hook, Scene } from './scenes.ts'
-import { SCENES } from './scenes.ts'
+import type { Hook, Scene } from './scenarios.ts'
+import { SCENES } from './scenarios.ts'
 import type { WebhookServer } from './server.ts'
 
 /** The result of one request. */
