@@ -90,11 +90,7 @@ export interface RenderOptions {
 }
 
 /** Renders a reply for one client. */
-export function render(
-  { bytes, run }: Reply,
-  query: Query,
-  { asked, tcp, age, rotation }: RenderOptions,
-): Buffer {
+export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, rotation }: RenderOptions): Buffer {
   const { edns, end } = query
   const extra = edns === undefined ? 0 : OPT_RECORD_BYTES
   const maxBytes = tcp ? MAX_MESSAGE_BYTES : Math.min(MAX_UDP_BYTES, Math.max(MIN_UDP_BYTES, edns?.size ?? 0))

@@ -58,7 +58,7 @@ suite('without a host', () => {
       ],
       [
         'up --allow-calls 10.0.0.0',
-        'tenantry: "10.0.0.0" is no address range, such as 10.0.0.0/8\nWrite ranges in CIDR notation, separated by commas: 10.0.0.0/8,192.168.0.0/16.\n',
+        'tenantry: "10.0.0.0" is not an address range, such as 10.0.0.0/8\nWrite ranges in CIDR notation, separated by commas: 10.0.0.0/8,192.168.0.0/16.\n',
       ],
       [
         'up --rules {"exclusiveHosts":"yes"}',

@@ -86,7 +86,7 @@ async function connections(engine: Engine): Promise<void> {
   assert.equal((JSON.parse(text) as { message: string }).message, 'pod odd does not have a host assigned')
   const node = await own.ask('GET', '/api/v1/nodes/one/proxy/pods')
   assert.equal(node.code, 503)
-  assert.match(node.text, /nodes of the host are not reached through a virtual cluster/)
+  assert.match(node.text, /the nodes of the host cannot be reached through a virtual cluster/)
   await own.ask('DELETE', `${PODS}/odd?gracePeriodSeconds=0`)
 }
 

@@ -133,7 +133,7 @@ for (const engine of ['packed', 'dedicated'] as const)
     suite('what is the host’s is not read', () => {
       // The host returns 503 for its simulated nodes too, so only the message shows that the tenant's server rejected
       // the request.
-      const HOST_NODE = /^503 .*nodes of the host are not reached through a virtual cluster/
+      const HOST_NODE = /^503 .*the nodes of the host cannot be reached through a virtual cluster/
       before(async () => {
         await world.runs(world.tenant, 'mine')
         await eventually(

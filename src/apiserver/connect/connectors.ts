@@ -106,7 +106,7 @@ const ofPod = (objects: ObjectLookup, { place, node }: OnNode): OnNode => ({
   node,
 })
 
-const NOT_HERE = 'nodes of the host are not reached through a virtual cluster'
+const NOT_HERE = 'the nodes of the host cannot be reached through a virtual cluster'
 
 function split(id: string, kind: string): NonNullable<ReturnType<typeof splitName>> {
   const parts = splitName(id)

@@ -90,7 +90,7 @@ const OWN = ['127.0.0.0/8', '::1/128']
 
 function matcher(range: string): (bytes: Uint8Array) => boolean {
   const prefix = parsePrefix(range)
-  if (prefix === undefined) throw new TypeError(`${JSON.stringify(range)} is no address range, such as 10.0.0.0/8`)
+  if (prefix === undefined) throw new TypeError(`${JSON.stringify(range)} is not an address range, such as 10.0.0.0/8`)
   const { bits } = prefix
   const want = maskAddress(prefix.address.bytes, bits)
   return (bytes) => bytes.length === want.length && maskAddress(bytes, bits).every((byte, i) => byte === want[i])
