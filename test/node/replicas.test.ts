@@ -231,7 +231,8 @@ test('an installation with three replicas survives upgrades and the loss of a no
   })
 
   await t.test("the tenant's pod was never restarted, and no lookup has failed", async () => {
-    const listIds = ({ status }: any) => status.containerStatuses.map(({ containerID }: any) => containerID)
+    const listIds = ({ status }: { status: { containerStatuses: { containerID: string }[] } }) =>
+      status.containerStatuses.map(({ containerID }) => containerID)
     assert.deepEqual(listIds(await readClient()), listIds(client))
     assert.doesNotMatch((await readLookups()).slice(lookupsBefore), /failed/)
   })

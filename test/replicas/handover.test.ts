@@ -1,7 +1,7 @@
 /** Virtual clusters move between replicas without a failed request. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect, createServer, type AddressInfo } from 'node:net'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { after, before, describe, it } from 'node:test'
 import { ClientGoLoad, skipWithoutClientGo } from '../support/client-go-load.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
@@ -14,7 +14,7 @@ const NUMBERS = [2, 3]
 /** A TCP load balancer in front of all replicas. It takes turns, and tries the next replica if one refuses a connection. */
 async function startBalancer(port: number) {
   let turn = 0
-  const server = createServer({ pauseOnConnect: true, noDelay: true }, async (client) => {
+  const forward = async (client: Socket) => {
     client.on('error', () => undefined)
     const first = turn++
     for (let i = 0; i < NUMBERS.length; i++) {
@@ -24,7 +24,8 @@ async function startBalancer(port: number) {
       return void client.pipe(backend).pipe(client)
     }
     client.destroy()
-  })
+  }
+  const server = createServer({ pauseOnConnect: true, noDelay: true }, (client) => void forward(client))
   await once(server.listen(0, '127.0.0.2'), 'listening')
   return { port: (server.address() as AddressInfo).port, [Symbol.dispose]: () => void server.close() }
 }

@@ -9,6 +9,10 @@ const PATH = '/api/v1/namespaces/default/configmaps/settings'
 const REQUEST_TIMEOUT_MS = 30_000
 const MAX_OPEN_READS = 100
 
+interface Counter {
+  readonly data: { readonly count?: string; readonly token?: string }
+}
+
 export class Register implements AsyncDisposable {
   readonly history: Operation[] = []
   /** The number of writes that were acknowledged. */
@@ -26,12 +30,12 @@ export class Register implements AsyncDisposable {
   }
 
   /** Adds a read that began at `start` and ends now. */
-  recordRead(via: string, start: number, { data }: any): void {
+  recordRead(via: string, start: number, { data }: Counter): void {
     const value = { count: Number(data.count ?? 0), token: data.token ?? '' }
     this.history.push({ type: 'read', outcome: 'ok', via, start, end: performance.now(), ...value })
   }
 
-  async #read(via: string): Promise<any> {
+  async #read(via: string): Promise<Counter | undefined> {
     const start = performance.now()
     const { status, body } = await this.#send(via, 'GET')
     if (status !== 200) return undefined
