@@ -9,8 +9,7 @@ function render(...set: string[]) {
   const place = { namespace: 'here', version: '0.1.0', serves: () => true }
   const objects = renderObjects(resolveOptions(mergeSources({ set })), place)
   for (const object of objects) getInstalledKind(object)
-  return (kind: string, name = 'tenantry') =>
-    objects.find((one) => one.kind === kind && one.metadata.name === name)!
+  return (kind: string, name = 'tenantry') => objects.find((one) => one.kind === kind && one.metadata.name === name)!
 }
 
 test('replicas are spread over nodes and zones, and a drain evicts one at a time', () => {
@@ -53,7 +52,10 @@ test('the alerts and the dashboard are optional, and query only metrics that the
   assert.deepEqual([render()('PrometheusRule'), render()('ConfigMap', 'tenantry-dashboard')], [undefined, undefined])
   const find = render('prometheusRule.enabled=true,grafanaDashboard.enabled=true')
   const { panels } = JSON.parse(find('ConfigMap', 'tenantry-dashboard').data['tenantry.json'])
-  const queries = [...find('PrometheusRule').spec.groups[0].rules, ...panels.flatMap(({ targets }: { targets: object[] }) => targets)]
+  const queries = [
+    ...find('PrometheusRule').spec.groups[0].rules,
+    ...panels.flatMap(({ targets }: { targets: object[] }) => targets),
+  ]
   const reference = readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8')
   for (const { expr } of queries) {
     const names = [...expr.matchAll(/(\w+?)(?:_bucket)?\{job="tenantry-manager",namespace="(?:here|\$namespace)"\}/g)]

@@ -29,8 +29,8 @@ const at = { namespace: NAMESPACE }
 const IMAGE = 'registry.example/tenantry:1'
 /** The number of pods that fit in the innermost cluster. */
 const CAPACITY = 3
-/** The outermost cluster's quota, which covers everything nested in it, including two managers. */
-const QUOTA = CAPACITY + 2
+/** The outermost cluster's quota, which covers everything nested in it, including two installations of three pods each. */
+const QUOTA = CAPACITY + 6
 
 interface Level {
   readonly object: VirtualCluster
