@@ -6,13 +6,13 @@ import { eventually } from '../support/eventually.ts'
 import { Gateway } from '../support/gateway.ts'
 import { deploy, ManagedHost, running } from '../support/managers.ts'
 
-/** Milliseconds that a pod takes; more than 500 are slow for the syncer. */
-const SLOW = 600
+/** The admission time of a pod. It must outweigh the delays of a busy machine, which the syncer rightly takes for overload. */
+const ADMISSION_MS = 3000
 /** Admission releases pods in groups of this size, so a client with lower concurrency waits a long time. */
-const TOGETHER = 8
+const GROUP_SIZE = 8
 const ROUNDS = 20
-/** Milliseconds without another pod after which those that wait are let in. Too long for a syncer that brings few. */
-const ALONE = 10_000
+/** An incomplete group is admitted after this time, so a syncer with lower concurrency misses the test's deadline. */
+const GROUP_TIMEOUT_MS = 10_000
 
 test('slow host webhooks do not limit the number of pods that are created at once', async () => {
   await using host = await ManagedHost.start()
@@ -35,11 +35,11 @@ test('slow host webhooks do not limit the number of pods that are created at onc
     const { promise, resolve } = Promise.withResolvers<void>()
     waiting.push(resolve)
     clearTimeout(alone)
-    if (waiting.length === TOGETHER) admit(SLOW)
-    else alone = setTimeout(() => admit(0), ALONE)
+    if (waiting.length === GROUP_SIZE) admit(ADMISSION_MS)
+    else alone = setTimeout(() => admit(0), GROUP_TIMEOUT_MS)
     return promise
   }
-  const replicas = 2 + TOGETHER * ROUNDS
+  const replicas = 2 + GROUP_SIZE * ROUNDS
   const at = { namespace: 'default' }
   await tenant.patch(resources.deployments, 'web', { type: 'merge', body: { spec: { replicas } } }, at)
   await running(tenant, replicas)
