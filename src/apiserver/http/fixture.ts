@@ -1,4 +1,5 @@
 /** Test fixture for the HTTP layer: an in-memory cluster behind a handler, and exchanges that record the response. */
+import type { Range } from '../../store/contract.ts'
 import { memoryStore } from '../../store/memory.ts'
 import type { Authorizer, UserInfo } from '../contract.ts'
 import { startCustomResources } from '../crd/manager.ts'
@@ -55,6 +56,7 @@ export interface Sent {
 }
 
 export interface Server extends TestCluster {
+  readonly range: Range
   readonly handler: Handler
   readonly custom: CustomResources
   readonly logged: { msg: string; fields: Record<string, unknown> | undefined }[]
@@ -97,6 +99,7 @@ export async function testServer(
   const send: Server['send'] = (method, path, body, headers) => exchange(handler, method, path, body, headers)
   return {
     ...cluster,
+    range,
     handler,
     custom,
     logged,
