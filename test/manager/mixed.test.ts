@@ -138,7 +138,7 @@ suite('nodes of the host and others', () => {
       await assert.rejects(tenant.client.raw('GET', `${api}/${path}`), only)
     await assert.rejects(
       tenant.client.raw('GET', `${api}/nodes/${used}/proxy/healthz`),
-      /nodes of the host are not reached/,
+      /nodes of the host cannot be reached/,
     )
   })
 
