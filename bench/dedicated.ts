@@ -24,7 +24,7 @@ const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-bench-'))
 const host = await createCluster({ store: 'sqlite', dataDir })
 try {
   await host.manager()
-  const times = { ahead: [] as number[], anew: [] as number[] }
+  const times = { ahead: [] as number[], cold: [] as number[] }
   const sizes = { used: [] as number[], spare: [] as number[] }
   for (let i = 0; i <= 2 * ROUNDS; i++) {
     const waiting = findChildByTitle(SPARE)
@@ -35,7 +35,7 @@ try {
     await using tenant = await createVirtualCluster({ host, name: `one-${i}`, engine: 'dedicated' })
     const client = new HttpsClient(parseKubeconfig(tenant.kubeconfig))
     await client.get(resources.namespaces, 'default')
-    times[i % 2 === 0 ? 'anew' : 'ahead'].push(performance.now() - started)
+    times[i % 2 === 0 ? 'cold' : 'ahead'].push(performance.now() - started)
     await client.close()
     await pause(2000)
     while (findChildByTitle(SPARE) === undefined) await pause(200)
@@ -50,9 +50,9 @@ try {
   })
   report({
     name: 'the same without a prewarmed process: the first of a manager, or several concurrently',
-    value: percentile(times.anew.slice(1), 0.5),
+    value: percentile(times.cold.slice(1), 0.5),
     unit: 'ms',
-    comparison: `the very first, which compiles the program, ${times.anew[0]!.toFixed(0)} ms`,
+    comparison: `the very first, which compiles the program, ${times.cold[0]!.toFixed(0)} ms`,
   })
   report({
     name: 'resident memory of a dedicated process, idle',

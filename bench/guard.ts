@@ -261,7 +261,7 @@ function least(one: Costs, other: Costs): Costs {
 let costs = least(await measure(), await measure())
 for (let more = 0; more < 2 && !accepts && regressions(costs).length > 0; more++) costs = least(costs, await measure())
 for (const { what, how, value, before } of rows(costs)) {
-  const change = before === undefined ? '' : `  was ${before}${hasRegressed(how, value, before) ? '  DEARER' : ''}`
+  const change = before === undefined ? '' : `  was ${before}${hasRegressed(how, value, before) ? '  REGRESSED' : ''}`
   console.log(`${what.padEnd(24)} ${how.padEnd(16)} ${value.toFixed(1).padStart(10)}${change}`)
 }
 if (accepts) writeFileSync(MEASURE, `${JSON.stringify(costs, undefined, 2)}\n`)

@@ -13,14 +13,14 @@ test('applyAll reports an object as unchanged if only controllers have written t
     metadata: { name: 'one', ...at, annotations: { 'tenantry.dev/installation': at.namespace } },
     spec: { minAvailable, selector: { matchLabels: { app: 'one' } } },
   })
-  const told: string[] = []
+  const reported: string[] = []
   for (const [i, object] of [budget(1), budget(1), budget(2)].entries()) {
     const there = await findExisting(client, [object], at.namespace)
     if (i > 0) {
       const status = { currentHealthy: i, desiredHealthy: 1, disruptionsAllowed: 0, expectedPods: 1 }
       await client.patch(resources.poddisruptionbudgets, 'one', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore
     }
-    await applyAll(client, [object], there, { onDone: (_, what) => told.push(what) })
+    await applyAll(client, [object], there, { onDone: (_, what) => reported.push(what) })
   }
-  assert.deepEqual(told, ['created', 'unchanged', 'changed'])
+  assert.deepEqual(reported, ['created', 'unchanged', 'changed'])
 })

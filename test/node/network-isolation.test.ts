@@ -95,7 +95,7 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
 
   await t.test('its pods reach each other, their servers and the world, and nothing of the host', async () => {
     await eventually('it is open without one', () => reaches(other, 'web', at(hosts)))
-    await eventually('the wall stands', async () => !(await reaches(isolated, 'shell', at(hosts))))
+    await eventually('isolation applies', async () => !(await reaches(isolated, 'shell', at(hosts))))
     await holds()
   })
 

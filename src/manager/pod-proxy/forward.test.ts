@@ -16,7 +16,10 @@ async function forwardError(statusCode: number, text: string): Promise<readonly 
     raw: (code: number, _type: string, body: string) => void (out = [code, body]),
   } as unknown as Reply
   try {
-    await forwardStream({ streams: streams as never, path: '/', readErrorBody: async () => `told: ${text}` }, reply)
+    await forwardStream(
+      { streams: streams as never, path: '/', readErrorBody: async () => `host error: ${text}` },
+      reply,
+    )
   } catch (error) {
     if (!(error instanceof StatusError)) throw error
     return [error.status.code, error.status.message ?? '']
@@ -25,7 +28,7 @@ async function forwardError(statusCode: number, text: string): Promise<readonly 
 }
 
 test('forwardStream relays host errors, except rejections of the manager itself', async () => {
-  assert.deepEqual(await forwardError(400, 'container x is not valid'), [400, 'told: container x is not valid'])
+  assert.deepEqual(await forwardError(400, 'container x is not valid'), [400, 'host error: container x is not valid'])
   for (const code of [401, 403]) {
     const text = `Internal error occurred: the host rejected the manager's request for the connection with status ${code}`
     assert.deepEqual(await forwardError(code, 'User "manager" cannot create resource "pods/exec"'), [500, text])

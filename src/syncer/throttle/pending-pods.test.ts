@@ -40,7 +40,7 @@ test('PendingPodLimit never exceeds the limit or loses a key', () => {
           }
           assert.ok(pending.open.length <= limit)
           assert.equal(pending.parked, wanting.size)
-          assert.ok(wanting.size === 0 || pending.open.length === limit, 'somebody waits although there is room')
+          assert.ok(wanting.size === 0 || pending.open.length === limit, 'a pod waits although a slot is free')
         }
       },
     ),

@@ -233,7 +233,7 @@ test('invalid apply configurations are rejected', async () => {
   const apply = (body: object, subresource?: string): Promise<string> =>
     captureStatusError(map.apply('a', body, false, subresource))
   assert.equal(await apply({ ...config({}), kind: 'Secret' }), '400 BadRequest: invalid object type: /v1, Kind=Secret')
-  const versions: readonly (readonly [apiVersion: unknown, kind: unknown, told: string])[] = [
+  const versions: readonly (readonly [apiVersion: unknown, kind: unknown, message: string])[] = [
     [1.5, 'ConfigMap', '/, Kind=ConfigMap'],
     ['v1', 2, '/v1, Kind='],
     ['a/b/c', 'ConfigMap', '/, Kind='],
