@@ -13,7 +13,7 @@ import { Readable } from 'node:stream'
 import { buildAuthenticationData } from '../apiserver/aggregation/authentication-configmap.ts'
 import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
-import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'
+import { DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
 import type { Exchange } from '../apiserver/exchange.ts'
 import { ActivityMeter } from '../apiserver/http/activity.ts'
@@ -25,18 +25,18 @@ import { RELAYED_HEADER, restoreCaller } from './authentication/relayed.ts'
 import { createBackup, type BackupMetadata } from './backup/create.ts'
 import { builtinResources } from './builtin.ts'
 import { IdentityHolder } from './pki/identity-holder.ts'
-import { createIssuerKey, IDENTITY_KEY, loadServiceAccountKey } from './pki/identity.ts'
+import { createIssuerKey, loadServiceAccountKey } from './pki/identity.ts'
 import { buildInitialObjects } from './startup/initial-objects.ts'
 import { formatAdminKubeconfig } from './pki/kubeconfig.ts'
 import { checkObservedRevision } from './storage/revision-check.ts'
 import { LazyClient } from '../client/middleware/lazy.ts'
 import { openRange } from './storage/keyspace.ts'
-import { prepareResume } from './storage/resume.ts'
 import { computeCronDelayMs, hasActivePods } from './storage/stored-work.ts'
 import { LoadingClient } from './clients.ts'
 import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contract.ts'
 import { createApiServer, type ApiServer } from './apiserver.ts'
 import { getTrustSettings } from './apiserver/authentication.ts'
+import { prepareKeyspace } from './prepare-keyspace.ts'
 import { LazyControllers } from './startup/lazy-controllers.ts'
 import { startControllers, startLazyControllers } from './controllers.ts'
 import { toDialAddress, getTlsCredentials, openListener } from './listener.ts'
@@ -67,15 +67,7 @@ interface Components {
  * @throws StaleStateError if the stored state is older than `options.seen` allows
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const range = await openOrRestoreRange(options, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
-  // Only the keyspace of a fork that has never started has data and no identity.
-  if (options.incoming?.copy !== true && range.revision > 1 && range.latest(IDENTITY_KEY) === undefined) {
-    const { adaptFork } = await import('./backup/fork.ts')
-    await adaptFork(range, { hostedServices: options.serviceHost !== undefined, ownsServiceCidr: options.ownsServiceCidr === true }) // prettier-ignore
-  }
-  const revisionAdvanced = options.seen !== undefined && checkObservedRevision(range, options.seen)
-  if (options.pausedAt !== undefined)
-    await prepareResume(range, { since: options.pausedAt, until: options.runtime.now() }, options.mixed === true)
+  const { range, revisionAdvanced } = await prepareKeyspace(options)
   return EmbeddedCluster.listen(options, range, revisionAdvanced)
 }
 
@@ -566,18 +558,3 @@ class EmbeddedCluster implements Cluster {
 const PREPARATION_FAILED = 'failed to prepare a cluster for its first request'
 
 type InitialObjects = ReturnType<typeof buildInitialObjects>
-async function openOrRestoreRange(
-  { runtime, id, seen, incoming, serviceHost, ownsServiceCidr = false }: ClusterOptions,
-  serviceCidr: string,
-): Promise<Range> {
-  const { store } = runtime
-  if (incoming === undefined) return openRange(store, id, serviceCidr)
-  const { restore } = await import('./backup/restore.ts')
-  const base = bootstrapEntries({ serviceCidr })
-  const range = await restore(
-    { store, id, base, seen: seen?.revision ?? 0 },
-    { ...incoming, hostedServices: serviceHost !== undefined, ownsServiceCidr },
-  )
-  await incoming.done?.()
-  return range
-}
