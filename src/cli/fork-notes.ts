@@ -13,16 +13,24 @@ const ROUTE_KINDS = ['HTTPRoute', 'GRPCRoute', 'TLSRoute']
 const MAX_WARNINGS = 10
 const TIMEOUT_MS = 10_000
 
-/** Returns lines for {@link Host.notify}. Never rejects. */
-export async function describeFork(host: Host, fork: VirtualCluster, source: VirtualCluster): Promise<string[]> {
+/**
+ * Returns lines for {@link Host.notify}. Never rejects.
+ * @param volumesOption the caller's name of the option that clones volumes
+ */
+export async function describeFork(
+  host: Host,
+  fork: VirtualCluster,
+  source: VirtualCluster,
+  volumesOption = '--volumes',
+): Promise<string[]> {
   const status = fork.status?.fork
   return [
-    ...(status === undefined ? [] : describeVolumes(status)),
+    ...(status === undefined ? [] : describeVolumes(status, volumesOption)),
     ...(await describeCopiedHostNames(host, fork, source)),
   ]
 }
 
-function describeVolumes({ claims, volumes }: ForkStatus): string[] {
+function describeVolumes({ claims, volumes }: ForkStatus, volumesOption: string): string[] {
   if (volumes !== undefined)
     return volumes.map(({ namespace, name, phase, message }) =>
       phase === 'Empty'
@@ -31,7 +39,7 @@ function describeVolumes({ claims, volumes }: ForkStatus): string[] {
     )
   if (claims === 0) return []
   return [
-    `warning: ${claims === 1 ? '1 claim is' : `${claims} claims are`} empty; fork with --volumes to clone the data`,
+    `warning: ${claims === 1 ? '1 claim is' : `${claims} claims are`} empty; fork with ${volumesOption} to clone the data`,
   ]
 }
 

@@ -47,13 +47,18 @@ export async function restoreVirtualCluster(
   return openOnHost(options.host, async (cluster) => {
     const restored = await runCommand(cluster, async (host) => {
       // For the command, "-" is standard input.
-      using spool = await spoolBackup({ env, identity, notify: host.notify }, from === '-' ? resolve(from) : from)
+      const location = from === '-' ? resolve(from) : from
+      using spool = await spoolBackup({ env, identity, notify: host.notify }, location, 'the option identity')
       const found = await selectBackups(spool.path, from, name === undefined ? [] : [name])
       if (found.length !== 1) {
         const names = found.map(({ head: { virtualCluster } }) => `${virtualCluster.namespace}/${virtualCluster.name}`)
         throw new Error(`${from} has several virtual clusters (${names.join(', ')}); select one with the option name`)
       }
-      return await restoreBackup(host, found[0]!, { ...options, timeoutSeconds: TIMEOUT_SECONDS })
+      return await restoreBackup(host, found[0]!, {
+        ...options,
+        newVolumesOption: 'the option newVolumes',
+        timeoutSeconds: TIMEOUT_SECONDS,
+      })
     })
     return openHandle(cluster, restored)
   })

@@ -17,7 +17,7 @@ export async function runCommand<T>(cluster: HostCluster, run: (host: Host) => P
   const notify = (line: string): void => {
     const [, warning] = /^(?:warning|note): (.*)/s.exec(line) ?? []
     if (warning === undefined) log.info(line)
-    else warn(nameOptions(warning))
+    else warn(warning)
   }
   try {
     return await run({ client, connection, notify, again: (words) => `tenantry ${words}` })
@@ -25,16 +25,8 @@ export async function runCommand<T>(cluster: HostCluster, run: (host: Host) => P
     if (!(error instanceof CliError)) throw error
     // The library's host is not one that the commands find.
     const hint = error.hint?.includes('"tenantry ') === false ? `. ${error.hint}` : ''
-    throw new Error(nameOptions(error.message + hint), { cause: error })
+    throw new Error(error.message + hint, { cause: error })
   } finally {
     await client.close()
   }
-}
-
-/** Replaces the flags that have an option of the same name. */
-function nameOptions(message: string): string {
-  return message.replace(
-    /--(as|identity|volumes|new-volumes)\b(?: FILE)?/g,
-    (_, flag: string) => `the option ${flag.replace('-v', 'V')}`,
-  )
 }

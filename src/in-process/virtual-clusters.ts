@@ -107,7 +107,7 @@ export async function forkVirtualCluster(source: ClusterReference, options: Fork
   })
   const { describeFork } = await import('../cli/fork-notes.ts')
   await runCommand(source.host, async (host) => {
-    for (const line of await describeFork(host, fork.object, current)) host.notify(line)
+    for (const line of await describeFork(host, fork.object, current, 'the option volumes')) host.notify(line)
   })
   return fork
 }

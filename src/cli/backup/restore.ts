@@ -51,6 +51,8 @@ export interface RestoreSettings {
   readonly as?: string | undefined
   readonly namespace?: string | undefined
   readonly newVolumes?: boolean | undefined
+  /** The caller's name of `newVolumes`. @default '--new-volumes' */
+  readonly newVolumesOption?: string
   readonly timeoutSeconds: number
 }
 
@@ -80,7 +82,7 @@ export async function restoreBackup(
   printExpiryNotice(host, now)
   if (target.created && !copy && claims > 0 && !newVolumes)
     host.notify(
-      'note: claims whose volumes are missing on this host are Lost; restore with --new-volumes to provision empty volumes for them',
+      `note: claims whose volumes are missing on this host are Lost; restore with ${settings.newVolumesOption ?? '--new-volumes'} to provision empty volumes for them`,
     )
   return now
 }

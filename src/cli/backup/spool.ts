@@ -13,8 +13,16 @@ export interface Spool extends Disposable {
 
 const AGE_MAGIC = 'age-encryption.org/'
 
-/** @param location a file, a directory, an `s3://` URL, or `-` for standard input. @throws CliError */
-export async function spoolBackup(settings: LocationSettings, location: string): Promise<Spool> {
+/**
+ * @param location a file, a directory, an `s3://` URL, or `-` for standard input
+ * @param identityOption the caller's name of `settings.identity`
+ * @throws CliError
+ */
+export async function spoolBackup(
+  settings: LocationSettings,
+  location: string,
+  identityOption = '--identity FILE',
+): Promise<Spool> {
   using cleanup = new DisposableStack()
   let dir: string | undefined
   const save = async (name: string, bytes: AsyncIterable<Uint8Array>): Promise<string> => {
@@ -38,7 +46,7 @@ export async function spoolBackup(settings: LocationSettings, location: string):
       throw new CliError(
         'the backup is encrypted',
         exitCodes.usage,
-        'Pass the file with its private key: --identity FILE.',
+        `Pass the file with its private key: ${identityOption}.`,
       )
     try {
       const { createDecryption } = await import('../../manager/backup/storage/encryption.ts')
