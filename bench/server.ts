@@ -97,6 +97,7 @@ for (const name of serverKinds.filter((n) => n !== 'real')) {
       ...(serverKinds.includes('real') && { reference: average('real', of) }),
     })
   }
+  if (Number(values.idle) === 0) continue
   const idle = average(name, 'idle')
   const idleComparison = serverKinds.includes('real') ? `real ${average('real', 'idle').toPrecision(3)} %` : ''
   report({
