@@ -64,6 +64,26 @@ describe('TimeSlicer', () => {
     assert.equal(loop.timeSlicer.waiting, 0)
   })
 
+  test("urgent work does not wait for its tenant's backlog", async () => {
+    const loop = new Loop(1)
+    for (let i = 0; i < 20; i++) void loop.work('a', 1, 1)
+    const urgent = loop.work('a', 3, 1, true).then(() => loop.now)
+    while (await loop.poll());
+    assert.equal(await urgent, 6)
+  })
+
+  for (const urgent of [false, true])
+    test(`a scan in short steps gets whole slices between ${urgent ? 'urgent' : 'other'} requests of its tenant`, async () => {
+      const loop = new Loop(1)
+      const writers = Array.from({ length: 10 }, () => loop.work('a', 30, 1, urgent))
+      // The scan takes 4 ms alone, and the writers take 300 ms.
+      const scan = loop.work('a', 400, 0.01).then(() => loop.now)
+      while (await loop.poll());
+      await Promise.all(writers)
+      const finishedAt = await scan
+      assert.ok(finishedAt < 80, `the scan ended after ${finishedAt} ms`)
+    })
+
   test('heavy background work yields only while another tenant is active', async () => {
     const loop = new Loop(1)
     /** Whether the last of three pieces has to wait. */

@@ -97,6 +97,14 @@ interface Tenant {
   used: number
   readonly urgent: Line
   readonly ordinary: Line
+  /** Whether the work that was resumed last was urgent. */
+  wasUrgent: boolean
+}
+
+/** The two lines alternate, because all single-object requests of an administrator are urgent, and would starve lists. */
+function takeWaiter(tenant: Tenant): () => void {
+  tenant.wasUrgent = tenant.urgent.length > 0 && !(tenant.wasUrgent && tenant.ordinary.length > 0)
+  return (tenant.wasUrgent ? tenant.urgent : tenant.ordinary).shift()!
 }
 
 export class TimeSlicer {
@@ -156,7 +164,7 @@ export class TimeSlicer {
 
   /**
    * Requests event-loop time. If it returns undefined, continue synchronously, so that the time is charged to the right
-   * tenant. Urgent work goes before the tenant's other work.
+   * tenant. Urgent work has a line of its own, which gets every other turn of the tenant.
    */
   enter(id: string, urgent = false): Promise<void> | undefined {
     if (!this.#open) this.#start()
@@ -167,12 +175,14 @@ export class TimeSlicer {
 
   #requestSlice(id: string, urgent: boolean, now: number): Promise<void> | undefined {
     const tenant = this.#tenant(id)
+    // Resumed work keeps its turn until the slice ends. A scan would otherwise take one short step per pass of the queue.
+    const hasTurn = this.#user === tenant && this.#until !== Infinity
     this.#charge(now)
     if (!this.#ending && this.#until === Infinity) {
       this.#ending = true
       this.#behind(this.#end)
     }
-    const first = tenant.urgent.length === 0 && (urgent || tenant.ordinary.length === 0)
+    const first = hasTurn || (tenant.urgent.length === 0 && (urgent || tenant.ordinary.length === 0))
     // Forgiven time is not charged, but it still counts towards the slice, so that I/O polls are not delayed.
     if (first && tenant.spent < this.#slice && tenant.used < this.#slice && now < this.#until) {
       this.#user = tenant
@@ -236,7 +246,7 @@ export class TimeSlicer {
   #tenant(id: string): Tenant {
     let tenant = this.#tenants.get(id)
     if (tenant === undefined) {
-      tenant = { id, spent: 0, used: 0, urgent: new Line(), ordinary: new Line() }
+      tenant = { id, spent: 0, used: 0, urgent: new Line(), ordinary: new Line(), wasUrgent: false }
       this.#tenants.set(id, tenant)
     }
     return tenant
@@ -341,7 +351,7 @@ export class TimeSlicer {
     this.#user = next
     this.#onTurn?.(next.id)
     this.#waiting--
-    ;(next.urgent.shift() ?? next.ordinary.shift())!()
+    takeWaiter(next)()
     // Move the tenant to the end of the round-robin order.
     this.#row.delete(next)
     if (next.urgent.length + next.ordinary.length > 0) this.#row.add(next)
