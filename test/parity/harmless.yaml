@@ -56,6 +56,7 @@
   case: '/.* (status|apply) story/'
   class: object
   path: /(metadata\.managedFields|status\.conditions).*/
+  sometimes: true
   reason: The server writes the Dangling condition between two steps of the case, or after them.
 - kinds: [admissionregistration.k8s.io/v1/MutatingWebhookConfiguration]
   class: object

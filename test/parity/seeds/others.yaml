@@ -375,7 +375,7 @@
       driver: gpu.example.com
       pool: { name: p, generation: 1, resourceSliceCount: 1 }
       nodeName: n
-      devices: [{ name: d, attributes: { model: { string: x }, version: { version: 1.0.0 }, cores: { int: 4 }, ecc: { bool: true } }, capacity: { memory: { value: 8Gi } }, taints: [{ key: example.com/t, effect: NoSchedule }] }]
+      devices: [{ name: d, attributes: { model: { string: x }, version: { version: 1.0.0 }, cores: { int: 4 }, ecc: { bool: true } }, capacity: { memory: { value: 8Gi } }, taints: [{ key: example.com/t, effect: NoSchedule, timeAdded: 2020-01-01T00:00:00Z }] }]
 - budget: 100
   minimal: { apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: FlowSchema, spec: { priorityLevelConfiguration: { name: global-default } } }
   full:
