@@ -1,8 +1,9 @@
 /** The alert rules and the dashboard of an installation, evaluated by a real Prometheus. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { renderObjects } from '../../src/install/objects.ts'
@@ -35,6 +36,7 @@ const HEALTHY = {
   tenantry_quarantined: 0,
   tenantry_store_limit_bytes: 100,
   tenantry_store_used_bytes: 90,
+  tenantry_backup_failing: 0,
 }
 const FAULTS = {
   TenantryManagerDown: { up: 0 },
@@ -46,6 +48,7 @@ const FAULTS = {
   TenantryVirtualClustersWaiting: { tenantry_memory_waiting_virtual_clusters: 1 },
   TenantryVirtualClusterQuarantined: { tenantry_quarantined: 1 },
   TenantryStoreAlmostFull: { tenantry_store_used_bytes: 91 },
+  TenantryBackupFailing: { tenantry_backup_failing: 1 },
 }
 
 /** Starts a Prometheus that has the alert rules and scrapes a local port as the ServiceMonitor would. */
@@ -108,10 +111,11 @@ const skip = skipWithoutPrometheus() || skipWithoutPostgres()
 
 test("the alerts and the panels find their series among a real manager's metrics", { skip }, async () => {
   await using database = await PostgresServer.start()
+  using backups = mkdtempDisposableSync(join(tmpdir(), 'tenantry-backups-'))
   const metricsPort = await freePort()
-  await using replicas = await ReplicaSet.create(database, `--metrics-port ${metricsPort}`)
+  await using replicas = await ReplicaSet.create(database, `--metrics-port ${metricsPort} --backup-dir ${backups.path}`)
   const { child, address } = await replicas.start(1)
-  await replicas.host.create('team')
+  await replicas.host.create('team', { spec: { backup: { schedule: '@yearly', storage: { type: 'volume' } } } })
   await replicas.host.phase('team', 'Running')
   await using prometheus = await startPrometheus(metricsPort)
   await deploy(await replicas.connect('team', address))
