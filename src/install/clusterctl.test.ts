@@ -39,3 +39,16 @@ test('clusterctlFiles gives each provider its own namespace and declares its con
     assert.deepEqual(metadata!['releaseSeries'], [{ major: 2, minor: 13, contract: 'v1beta2' }])
   }
 })
+
+test('clusterctlFiles names the registry of each image, as clusterctl requires', () => {
+  for (const [repository, expected] of [
+    ['tenantry', 'docker.io/library/tenantry:2.13.4'],
+    ['team/tenantry', 'docker.io/team/tenantry:2.13.4'],
+    ['registry.example:5000/tenantry', 'registry.example:5000/tenantry:2.13.4'],
+  ]) {
+    const generated = buildClusterctlFiles(resolveOptions({ image: { repository } }), place)
+    const all = loadAll(generated['control-plane-tenantry/v2.13.4/control-plane-components.yaml'])
+    const images = all.flatMap(({ spec }) => spec?.template?.spec.containers.map(({ image }) => image) ?? [])
+    assert.deepEqual(images, [expected, expected])
+  }
+})

@@ -8,6 +8,7 @@ import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { infrastructureCrds } from '../manager/cluster-api/crds.ts'
 import { KUBERNETES_VERSION } from '../cluster/version.ts'
 import type { VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
+import { normalizeImage } from '../syncer/policy/image-mirrors.ts'
 import { renderObjects } from './objects.ts'
 import type { Options } from './values.ts'
 
@@ -20,7 +21,13 @@ export function buildClusterctlFiles(
   options: Options,
   { namespace, version }: { readonly namespace: string; readonly version: string },
 ): Readonly<Record<string, string>> {
-  const all = renderObjects(options, { namespace, version, serves: (api) => api === CLUSTER_API_VERSION }, 'clusterctl')
+  // clusterctl rejects a Deployment or DaemonSet whose image has no registry.
+  const qualified = new Map(options).set('image.repository', normalizeImage(options.get('image.repository') as string))
+  const all = renderObjects(
+    qualified,
+    { namespace, version, serves: (api) => api === CLUSTER_API_VERSION },
+    'clusterctl',
+  )
   const names = new Set(infrastructureCrds.map(({ metadata }) => metadata.name))
   const isInfrastructure = ({ metadata }: KubeObject): boolean => names.has(metadata.name)
   const metadata = formatYaml({

@@ -38,7 +38,7 @@ function normalizePrefix(prefix: string): string {
 }
 
 /** Returns the name with its registry: `docker.io/library/nginx:1` for `nginx:1`. */
-function normalizeImage(image: string): string {
+export function normalizeImage(image: string): string {
   const slash = image.indexOf('/')
   const full = slash >= 0 && isRegistry(image.slice(0, slash)) ? normalizePrefix(image) : `${DOCKER_HUB}/${image}`
   return full.replace(/^docker\.io\/(?=[^/]*$)/, `${DOCKER_HUB}/library/`)
