@@ -49,15 +49,11 @@ test('each test that needs containers passes on nodes of its own', () => {
   assert.deepEqual(readList(lists.knownGreenOwn).toSorted(), readList(lists.classC).toSorted())
 })
 
-test('each test passes in a virtual cluster, or where its tenant is trusted', () => {
+test('each test passes in a trusted virtual cluster, and with default settings unless a reason is listed', () => {
   const all = [lists.classA, lists.classB, lists.classC].flatMap(readList)
   const red = readList(lists.redVirtual)
   assert.deepEqual([...readList(lists.knownGreenVirtual), ...red].toSorted(), all.toSorted())
-  const trusted = readList(lists.knownGreenTrusted)
-  assert.deepEqual(
-    red.filter((name) => !trusted.includes(name)),
-    [],
-  )
+  assert.deepEqual(readList(lists.knownGreenTrusted).toSorted(), all.toSorted())
 })
 
 test('a sample is always the same, and in the order of the list', () => {
