@@ -47,7 +47,9 @@ async function rest<T>(
   let spent = before
   let wait = first
   for (;;) {
-    await (wait ?? seat?.yieldIfDue() ?? setImmediate())
+    const pause = wait ?? (seat === undefined ? setImmediate() : seat.yieldIfDue())
+    // A granted turn must be used synchronously, or the work is charged to nobody.
+    if (pause !== undefined) await pause
     wait = undefined
     signal?.throwIfAborted()
     const start = performance.now()
