@@ -8,7 +8,7 @@ import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { infrastructureCrds } from '../manager/cluster-api/crds.ts'
 import { KUBERNETES_VERSION } from '../cluster/version.ts'
 import type { VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
-import { normalizeImage } from '../syncer/policy/image-mirrors.ts'
+import { normalizeImage } from '../machinery/image-name.ts'
 import { renderObjects } from './objects.ts'
 import type { Options } from './values.ts'
 

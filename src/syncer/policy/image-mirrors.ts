@@ -1,14 +1,10 @@
 /** The host rule `imageMirrors`: image names are rewritten to a mirror on the host, and back in the tenant's status. */
+import { isRegistry, normalizeImage, normalizePrefix } from '../../machinery/image-name.ts'
 
 /** Maps a registry, or a repository prefix with its registry, to the prefix that replaces it. */
 export type ImageMirrors = Readonly<Record<string, string>>
 
-const DOCKER_HUB = 'docker.io'
-const DOCKER_HUB_ALIASES: ReadonlySet<string> = new Set([DOCKER_HUB, 'index.docker.io', 'registry-1.docker.io'])
 const PREFIX_PATTERN = /^(?:[a-zA-Z0-9][a-zA-Z0-9.-]*|\[[0-9a-fA-F:]+\])(?::\d+)?(?:\/[a-z0-9][a-z0-9._-]*)*$/
-
-/** Docker's rule for the first component of an image name. */
-const isRegistry = (component: string): boolean => /[.:A-Z]/.test(component) || component === 'localhost'
 
 /** @throws TypeError that names the invalid entry */
 export function checkImageMirrors(mirrors: unknown): void {
@@ -28,26 +24,6 @@ export function checkImageMirrors(mirrors: unknown): void {
       )
     seen.add(normalizePrefix(source))
   }
-}
-
-/** Host names are case-insensitive, and Docker Hub has several. */
-function normalizePrefix(prefix: string): string {
-  return prefix.replace(/^[^/]*/, (registry) =>
-    DOCKER_HUB_ALIASES.has(registry.toLowerCase()) ? DOCKER_HUB : registry.toLowerCase(),
-  )
-}
-
-/** Returns the name with its registry: `docker.io/library/nginx:1` for `nginx:1`. */
-export function normalizeImage(image: string): string {
-  const slash = image.indexOf('/')
-  const full = slash >= 0 && isRegistry(image.slice(0, slash)) ? normalizePrefix(image) : `${DOCKER_HUB}/${image}`
-  return full.replace(/^docker\.io\/(?=[^/]*$)/, `${DOCKER_HUB}/library/`)
-}
-
-/** Whether two names mean the same image. Container runtimes report the registry and the tag even if the pod omits them. */
-export function isSameImage(one: string, other: string): boolean {
-  const complete = (image: string): string => normalizeImage(image).replace(/:latest$/, '')
-  return complete(one) === complete(other)
 }
 
 /** Replaces the longest prefix that ends at a path component. Returns undefined if none matches. */

@@ -1,7 +1,8 @@
 /** Rewrites the images of a pod to their mirrors, and restores the tenant's names in its status. */
 import type { Pod, PodSpec, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import type { HostRules } from '../../policy/host-rules.ts'
-import { fromMirroredImage, isSameImage, toMirroredImage, type ImageMirrors } from '../../policy/image-mirrors.ts'
+import { isSameImage } from '../../../machinery/image-name.ts'
+import { fromMirroredImage, toMirroredImage, type ImageMirrors } from '../../policy/image-mirrors.ts'
 import { CONTAINER_STATUS_FIELDS } from './status.ts'
 import { isLastApplied } from '../../translate/last-applied.ts'
 
