@@ -163,6 +163,8 @@ suite('a dedicated control plane in an installation', () => {
     await site.run(`pause red -n ${tenants.namespace} --timeout 600`)
     await eventually('no pod is left', async () => (await site.listPods()).length === 0)
     await site.host.client.create(resources.resourcequotas, { metadata: { name: 'full' }, spec: { hard: { pods: '0' } } }, installed) // prettier-ignore
+    // Admission ignores a quota until the quota controller has written its status.
+    await eventually('the quota has a status', async () => (await site.host.client.get(resources.resourcequotas, 'full', installed))['status']?.hard) // prettier-ignore
     await site.patch('red', { paused: false })
     await eventually('the condition names the quota', async () =>
       /the host has rejected it: .*quota: full/.test((await waitForCondition('Ready', 'WaitingForPod')).message),
