@@ -11,7 +11,7 @@ import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { eventually } from '../support/eventually.ts'
 import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
-import { findDifferences, snapshotForeignObjects } from './storms/differences.ts'
+import { ADDED_KEY_PREFIX, findDifferences, snapshotForeignObjects } from './storms/differences.ts'
 import { Random } from './storms/random.ts'
 import type { Tenant } from './storms/tenant.ts'
 import { at, World } from './storms/world.ts'
@@ -72,13 +72,18 @@ async function byHand(world: World, random: Random, act: (object: KubeObject) =>
   }
 }
 
-/** Each edit is unique, because the syncer accepts a value that the host keeps restoring. */
-function edit(world: World, { kind, metadata }: KubeObject, random: Random): Promise<unknown> {
-  const mine = `by-hand-${random.below(1e9)}`
+/** The uids of the host objects whose values were replaced. The syncer yields to a host that replaces them again. */
+const replaced = new Set<string>()
+
+/** Adds a key, which the syncer keeps, and replaces the tenant's values, which it restores. */
+function edit(world: World, { kind, metadata, data }: KubeObject, random: Random): Promise<unknown> {
+  const mine = `${ADDED_KEY_PREFIX}${random.below(1e9)}`
+  const tenantKeys = replaced.has(metadata.uid!) ? [] : Object.keys(data ?? {})
+  replaced.add(metadata.uid!)
   const body =
     kind === 'Pod' || kind === 'Service'
       ? { metadata: { labels: { [mine]: 'yes' }, annotations: { 'tenantry.dev/applied': mine } } }
-      : { data: { [mine]: '' } }
+      : { data: Object.fromEntries([mine, ...tenantKeys].map((key) => [key, btoa(mine)])) }
   const { name, namespace } = metadata
   return world.host.patch(resourceOf(kind!), name!, { type: 'merge', body }, { namespace: namespace! })
 }

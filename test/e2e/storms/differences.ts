@@ -6,6 +6,9 @@ import type { Pod } from '../../../src/machinery/types/kinds.ts'
 
 type Lists = ReadonlyMap<string, readonly KubeObject[]>
 
+/** The prefix of the keys that the host administrator adds to synced objects. */
+export const ADDED_KEY_PREFIX = 'by-hand-'
+
 const mark = (object: KubeObject, key: string): string => object.metadata.annotations?.[`tenantry.dev/${key}`] ?? ''
 
 /** @param cluster `namespace/name` of the virtual cluster */
@@ -54,7 +57,10 @@ function unlike(object: KubeObject, hostObject: KubeObject): string[] {
     const phases = [object, hostObject].map(({ status }) => (status as { phase?: string } | undefined)?.phase)
     return phases.every((phase) => phase === 'Running') ? [] : [`is ${phases.join(' and ')}`]
   }
-  if (object['spec'] === undefined) return equalJson(object['data'], hostObject['data']) ? [] : ['has other data']
+  if (object['spec'] === undefined) {
+    const synced = Object.entries(hostObject['data'] ?? {}).filter(([key]) => !key.startsWith(ADDED_KEY_PREFIX))
+    return equalJson(object['data'] ?? {}, Object.fromEntries(synced)) ? [] : ['has other data']
+  }
   const own = ({ spec }: KubeObject): unknown => [spec.clusterIP, spec.ports.map((port: { port: number }) => port.port)]
   return equalJson(own(object), own(hostObject)) ? [] : ['is another Service']
 }
