@@ -31,7 +31,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'Real control plane as host',
     commands: ['bench/real.ts'],
     method:
-      'The host is kube-apiserver with etcd, the controller manager, the scheduler and simulated nodes, and has half of the cores.\nThe same pods are created directly on the host, through the tenants, and as the floor: the translated pods without a syncer. CPU time covers the\nwhole life of a pod.',
+      'The host is kube-apiserver with etcd, the controller manager, the scheduler and simulated nodes, and has half of the cores.\nThe same pods are created directly on the host, through the tenants, and as the floor: the translated pods without a syncer. CPU time covers the\nwhole life of a pod. The cases run one after another, so a change in the speed of the machine distorts their ratios. A syncer only adds work:\na rate or latency ratio below 1 results from such a change, and is not a gain.',
     reference: 'Reference',
     hasPlot: true,
   },
