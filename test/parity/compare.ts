@@ -79,7 +79,7 @@ function untilDiff(text: string): string {
 
 /** Go iterates over maps in random order, so the parts of a message may appear in any order. */
 function sorted(text: string): string {
-  return text
+  return sortQuotedManagers(text)
     .replace(/^[^:]* is invalid: /, '')
     .replaceAll(/[[\]]/g, '')
     .split(/, /)
@@ -120,6 +120,16 @@ function objects(a: Json | undefined, b: Json | undefined, path: string, out: Di
 function byManager(list: readonly Json[]): Json[] {
   const key = (entry: Json) => ['operation', 'manager', 'apiVersion', 'subresource'].map((n) => str(objectOr(entry)[n]))
   return list.toSorted((a, b) => (key(a).join('\n') < key(b).join('\n') ? -1 : 1))
+}
+
+/** The rejection of a patch quotes the whole object as a string, including its field managers. */
+function sortQuotedManagers(message: string): string {
+  return message.replace(/(?<=\\"managedFields\\":\[)\{.*?\}(?=\][,}])/, (entries) =>
+    entries
+      .split(/,(?=\{\\"manager\\":)/)
+      .toSorted()
+      .join(','),
+  )
 }
 
 /** Each server has certificates of its own. */
