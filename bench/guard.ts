@@ -54,15 +54,20 @@ StoredRange.prototype.committed = function (this: StoredRange, transaction: Tran
   committed.call(this, transaction)
 }
 
-/** Bytes in use after a full garbage collection. */
+/**
+ * Bytes in use after a full garbage collection. A single reading can include hundreds of KiB that background work holds
+ * for a moment, so the result is the least of several.
+ */
 async function kept(): Promise<number> {
-  shrinkDecoded(0)
-  for (let i = 0; i < 3; i++) {
-    gc!()
+  let leastBytes = Infinity
+  for (let i = 0; i < 6; i++) {
     await pause(20)
+    shrinkDecoded(0)
+    gc!()
+    const { heapUsed, external } = process.memoryUsage()
+    leastBytes = Math.min(leastBytes, heapUsed + external)
   }
-  const { heapUsed, external } = process.memoryUsage()
-  return heapUsed + external
+  return leastBytes
 }
 
 /** Measures the cost per operation over `count` operations, excluding the warm-up. */
