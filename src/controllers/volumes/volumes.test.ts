@@ -127,7 +127,6 @@ test('a claim binds the smallest existing volume that fits, on the node that has
   await cluster.client.delete(resources.pods, 'three', { namespace: 'default', gracePeriodSeconds: 0 })
   await cluster.client.delete(persistentvolumeclaims, 'free', { namespace: 'default' })
   await see.volume('fits', 'Released')
-  await cluster.client.patch(persistentvolumes, 'meant', { type: 'merge', body: { metadata: { finalizers: null } } })
   await cluster.client.delete(persistentvolumes, 'meant')
   await cluster.client.patch(persistentvolumes, 'meant', { type: 'merge', body: { metadata: { finalizers: null } } })
   await see.claim('other', 'Lost')
