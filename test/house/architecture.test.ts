@@ -32,7 +32,7 @@ const SUBLAYERS = {
     state leader-election api`,
   syncer: `syncer.ts fixture.ts explain engine lifecycle work tenant from-host host resources translate types.ts policy throttle identity.ts`,
   cluster: `cluster.ts prepare-keyspace.ts clients.ts controllers.ts proxied.ts listener.ts apiserver.ts apiserver raw.ts simulated.ts envtest.ts contract.ts runtime startup
-    authentication backup pki storage builtin.ts version.ts log.ts`,
+    authentication backup jobs pki storage builtin.ts version.ts log.ts`,
 }
 /** The parts of the syncer that treat all synced kinds alike. */
 const SYNC_ENGINE =

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { JobLimitError } from './contract.ts'
+import { runJob } from './run.ts'
+
+const worker = new URL('testdata/job.ts', import.meta.url)
+const run = (input, more = {}) => runJob({ activity: 'the test', worker, input, ...more })
+const isLimit = (pattern) => (error) => error instanceof JobLimitError && pattern.test(error.message)
+
+test('runJob returns the result after the process has exited', async () => {
+  let pid
+  assert.deepEqual(await run('return', { onItem: (item) => void (pid = item) }), Buffer.from('done'))
+  assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
+})
+
+test('runJob passes on the error of a job', () =>
+  assert.rejects(run('throw'), { message: 'bad input', className: 'RangeError' }))
+
+for (const task of ['heap', 'buffers'])
+  test(`runJob ends a job that exceeds its memory: ${task}`, () => assert.rejects(run(task), isLimit(/96 MiB/)))
+
+test('runJob ends a job that exceeds its time', () =>
+  assert.rejects(run('block', { timeoutMs: 10 }), isLimit(/0.01 s/)))
+
+test('runJob kills a blocked job when its signal aborts', async () => {
+  const abort = new AbortController()
+  const onItem = () => void setImmediate(() => abort.abort(new Error('stopped')))
+  await assert.rejects(run('block', { signal: abort.signal, onItem }), /stopped/)
+})
