@@ -26,6 +26,9 @@ import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
 import { MAX_POLICY_NAMESPACES } from '../../src/syncer/resources/network-policy.ts'
 import { MAX_EXTERNAL_ADDRESSES } from '../../src/syncer/policy/endpoint-addresses.ts'
 import { MAX_PENDING_PODS } from '../../src/syncer/tenant/view.ts'
+import { CONTAINER_BYTES, MAX_DECODED_BYTES, SCALAR_BYTES } from '../../src/machinery/codec/decoded-size.ts'
+import { MAX_RESPONSE_BYTES } from '../../src/apiserver/response-size.ts'
+import { MAX_FILE_EXPANSION } from '../../src/machinery/codec/user-file.ts'
 
 const number = (value: number): string => value.toLocaleString('en-US')
 const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
@@ -65,6 +68,16 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     '403 for writes that add data, except in small virtual clusters',
   ],
   ['Request body size', mebibytes(MAX_BODY_BYTES), '413 Request Entity Too Large'],
+  [
+    'Decoded size of any input: a request body, a webhook response, all documents of a file, or an object after patches, defaults and admission',
+    `${mebibytes(MAX_DECODED_BYTES)}, counting the bytes of strings, ${SCALAR_BYTES} for each key and scalar, and ${CONTAINER_BYTES} for each object and list, with aliases expanded; for a long file, ${MAX_FILE_EXPANSION} times its length`,
+    '413 Request Entity Too Large, or the file or the webhook call fails; a larger stored object cannot grow',
+  ],
+  [
+    'Size of a computed response, or of one item of a list or watch: tables, YAML, indented JSON and errors',
+    mebibytes(MAX_RESPONSE_BYTES),
+    '413 Request Entity Too Large, after a write has taken effect; an error is shortened; a list that is already being sent is aborted, and the manager logs a warning',
+  ],
   ['Queued requests', number(FAIR_SHARE_DEFAULTS.queue), '429 with `Retry-After`'],
   ['Time that a request is queued', `${number(FAIR_SHARE_DEFAULTS.maxWait / 1000)} s`, '429 with `Retry-After`'],
   ['Open watches and other long-running requests', number(FAIR_SHARE_DEFAULTS.longRunning), '429 with `Retry-After`'],

@@ -2,7 +2,7 @@
 import type { RemoteService } from './apiservice.ts'
 import { serviceKey } from './apiservice.ts'
 import type { Backends } from './backend.ts'
-import { parseJson } from '../../machinery/codec/json.ts'
+import { parseUntrustedJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 5000
 const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
@@ -124,7 +124,9 @@ export class RemoteDiscovery {
       maxResponseBytes: MAX_RESPONSE_BYTES,
     })
     if (response.status !== 200) throw new Error(`failed to download legacy discovery for ${path}: ${response.status}`)
-    const { resources = [] } = parseJson(response.body.toString('utf8')) as { resources?: readonly LegacyResource[] }
+    const { resources = [] } = parseUntrustedJson(response.body.toString('utf8')) as {
+      resources?: readonly LegacyResource[]
+    }
     return fromLegacy(resources, remote)
   }
 }
@@ -133,7 +135,7 @@ const known = (resources: readonly object[] | undefined) =>
   resources === undefined || resources.length === 0 ? {} : { resources }
 
 function versionsOf(body: Buffer): Map<string, readonly object[]> {
-  const { items = [] } = parseJson(body.toString('utf8')) as { items?: readonly GroupDiscovery[] }
+  const { items = [] } = parseUntrustedJson(body.toString('utf8')) as { items?: readonly GroupDiscovery[] }
   const versions = new Map<string, readonly object[]>()
   for (const group of items) {
     for (const { version = '', resources = [] } of group.versions ?? []) {

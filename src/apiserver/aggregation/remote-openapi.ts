@@ -9,7 +9,7 @@ import type { RemoteService } from './apiservice.ts'
 import { serviceKey } from './apiservice.ts'
 import type { Backends } from './backend.ts'
 import { convertSpec, type ConvertedSpec } from './converted-openapi.ts'
-import { parseJson } from '../../machinery/codec/json.ts'
+import { parseUntrustedJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 10_000
 /** Maximum size of one document in bytes. */
@@ -114,7 +114,7 @@ export class RemoteOpenApi {
     const responseHash = found ? createHash('sha256').update(response.body).digest('hex') : ''
     kept.specTag = found ? response.headers['etag'] : undefined
     if (found && responseHash === kept.responseHash && kept.wanted === wanted) return
-    const document = found ? (parseJson(response.body.toString('utf8')) as DocumentV2) : undefined
+    const document = found ? (parseUntrustedJson(response.body.toString('utf8')) as DocumentV2) : undefined
     kept.spec = document && cutOut(document, remotes)
     kept.responseHash = responseHash
     kept.wanted = wanted
@@ -157,7 +157,9 @@ const sameMap = (a: ReadonlyMap<string, string>, b: ReadonlyMap<string, string>)
   a.size === b.size && [...a].every(([key, value]) => b.get(key) === value)
 
 function indexOf(body: Buffer): Map<string, string> {
-  const { paths } = parseJson(body.toString('utf8')) as { paths?: Record<string, { serverRelativeURL?: unknown }> }
+  const { paths } = parseUntrustedJson(body.toString('utf8')) as {
+    paths?: Record<string, { serverRelativeURL?: unknown }>
+  }
   const index = new Map<string, string>()
   for (const [path, { serverRelativeURL }] of Object.entries(paths ?? {})) {
     // Clients receive the URL as a path on this server.

@@ -4,6 +4,7 @@ import { DecodeError } from '../../machinery/codec/error.ts'
 import { child, index, invalid, notSupported, required, type FieldError } from '../../machinery/field.ts'
 import { isDns1123Subdomain } from '../../machinery/names.ts'
 import type { Attributes } from '../contract.ts'
+import { DecodedSizeError } from '../../machinery/codec/decoded-size.ts'
 
 export const LEVELS = ['None', 'Metadata', 'Request', 'RequestResponse'] as const
 export type Level = (typeof LEVELS)[number]
@@ -56,7 +57,8 @@ export function readAuditPolicy(text: string | Uint8Array): AuditPolicy {
   try {
     value = decodeUserDocument(text)
   } catch (error) {
-    if (error instanceof DecodeError) throw new AuditPolicyError(`failed decoding: ${error.message}`)
+    if (error instanceof DecodeError || error instanceof DecodedSizeError)
+      throw new AuditPolicyError(`failed decoding: ${error.message}`)
     throw error
   }
   if (value === undefined) throw new AuditPolicyError('it is empty; expected a Policy of audit.k8s.io/v1')

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { ageOf } from '../../machinery/duration.ts'
 import type { TableDefinition } from '../../machinery/table/contract.ts'
 import type { CustomResource } from '../contract.ts'
+import { MAX_RESPONSE_BYTES, ResponseSizeError } from '../response-size.ts'
 
 const NAME = {
   name: 'Name',
@@ -47,13 +48,18 @@ function makeTable(custom: CustomResource): TableDefinition {
         priority: column.priority ?? 0,
       })),
     ],
-    cells: (object: KubeObject, now: number) => [
-      object.metadata.name ?? '',
-      ...columns.map(({ type, path }) => {
+    cells: (object: KubeObject, now: number) => {
+      let characters = 0
+      const cells = columns.map(({ type, path }) => {
         const [value] = path(object)
-        return value === undefined ? null : cell(type, value, now)
-      }),
-    ],
+        const result = value === undefined ? null : cell(type, value, now)
+        // A cell that shows a list or an object is a new string, so the row cannot wait for the check of the response.
+        if (typeof result === 'string') characters += typeof value === 'string' ? value.length : result.length
+        if (characters > MAX_RESPONSE_BYTES) throw new ResponseSizeError()
+        return result
+      })
+      return [object.metadata.name ?? '', ...cells]
+    },
   }
 }
 

@@ -8,6 +8,7 @@ import { StatusError } from '../../machinery/status.ts'
 import type { Status } from '../../machinery/status.ts'
 import type { Destination, Dialer } from './contract.ts'
 import { addressOf } from './dialer.ts'
+import { DecodedSizeError } from '../../machinery/codec/decoded-size.ts'
 
 export interface PostOptions {
   readonly destination: Destination
@@ -82,7 +83,9 @@ function parsed(body: Buffer): Record<string, unknown> {
   let value: unknown
   try {
     ;({ value } = decodeJsonBytes(body))
-  } catch {
+  } catch (error) {
+    // Not a StatusError, which would count as the webhook's own rejection.
+    if (error instanceof DecodedSizeError) throw new Error(error.message, { cause: error })
     // Upstream then parses the body as YAML, which yields a string.
     value = ''
   }

@@ -91,6 +91,9 @@ function roughRoute(
 }
 
 async function fail(options: HandlerOptions, info: RequestInfo, reply: Reply, error: unknown): Promise<void> {
+  // A list that is already being sent can only be aborted, so its client does not learn the cause.
+  if (reply.started && error instanceof StatusError && error.code === 413)
+    options.log.warn('aborted a response', { path: reply.exchange.path, error: error.message })
   if (reply.exchange.signal.aborted) return
   if (!(error instanceof StatusError)) {
     const fields = { verb: info.verb, path: reply.exchange.path, audit: reply.headers['audit-id'] }

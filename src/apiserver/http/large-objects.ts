@@ -6,6 +6,7 @@ import { objectOf } from '../contract.ts'
 import type { OutputFormat } from '../large/contract.ts'
 import { loadLarge, stringifyLarge } from '../large/offload.ts'
 import { runOnWorker } from '../large/thread.ts'
+import { limitResponse } from '../response-size.ts'
 
 /** An item of a list that has many members. */
 export class ManyItem {
@@ -47,7 +48,7 @@ export async function renderedObject(
   seat: Seat | undefined,
   item?: 'typed',
 ): Promise<Buffer> {
-  const text = await stringifyLarge(object, seat)
+  const text = await stringifyLarge(limitResponse(object, form), seat)
   return form === 'json' ? Buffer.from(text) : renderedText(text, form, seat, item)
 }
 

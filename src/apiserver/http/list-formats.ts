@@ -9,6 +9,7 @@ import { objectOf } from '../contract.ts'
 import type { OutputFormat } from '../large/contract.ts'
 import { entryHasManyMembers } from '../large/offload.ts'
 import { ManyItem } from './large-objects.ts'
+import { limitResponse } from '../response-size.ts'
 
 /** A list item. Items with many members are rendered asynchronously. */
 export type Item = object | ManyItem
@@ -18,7 +19,7 @@ export type Piece = Buffer | Promise<Buffer>
 
 function pieceOf(item: Item, form: OutputFormat, before: string, text: (item: object) => string): Piece {
   if (item instanceof ManyItem) return item.render(form).then((bytes) => Buffer.concat([Buffer.from(before), bytes]))
-  return Buffer.from(before + text(item))
+  return Buffer.from(before + text(limitResponse(item, form)))
 }
 
 /** Renders a list item in YAML, without the leading dash. */

@@ -22,6 +22,7 @@ import { renderedObject } from './large-objects.ts'
 import { protobufOf } from './protobuf.ts'
 import { slowClients } from './slow-clients.ts'
 import { warningHeader } from './warnings.ts'
+import { limitResponse, ResponseSizeError, MAX_RESPONSE_BYTES } from '../response-size.ts'
 
 const NEWLINE = Buffer.from('\n')
 const gzipAsync = promisify(gzip)
@@ -210,6 +211,7 @@ export class Reply {
     extra?: Record<string, string>,
   ): Promise<void> {
     if (this.started) return
+    limitResponse(object, encoding === 'json' && this.pretty ? 'pretty' : encoding)
     this.audit?.responseObject(object)
     if (encoding === 'yaml') await this.#send(code, Buffer.from(writeYaml(object)), extra, 'yaml')
     else if (encoding === 'protobuf') await this.bytes(code, protobufOf(object), extra, 'protobuf')
@@ -360,10 +362,15 @@ export class Reply {
     if (retry !== undefined && retry > 0) extra['retry-after'] = String(retry)
     if (status.code === 403 || status.code === 401) extra['x-content-type-options'] = 'nosniff'
     const { encoding } = negotiateError(this.exchange.headers['accept'])
-    if (!isLong(status)) return this.object(status.code, status, encoding, extra)
-    // A validation error quotes the rejected value twice, and the value can be megabytes long.
-    this.audit?.longStatus(status)
-    await this.long(status.code, status, encoding, extra)
+    try {
+      if (!isLong(status)) return await this.object(status.code, status, encoding, extra)
+      // A validation error quotes the rejected value twice, and the value can be megabytes long.
+      this.audit?.longStatus(status)
+      await this.long(status.code, status, encoding, extra)
+    } catch (tooLarge) {
+      if (!(tooLarge instanceof ResponseSizeError)) throw tooLarge
+      await this.object(status.code, shortenStatus(status), encoding, extra)
+    }
   }
 }
 
@@ -373,6 +380,12 @@ const MANY_CAUSES = 1000
 
 function isLong({ message = '', details }: Status): boolean {
   return message.length > LONG_MESSAGE || (details?.causes?.length ?? 0) > MANY_CAUSES
+}
+
+/** An error past the bound on responses keeps its code and the start of its message. */
+function shortenStatus({ details: _details, message = '', ...status }: Status): Status {
+  const note = `the rest exceeds the limit of ${MAX_RESPONSE_BYTES >> 20} MiB for a computed response`
+  return { ...status, message: `${message.slice(0, LONG_MESSAGE)}... (${note})` }
 }
 
 /** Returns the Vary header of a compressed response. */

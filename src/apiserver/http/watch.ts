@@ -20,6 +20,7 @@ import { metadataOf, table } from './transform.ts'
 import type { IncludeObject } from './transform.ts'
 import { lines, WebSocketStream } from './websocket/websocket.ts'
 import { handshake, wantsWebSocket } from './websocket/handshake.ts'
+import { limitResponse } from '../response-size.ts'
 
 export interface WatchRequest {
   readonly api: Api
@@ -257,7 +258,10 @@ class Feed {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
     const options = this.#tableOptions()
     this.#headless = true
-    return plainLine(event.type, JSON.stringify(table(target.resource, object, metadata, options)))
+    return plainLine(
+      event.type,
+      JSON.stringify(limitResponse(table(target.resource, object, metadata, options), 'json')),
+    )
   }
 
   #tableOptions() {

@@ -20,6 +20,8 @@ import type { JobName, Jobs, JobTarget } from './contract.ts'
 import { isNormalized } from './offload.ts'
 import { BoundedCache } from '../../machinery/bounded-cache.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { checkDecodedSize } from '../../machinery/codec/decoded-size.ts'
+import { limitResponse } from '../response-size.ts'
 
 const builtins = createCatalog(typeTable.resources)
 /** The total characters of the CRDs that stay compiled. A compiled CEL rule takes about 70 bytes for each. */
@@ -88,6 +90,7 @@ export const jobs: Work = {
     const { target } = found
     const { object, ...rest } = decodeObject(Buffer.from(bytes.buffer), mediaType, target, unknown)
     shape(found, object, now)
+    checkDecodedSize(object, 'the object with its defaults')
     return { text: JSON.stringify(object), ...rest }
   },
   decodePatch({ bytes, type }) {
@@ -132,7 +135,7 @@ export const jobs: Work = {
     return { errors, warnings: call.warnings }
   },
   render({ text, form, item }) {
-    const whole = objectOf(text)
+    const whole = limitResponse(objectOf(text), form)
     const { kind: _kind, apiVersion: _apiVersion, ...rest } = whole
     const object = item === 'bare' ? rest : whole
     switch (form) {

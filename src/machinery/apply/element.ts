@@ -1,7 +1,7 @@
 /** One step of a field path: a field, the keys of a list item, a value of a set, or an index. */
 import { goQuote } from '../quote.ts'
 import { compareText, goJson, isMap, isScalar } from './go-format.ts'
-import { parseJson } from '../codec/json.ts'
+import { parseUntrustedJson } from '../codec/json.ts'
 
 /** The keys of a list item by name, in order. */
 export type Keys = readonly (readonly [name: string, value: unknown])[]
@@ -107,7 +107,7 @@ function parseKey(text: string): unknown {
     const c = text[i]
     if ((c === '[' || c === '{') && ++opened > MAX_KEY_DEPTH) throw new SyntaxError('a key is too deep')
   }
-  return parseJson(text) as unknown
+  return parseUntrustedJson(text) as unknown
 }
 
 const RANK = { f: 0, k: 1, v: 2, i: 3 } as const

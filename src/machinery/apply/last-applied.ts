@@ -7,7 +7,7 @@ import type { FieldSet } from './fieldset/fieldset.ts'
 import { goJson, isMap } from './go-format.ts'
 import { TypedError } from './walk.ts'
 import type { Typed } from './versions.ts'
-import { parseJson } from '../codec/json.ts'
+import { parseUntrustedJson } from '../codec/json.ts'
 
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 /** The maximum total size of an object's annotations in bytes. */
@@ -27,7 +27,7 @@ export function lastAppliedFields(live: Typed): FieldSet | undefined {
   const text = annotationOf(live.object)
   if (text === '') return undefined
   try {
-    const last: unknown = parseJson(text)
+    const last: unknown = parseUntrustedJson(text)
     if (!isMap(last) || last['apiVersion'] !== live.apiVersion) return undefined
     checkTyped(live.object, live.schema)
     checkTyped(last, live.schema)

@@ -4,6 +4,7 @@
  */
 import { DecodeError } from './error.ts'
 import { ExactParser } from './exact.ts'
+import { checkJsonSize } from './decoded-size.ts'
 
 /** A decoded document. */
 export interface Decoded {
@@ -24,9 +25,10 @@ const NONE: readonly string[] = []
  * Decodes one JSON document. Integers that a double cannot hold are returned as raw JSON (`JSON.isRawJSON`), which
  * `JSON.stringify` writes back unchanged.
  *
- * @throws DecodeError with the message of Go's decoder.
+ * @throws DecodeError with the message of Go's decoder; DecodedSizeError
  */
-export function decodeJson(text: string): Decoded {
+export function decodeJson(text: string, limitBytes?: number): Decoded {
+  checkJsonSize(text, 'the JSON document', limitBytes)
   const counted = countKeysInText(text)
   if (counted === NEEDS_CARE) return new ExactParser(text, MAX_DEPTH).parse()
   let value: unknown
@@ -51,6 +53,12 @@ export function parseJson(text: string): unknown {
   const value: unknown = JSON.parse(text)
   const right = !hasLongInteger(text) && !(hasEscapedKey(text) && hasBackslashKey(value, PARSED_DEPTH))
   return right ? value : new ExactParser(text, PARSED_DEPTH).parse().value
+}
+
+/** Like {@link parseJson}, for a document that a tenant or its servers wrote. @throws SyntaxError, DecodedSizeError */
+export function parseUntrustedJson(text: string): unknown {
+  checkJsonSize(text, 'the JSON document')
+  return parseJson(text)
 }
 
 /**

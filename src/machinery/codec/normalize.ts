@@ -11,6 +11,7 @@ import { isRawNumber, jsonTypeOf } from './json.ts'
 import { type Plan, type Slot, elementPlan, goTypeOf, planOf } from './plan.ts'
 import { canonicalBase64, cutToInt32, isInt32, isInt64, normalQuantity } from './scalars.ts'
 import { canonicalMicroTime, canonicalTime } from './times.ts'
+import { CONTAINER_BYTES, DecodeBudget, SCALAR_BYTES } from './decoded-size.ts'
 
 /** A JSON object. */
 export type JsonObject = { [key: string]: unknown }
@@ -123,6 +124,11 @@ export function zeroStruct(plan: Plan): JsonObject {
   return out
 }
 
+/** Returns the least decoded size of a struct, which has the fields that Go always writes even if the input has none. */
+export function weighStruct(plan: Plan): number {
+  return CONTAINER_BYTES + 2 * SCALAR_BYTES * plan.always.length
+}
+
 function zeroValue(slot: Slot): unknown {
   return slot.zero === undefined ? zeroStruct(elementPlan(slot)) : slot.zero
 }
@@ -135,6 +141,7 @@ class Run {
   readonly unknown: string[] = []
   emptied: Emptied[] | undefined
   private omitted = 0
+  private readonly budget = new DecodeBudget('the object')
   /** The current path: fields, list indexes and map keys. */
   private readonly path: (Slot | number | string)[] = []
   /** Within schema unions upstream decodes without strictness. */
@@ -146,6 +153,7 @@ class Run {
   }
 
   struct(input: JsonObject, plan: Plan, kept?: Kept): JsonObject {
+    this.budget.charge(weighStruct(plan))
     const out: JsonObject = {}
     const { slots } = plan
     let found = 0
@@ -266,8 +274,10 @@ class Run {
   private element(value: unknown, slot: Slot): unknown {
     const { kind } = slot.info
     if (kind === 'object') {
-      if (value === null) return elementZero(elementPlan(slot))
-      return this.structure(value, elementPlan(slot), slot)
+      const plan = elementPlan(slot)
+      if (value !== null) return this.structure(value, plan, slot)
+      this.budget.charge(weighStruct(plan))
+      return elementZero(plan)
     }
     if (value === null) return kind === 'string' ? '' : kind === 'bool' ? false : kind === 'bytes' ? null : 0
     return this.scalar(value, slot)

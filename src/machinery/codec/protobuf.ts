@@ -7,12 +7,13 @@ import type { TypeInfo } from '../types/table.ts'
 import { DecodeError } from './error.ts'
 import { setOwn } from './exact.ts'
 import { decodeJsonBytes } from './json.ts'
-import { type JsonObject, zeroStruct } from './normalize.ts'
+import { type JsonObject, zeroStruct, weighStruct } from './normalize.ts'
 import { type Plan, type Slot, elementPlan } from './plan.ts'
 import { normalQuantity } from './scalars.ts'
 import { formatMicroTime, formatTime } from './times.ts'
 import { WireReader, WireType } from './wire.ts'
 import { type WirePlan, wirePlanOf } from './wire-plan.ts'
+import { DecodeBudget, SCALAR_BYTES, measureJson } from './decoded-size.ts'
 
 /** The prefix of every protobuf body: `k8s` and a zero byte. */
 export const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00])
@@ -53,9 +54,13 @@ export function decodeEnvelope(bytes: Buffer): Envelope {
   return out
 }
 
-/** Decodes one message without envelope. @throws DecodeError */
+class MessageReader extends WireReader {
+  readonly budget = new DecodeBudget('the protobuf message')
+}
+
+/** Decodes one message without envelope. @throws DecodeError, DecodedSizeError */
 export function decodeMessage(raw: Buffer, type: TypeInfo): JsonObject {
-  return readStruct(new WireReader(raw), wirePlanOf(type))
+  return readStruct(new MessageReader(raw), wirePlanOf(type))
 }
 
 /** Locates the single `spec` field in a message. Returns undefined if there is none or the message is invalid. */
@@ -89,7 +94,8 @@ export function withoutSpec(raw: Buffer, { from, to }: { from: number; to: numbe
 
 const EMPTY = Buffer.alloc(1)
 
-function readStruct(reader: WireReader, wire: WirePlan): JsonObject {
+function readStruct(reader: MessageReader, wire: WirePlan): JsonObject {
+  reader.budget.charge(weighStruct(wire.plan))
   const { slots } = wire.plan
   const values = wire.none.slice()
   readFields(reader, wire, values)
@@ -109,7 +115,7 @@ function leftOut(value: unknown, slot: Slot): boolean {
   return value === null && slot.info.omit === 'zero'
 }
 
-function readFields(reader: WireReader, wire: WirePlan, values: unknown[]): void {
+function readFields(reader: MessageReader, wire: WirePlan, values: unknown[]): void {
   while (!reader.done) {
     const tag = reader.tag()
     const field = wire.fields[tag >>> 3]
@@ -126,7 +132,7 @@ function readFields(reader: WireReader, wire: WirePlan, values: unknown[]): void
   }
 }
 
-function readField(reader: WireReader, tag: number, slot: Slot, index: number, values: unknown[]): void {
+function readField(reader: MessageReader, tag: number, slot: Slot, index: number, values: unknown[]): void {
   const { container } = slot.info
   if (container === 'none') {
     values[index] = readValue(reader, tag, slot)
@@ -142,7 +148,7 @@ function readField(reader: WireReader, tag: number, slot: Slot, index: number, v
   }
 }
 
-function readEntry(reader: WireReader, slot: Slot, map: JsonObject): void {
+function readEntry(reader: MessageReader, slot: Slot, map: JsonObject): void {
   const outer = reader.enter()
   let key = ''
   let value: unknown
@@ -154,6 +160,7 @@ function readEntry(reader: WireReader, slot: Slot, map: JsonObject): void {
     else value = readValue(reader, tag, slot)
   }
   reader.leave(outer)
+  reader.budget.charge(SCALAR_BYTES)
   setOwn(map, key, value ?? missingValue(slot))
 }
 
@@ -175,7 +182,7 @@ function missingValue(slot: Slot): unknown {
 }
 
 /** A message that holds nothing but a list, `items`. */
-function readWrapped(reader: WireReader, tag: number, slot: Slot, list: unknown[]): void {
+function readWrapped(reader: MessageReader, tag: number, slot: Slot, list: unknown[]): void {
   expectType(tag, WireType.bytes, slot.owner)
   const outer = reader.enter()
   while (!reader.done) {
@@ -191,15 +198,16 @@ function isPackable(slot: Slot): boolean {
   return kind !== 'string' && kind !== 'bytes' && kind !== 'object'
 }
 
-function readPacked(reader: WireReader, slot: Slot, list: unknown[]): void {
+function readPacked(reader: MessageReader, slot: Slot, list: unknown[]): void {
   const outer = reader.enter()
   const tag = slot.info.kind === 'double' ? WireType.fixed64 : WireType.varint
   while (!reader.done) list.push(readValue(reader, tag, slot))
   reader.leave(outer)
 }
 
-function readValue(reader: WireReader, tag: number, slot: Slot): unknown {
-  const { kind } = slot.info
+function readValue(reader: MessageReader, tag: number, slot: Slot): unknown {
+  const { kind, container } = slot.info
+  if (container !== 'none') reader.budget.charge(SCALAR_BYTES)
   switch (kind) {
     case 'string':
       expectType(tag, WireType.bytes, slot.owner)
@@ -230,7 +238,7 @@ function readValue(reader: WireReader, tag: number, slot: Slot): unknown {
   }
 }
 
-function readSpecial(reader: WireReader, plan: Plan): unknown {
+function readSpecial(reader: MessageReader, plan: Plan): unknown {
   switch (plan.special) {
     case 'Time':
     case 'MicroTime':
@@ -250,12 +258,14 @@ function readSpecial(reader: WireReader, plan: Plan): unknown {
       return readUnion(reader, (schema, _, list) => (list.length > 0 ? list : (schema ?? null)), plan.special)
     default: {
       const raw = readBytesField(reader)
-      return raw === undefined || raw.length === 0 ? null : decodeJsonBytes(raw).value
+      if (raw === undefined || raw.length === 0) return null
+      reader.budget.charge(measureJson(raw))
+      return decodeJsonBytes(raw).value
     }
   }
 }
 
-function readTime(reader: WireReader, micro: boolean): string | null {
+function readTime(reader: MessageReader, micro: boolean): string | null {
   if (reader.done) return null
   let seconds = 0
   let nanos = 0
@@ -280,7 +290,7 @@ const MIN_SECONDS = -62_167_219_200
 const ZERO_SECONDS = -62_135_596_800
 const MAX_SECONDS = 253_402_300_799
 
-function readIntOrString(reader: WireReader): number | string {
+function readIntOrString(reader: MessageReader): number | string {
   let type = 0
   let int = 0
   let text = ''
@@ -295,7 +305,7 @@ function readIntOrString(reader: WireReader): number | string {
 }
 
 /** Field 1 of Quantity, RawExtension, FieldsV1 and JSON. */
-function readBytesField(reader: WireReader): Buffer | undefined {
+function readBytesField(reader: MessageReader): Buffer | undefined {
   let out: Buffer | undefined
   while (!reader.done) {
     const tag = reader.tag()
@@ -312,7 +322,7 @@ const SCHEMA = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSch
  * is a bool, else 1.
  */
 function readUnion(
-  reader: WireReader,
+  reader: MessageReader,
   choose: (schema: JsonObject | undefined, flag: boolean, list: unknown[]) => unknown,
   special?: 'JSONSchemaPropsOrArray' | 'JSONSchemaPropsOrStringArray',
 ): unknown {
@@ -322,6 +332,7 @@ function readUnion(
   const list: unknown[] = []
   while (!reader.done) {
     const tag = reader.tag()
+    reader.budget.charge(SCALAR_BYTES)
     if (tag === 0x08 && special === undefined) flag = reader.bool()
     else if (tag === 0x12 && special === 'JSONSchemaPropsOrStringArray') list.push(reader.text())
     else if ((tag === 0x0a && special !== undefined) || tag === 0x12) {

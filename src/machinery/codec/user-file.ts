@@ -7,21 +7,29 @@ import { DecodeError } from './error.ts'
 import { decodeJson, type Decoded } from './json.ts'
 import { decodeText } from './text.ts'
 import { decodeYamlDocuments } from './yaml/read.ts'
+import { DecodedSizeError, MAX_DECODED_BYTES, checkDecodedSize } from './decoded-size.ts'
+
+/** A local file, such as a bundle of CRDs, can be longer than any input of a tenant. Its limit grows with its length. */
+export const MAX_FILE_EXPANSION = 4
 
 /** Whether a decoded value is a mapping. Large integers are objects too, so they are excluded. */
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 }
 
-/** The non-empty documents of a file, with each `kind: List` replaced by its items. @throws DecodeError */
+/** The non-empty documents of a file, with each `kind: List` replaced by its items. @throws DecodeError, DecodedSizeError */
 export function decodeUserFile(content: string | Uint8Array): unknown[] {
   // Concatenated files have a byte-order mark at the start of each part.
   const text = (typeof content === 'string' ? content : decodeText(content)).replace(/^\ufeff/gm, '')
   if (text.includes('\0')) throw new DecodeError('it is binary, or UTF-16 without a byte-order mark; save it as UTF-8')
-  const documents = decodeAsJson(text) ?? decodeYamlDocuments(text)
+  const limitBytes = Math.max(MAX_DECODED_BYTES, MAX_FILE_EXPANSION * text.length)
+  const documents = decodeAsJson(text, limitBytes) ?? decodeYamlDocuments(text, limitBytes)
   const [duplicate] = documents.flatMap(({ problems }) => problems)
   if (duplicate !== undefined) throw new DecodeError(duplicate)
-  return documents.flatMap(({ value }) => expandList(value))
+  const objects = documents.flatMap(({ value }) => expandList(value))
+  // The items of a typed list repeat its type.
+  checkDecodedSize(objects, 'the file', limitBytes)
+  return objects
 }
 
 /** The only document of a file, or `undefined` if the file has nothing but comments. @throws DecodeError */
@@ -35,11 +43,12 @@ export function decodeUserDocument(content: string | Uint8Array): unknown {
 }
 
 /** JSON has escapes that YAML 1.1 lacks (`\/`, surrogate pairs). A text that is not JSON may still be YAML. */
-function decodeAsJson(text: string): Decoded[] | undefined {
+function decodeAsJson(text: string, limitBytes: number): Decoded[] | undefined {
   if (!/^\s*\{\s*"/.test(text)) return undefined
   try {
-    return [decodeJson(text)]
-  } catch {
+    return [decodeJson(text, limitBytes)]
+  } catch (error) {
+    if (error instanceof DecodedSizeError) throw error
     return undefined
   }
 }

@@ -7,6 +7,7 @@
 import { YamlError } from './error.ts'
 import { Scanner, type Bare, type Token } from './scanner.ts'
 import type { Tag } from './properties.ts'
+import { CONTAINER_BYTES, type DecodeBudget, SCALAR_BYTES } from '../codec/decoded-size.ts'
 
 /** A value as it is written. `line` counts from 1. */
 export type Node = AliasNode | ScalarNode | SequenceNode | MappingNode
@@ -49,21 +50,23 @@ const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f\x80-\x84\x86-\x9f\ufffe\uffff]/
  * Reads the first YAML document of a string.
  *
  * @param maxDepth maximum nesting depth of collections
+ * @param budget charged for each node
  * @returns the root node (undefined if there is no document) and whether more input follows
  * @throws YamlError
  */
 export function readDocument(
   text: string,
   maxDepth: number,
+  budget?: DecodeBudget,
 ): { readonly root: Node | undefined; readonly more: boolean } {
   if (CONTROL.test(text)) throw new YamlError('control characters are not allowed')
-  return new Parser(text, maxDepth).document()
+  return new Parser(text, maxDepth, budget).document()
 }
 
 /** The roots of all documents in a text; an empty document is an empty scalar. @throws YamlError */
-export function readDocuments(text: string, maxDepth: number): Node[] {
+export function readDocuments(text: string, maxDepth: number, budget?: DecodeBudget): Node[] {
   if (CONTROL.test(text)) throw new YamlError('control characters are not allowed')
-  return new Parser(text, maxDepth).documents()
+  return new Parser(text, maxDepth, budget).documents()
 }
 
 type Type = Token['type']
@@ -77,9 +80,11 @@ class Parser {
   private readonly tokens: Scanner
   private readonly maxDepth: number
   private readonly tags = new Map<string, string>()
+  private readonly budget: DecodeBudget | undefined
   private depth = 0
 
-  constructor(text: string, maxDepth: number) {
+  constructor(text: string, maxDepth: number, budget: DecodeBudget | undefined) {
+    this.budget = budget
     this.tokens = new Scanner(text)
     this.maxDepth = maxDepth
   }
@@ -112,7 +117,7 @@ class Parser {
     if (this.next() !== 'document start') throw this.wrong('did not find expected <document start>')
     const { start } = this.tokens.take()
     const ends: readonly Type[] = ['directive', 'document start', 'document end', 'stream end']
-    return ends.includes(this.next()) ? empty(start.line) : this.node(true, false)
+    return ends.includes(this.next()) ? this.empty(start.line) : this.node(true, false)
   }
 
   private directives(): void {
@@ -142,6 +147,7 @@ class Parser {
   }
 
   private node(block: boolean, indentless: boolean): Node {
+    this.budget?.charge(SCALAR_BYTES)
     const first = this.tokens.peek()
     if (first.type === 'alias') {
       this.tokens.take()
@@ -173,6 +179,7 @@ class Parser {
   }
 
   private within<T>(read: () => T): T {
+    this.budget?.charge(CONTAINER_BYTES - SCALAR_BYTES)
     if (++this.depth > this.maxDepth) throw new YamlError(`exceeded max depth of ${this.maxDepth}`)
     this.tokens.take()
     const out = read()
@@ -196,12 +203,13 @@ class Parser {
     if (handle === '') return suffix
     const prefix = this.tags.get(handle)
     if (prefix === undefined) throw this.wrong('found undefined tag handle')
+    this.budget?.charge(prefix.length)
     return prefix + suffix
   }
 
   private item(block: boolean, indentless: boolean, ...ends: readonly Bare[]): Node {
     const token = this.tokens.peek()
-    return (ends as readonly Type[]).includes(token.type) ? empty(this.last) : this.node(block, indentless)
+    return (ends as readonly Type[]).includes(token.type) ? this.empty(this.last) : this.node(block, indentless)
   }
 
   /** The line of the indicator before a value that is left out. */
@@ -247,7 +255,7 @@ class Parser {
   }
 
   private valueOf(key: Node, block: boolean, ...ends: readonly Bare[]): Node {
-    if (this.next() !== ':') return empty(key.line - 1)
+    if (this.next() !== ':') return this.empty(key.line - 1)
     this.pass()
     return this.item(block, block, ...ends)
   }
@@ -287,14 +295,15 @@ class Parser {
         items.push({ key, value: this.valueOf(key, false, ',', '}') })
       } else {
         const key = this.node(false, false)
-        items.push({ key, value: empty(key.line - 1) })
+        items.push({ key, value: this.empty(key.line - 1) })
       }
     }
     return items
   }
-}
 
-/** @param line from 0 */
-function empty(line: number): ScalarNode {
-  return { kind: 'scalar', text: '', plain: true, line: line + 1 }
+  /** @param line from 0 */
+  private empty(line: number): ScalarNode {
+    this.budget?.charge(SCALAR_BYTES)
+    return { kind: 'scalar', text: '', plain: true, line: line + 1 }
+  }
 }

@@ -18,6 +18,7 @@ import { scale } from '../../subresources/scale.ts'
 import type { RequestView } from '../match/request-view.ts'
 import { kindOf } from '../match/request-view.ts'
 import { waitFor, type Pause } from './time-slicing.ts'
+import { checkDecodedSize } from '../../../machinery/codec/decoded-size.ts'
 
 /**
  * Decodes `mutated` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's
@@ -26,6 +27,7 @@ import { waitFor, type Pause } from './time-slicing.ts'
  */
 export function* replaceObject(view: RequestView, served: ServedResource, mutated: unknown): Generator<Pause, boolean> {
   const { request, subresource } = view
+  checkDecodedSize(mutated, 'the object after a mutating policy')
   const own = decoded(mutated, served, subresource)
   const parent = subresource === 'scale' ? withScale(view, served, own) : own
   const { object } = request

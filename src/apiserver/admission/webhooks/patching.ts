@@ -21,6 +21,7 @@ import type { RequestView } from '../match/request-view.ts'
 import { kindOf } from '../match/request-view.ts'
 import { WebhookCallError } from './failure.ts'
 import type { Hook } from './hook.ts'
+import { checkDecodedSize } from '../../../machinery/codec/decoded-size.ts'
 
 /** Maximum patch size in bytes, the same as for a request body. */
 const MAX_PATCH = 3 * 1024 * 1024
@@ -56,6 +57,8 @@ export async function applyOperations(
   const before = view.in(matched).object!
   await pause()
   const result = patched(before, operations)
+  await pause()
+  checkDecodedSize(result, 'the object after a mutating webhook')
   await pause()
   const after = decoded(result, before, matched, view.subresource)
   await pause()

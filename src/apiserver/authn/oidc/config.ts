@@ -5,6 +5,7 @@ import { DecodeError } from '../../../machinery/codec/error.ts'
 import { decodeUserDocument } from '../../../machinery/codec/user-file.ts'
 import { isDns1123Subdomain } from '../../../machinery/names.ts'
 import { child, duplicate, index, invalid, required, type FieldError } from '../../../machinery/field.ts'
+import { DecodedSizeError } from '../../../machinery/codec/decoded-size.ts'
 
 interface ClaimOrExpression {
   readonly claim?: string
@@ -72,7 +73,8 @@ export function readAuthentication(
   try {
     value = decodeUserDocument(text)
   } catch (error) {
-    if (error instanceof DecodeError) throw new AuthenticationConfigError(error.message)
+    if (error instanceof DecodeError || error instanceof DecodedSizeError)
+      throw new AuthenticationConfigError(error.message)
     throw error
   }
   if (value === undefined) throw new AuthenticationConfigError('it is empty; expected an AuthenticationConfiguration')

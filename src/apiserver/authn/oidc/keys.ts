@@ -1,7 +1,7 @@
 /** The signing keys of one issuer, fetched through OIDC discovery for the first token and again after key rotation. */
 import type { Dialer } from '../../dial/contract.ts'
 import { isSigned, readKeySet, type IdToken, type PublicKey } from './signature.ts'
-import { parseJson } from '../../../machinery/codec/json.ts'
+import { parseUntrustedJson } from '../../../machinery/codec/json.ts'
 
 export interface IssuerPlace {
   readonly issuer: string
@@ -52,7 +52,7 @@ export class IssuerKeys {
     const { issuer, discoveryUrl } = this.#place
     try {
       const url = discoveryUrl ?? `${issuer.replace(/\/+$/, '')}/.well-known/openid-configuration`
-      const document = parseJson(await this.#get(url)) as { issuer?: unknown; jwks_uri?: unknown }
+      const document = parseUntrustedJson(await this.#get(url)) as { issuer?: unknown; jwks_uri?: unknown }
       if (document.issuer !== issuer) {
         return `oidc: issuer URL provided to client (${JSON.stringify(issuer)}) did not match the issuer URL returned by provider (${JSON.stringify(document.issuer ?? '')})`
       }

@@ -1,6 +1,6 @@
 /** Verifies ID token signatures with the asymmetric JSON Web Signature algorithms that kube-apiserver accepts. */
 import { constants, createPublicKey, verify, type KeyObject, type VerifyKeyObjectInput } from 'node:crypto'
-import { isRawNumber, parseJson } from '../../../machinery/codec/json.ts'
+import { isRawNumber, parseUntrustedJson } from '../../../machinery/codec/json.ts'
 import { readRecord } from '../jwt.ts'
 
 /** Maximum token size in bytes. Larger tokens are not parsed. */
@@ -86,7 +86,7 @@ export interface PublicKey {
 
 /** Reads a JSON Web Key Set. Keys that are not for signatures, or of unknown kinds, are left out. @throws Error */
 export function readKeySet(text: string): PublicKey[] {
-  const { keys } = parseJson(text) as { keys?: unknown }
+  const { keys } = parseUntrustedJson(text) as { keys?: unknown }
   if (!Array.isArray(keys)) throw new Error('the key set has no keys')
   const out: PublicKey[] = []
   for (const each of keys.slice(0, MAX_KEYS) as unknown[]) {

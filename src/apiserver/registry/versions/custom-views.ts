@@ -11,7 +11,7 @@
  */
 import type { ConversionInput, CustomResource, ServedResource } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
-import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
+import { parseJson } from '../../../machinery/codec/json.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { apiVersionOf } from '../../../machinery/object.ts'
 import { errors, StatusError } from '../../../machinery/status.ts'
@@ -22,6 +22,7 @@ import { copyJson } from '../json.ts'
 import { orderFields } from '../stored.ts'
 import { deriveEntry, encodeContent } from './derived-entry.ts'
 import { addWebhookView, findWebhookView, holdWebhookView } from './webhook-views.ts'
+import { MAX_DECODED_BYTES, measureJson } from '../../../machinery/codec/decoded-size.ts'
 
 /** Views that need no webhook, and entries with the defaults of their own version. Both can be computed again. */
 let views = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
@@ -100,7 +101,7 @@ function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
 
 /** An object to which a newer schema adds too many defaults is read as it is stored, so that it can be listed and deleted. */
 function decodeWithDefaults(entry: Entry, custom: CustomResource): KubeObject {
-  const decode = (): KubeObject => decodeJsonBytes(entry.bytes).value as KubeObject
+  const decode = (): KubeObject => parseJson(entry.bytes.toString()) as KubeObject
   try {
     return finished(decode(), custom)
   } catch (error) {
@@ -119,7 +120,7 @@ function renamed(
   const { info } = served
   const alike = from === undefined || custom.sameSchema(from)
   return deriveEntry(source, () => {
-    const before = alike ? objectOf(source) : (decodeJsonBytes(source.bytes).value as KubeObject)
+    const before = alike ? objectOf(source) : (parseJson(source.bytes.toString()) as KubeObject)
     const object = orderFields(before, info.kind, apiVersionOf(info))
     if (!alike) custom.prune(object)
     return object
@@ -141,6 +142,8 @@ const inFlight = new WeakMap<CustomResource, WeakMap<Entry, Batch>>()
 /** Maximum objects and bytes per webhook call, which bounds the parsing work in one tick. */
 const PIECE = 500
 const PIECE_BYTES = 1024 * 1024
+/** The response for several dense objects must stay within the bound on any input. */
+const PIECE_DECODED_BYTES = MAX_DECODED_BYTES / 2
 
 /**
  * Resolves when all entries have a view in this version. Returns undefined if they already do, which is always the case
@@ -179,6 +182,7 @@ async function convertAll(
   const waits = new Set<Promise<unknown>>()
   let piece: Entry[] = []
   let bytes = 0
+  let decodedBytes = 0
   let convertedBytes = 0
   const send = async (): Promise<void> => {
     if (piece.length === 0) return
@@ -186,7 +190,7 @@ async function convertAll(
       throw errors.tooManyRequests(`the server is short of memory for converting ${served.info.resource} to ${served.info.version}; list them in pages or request the storage version ${custom.storageVersion}`, 5) // prettier-ignore
     const own = piece
     piece = []
-    bytes = 0
+    bytes = decodedBytes = 0
     const holders = new Set([holder])
     const done = convertPiece(own, served, custom, holders).finally(() => {
       for (const entry of own) going.delete(entry)
@@ -196,6 +200,8 @@ async function convertAll(
     convertedBytes += await done
   }
   for (const entry of missing) {
+    const size = measureJson(entry.bytes)
+    if (decodedBytes + size > PIECE_DECODED_BYTES) await send()
     if (holdIfKnown(entry, custom, holder)) continue
     const other = going.get(entry)
     if (other !== undefined) {
@@ -204,6 +210,7 @@ async function convertAll(
       continue
     }
     piece.push(entry)
+    decodedBytes += size
     bytes += entry.bytes.length
     if (piece.length >= PIECE || bytes >= PIECE_BYTES) await send()
   }

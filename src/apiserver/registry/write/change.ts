@@ -237,6 +237,11 @@ class Changing extends ObjectWrite {
     })
   }
 
+  /** The server must be able to mark an object of any size as deleted. */
+  protected override findSizeLimit(): number {
+    return this.#change.internal === true ? Infinity : super.findSizeLimit()
+  }
+
   protected stamp(): Wait {
     const { call, storage, object } = this
     const { subresource, restrict } = this.#change

@@ -8,9 +8,16 @@ import { yieldIfLarge, waitWithoutSeat } from '../core.ts'
 import type { Reservation } from '../services/draft.ts'
 import { prepareJson } from '../stored.ts'
 import { formOf, workingVersion } from '../versions/convert.ts'
+import {
+  MAX_DECODED_BYTES,
+  DecodedSizeError,
+  exceedsJsonSize,
+  exceedsSize,
+  measureJson,
+} from '../../../machinery/codec/decoded-size.ts'
 
 /** The steps before the write itself, in their order. */
-const STEPS = ['read', 'default', 'track', 'admit', 'stamp', 'check', 'approve'] as const
+const STEPS = ['read', 'default', 'track', 'admit', 'measure', 'stamp', 'check', 'approve'] as const
 
 /** A step returns a promise only if it has to wait. */
 export type Wait = Promise<void> | void
@@ -50,6 +57,14 @@ export abstract class ObjectWrite {
   protected abstract track(): Wait
   /** Runs mutating admission. */
   protected abstract admit(): Wait
+  /** Rejects an object that patches, defaults or admission made too large, before it is serialized. */
+  protected measure(): Wait {
+    // Managed fields are often not decoded. The encoder counts them.
+    const { metadata, ...content } = this.object
+    const parts = [content, metadata.labels, metadata.annotations, metadata.ownerReferences, metadata.finalizers]
+    if (exceedsSize(parts, MAX_DECODED_BYTES) && exceedsSize(parts, this.findSizeLimit()))
+      throw new DecodedSizeError(this.#subject)
+  }
   /** Sets the server-owned fields: names, timestamps, generation and addresses. */
   protected abstract stamp(): Wait
   /** Validates the object. @throws StatusError 422 */
@@ -81,9 +96,24 @@ export abstract class ObjectWrite {
     return waitWithoutSeat(call, reservation.request(call)).then(() => core.admission.validate(request))
   }
 
-  /** Wraps an encoder so that it rejects a write that exceeds the cluster's store limit. */
+  get #subject(): string {
+    return `the resulting ${this.storage.info.kind}`
+  }
+
+  /** A stored object past the bound can be updated but not grow. */
+  protected findSizeLimit(): number {
+    return Math.max(MAX_DECODED_BYTES, this.entry === undefined ? 0 : measureJson(this.entry.bytes))
+  }
+
+  /** Wraps an encoder so that it rejects a write that exceeds the size of an object or the cluster's store limit. */
   protected limit(key: string, encode: (revision: number) => Encoded): (revision: number) => Encoded {
-    return this.core.limiter?.guard(this.call, this.target, key, this.entry, encode) ?? encode
+    const bounded = (revision: number): Encoded => {
+      const encoded = encode(revision)
+      if (exceedsJsonSize(encoded.bytes, MAX_DECODED_BYTES) && exceedsJsonSize(encoded.bytes, this.findSizeLimit()))
+        throw new DecodedSizeError(this.#subject)
+      return encoded
+    }
+    return this.core.limiter?.guard(this.call, this.target, key, this.entry, bounded) ?? bounded
   }
 
   /** Rejects a dry run whose write would exceed the store limit. @throws StatusError 403 */

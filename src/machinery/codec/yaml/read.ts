@@ -11,38 +11,43 @@ import { setOwn } from '../exact.ts'
 import type { Decoded } from '../json.ts'
 import { decodeText } from '../text.ts'
 import { resolvePlain } from './scalar.ts'
+import { CONTAINER_BYTES, DecodeBudget, SCALAR_BYTES, measureString } from '../decoded-size.ts'
 
 /** Deeper documents are rejected. */
 const MAX_DEPTH = 500
 /** From this many values on, a document must not consist almost entirely of aliases, as in go-yaml. */
 const ALIAS_GRACE = 100
 const MAX_ALIAS_RATIO = 0.99
-/** The absolute limit on the values that aliases may expand to. */
-const MAX_ALIAS_VALUES = 400_000
+const SUBJECT = 'the YAML input'
 
-/** Decodes one YAML document to JSON; bytes may be in any encoding that {@link decodeText} knows. @throws DecodeError */
+/** Decodes one YAML document to JSON; bytes may be in any encoding that {@link decodeText} knows. @throws DecodeError, DecodedSizeError */
 export function decodeYaml(source: string | Uint8Array): Decoded {
   const { root, more } = parse(readDocument, typeof source === 'string' ? source : decodeText(source))
   if (more) throw new DecodeError('yaml: the body holds more than one document')
-  return compose(root)
+  return compose(root, new DecodeBudget(SUBJECT))
 }
 
-/** Decodes every document of a file. @throws DecodeError */
-export function decodeYamlDocuments(text: string): Decoded[] {
-  return parse(readDocuments, text).map(compose)
+/** Decodes every document of a file. The documents share one limit. @throws DecodeError, DecodedSizeError */
+export function decodeYamlDocuments(text: string, limitBytes?: number): Decoded[] {
+  const budget = new DecodeBudget(SUBJECT, limitBytes)
+  return parse(readDocuments, text, limitBytes).map((root) => compose(root, budget))
 }
 
-function compose(root: Node | undefined): Decoded {
-  const composer = new Composer()
+function compose(root: Node | undefined, budget: DecodeBudget): Decoded {
+  const composer = new Composer(budget)
   const value = root === undefined ? null : composer.value(root)
   return { value, problems: composer.duplicates.length === 0 ? NONE : [duplicateKeys(composer.duplicates)] }
 }
 
 const NONE: readonly string[] = []
 
-function parse<T>(read: (text: string, maxDepth: number) => T, text: string): T {
+function parse<T>(
+  read: (text: string, maxDepth: number, budget: DecodeBudget) => T,
+  text: string,
+  limitBytes?: number,
+): T {
   try {
-    return read(text, MAX_DEPTH)
+    return read(text, MAX_DEPTH, new DecodeBudget(SUBJECT, limitBytes))
   } catch (error) {
     if (error instanceof YamlError) throw new DecodeError(`yaml: ${error.message}`)
     throw error
@@ -68,6 +73,11 @@ class Composer {
   private values = 0
   private aliased = 0
   private inAlias = 0
+  private readonly budget: DecodeBudget
+
+  constructor(budget: DecodeBudget) {
+    this.budget = budget
+  }
 
   value(node: Node): unknown {
     this.count()
@@ -76,6 +86,7 @@ class Composer {
         return this.alias(node.name)
       case 'scalar':
         this.remember(node)
+        this.budget.charge(SCALAR_BYTES + measureString(node.text) + (node.tag?.length ?? 0))
         return scalarValue(node)
       case 'sequence': {
         this.enter(node)
@@ -97,7 +108,7 @@ class Composer {
     if (this.inAlias === 0) return
     this.aliased++
     const tooMany = this.values > ALIAS_GRACE && this.aliased / this.values > MAX_ALIAS_RATIO
-    if (tooMany || this.aliased > MAX_ALIAS_VALUES) throw new DecodeError('yaml: document contains excessive aliasing')
+    if (tooMany) throw new DecodeError('yaml: document contains excessive aliasing')
   }
 
   private remember(node: Exclude<Node, { kind: 'alias' }>): void {
@@ -107,6 +118,10 @@ class Composer {
   private enter(node: Exclude<Node, { kind: 'alias' }>): void {
     this.remember(node)
     this.open.add(node)
+    this.budget.charge(CONTAINER_BYTES)
+    // Aliases can nest values deeper than the text does.
+    if (this.inAlias > 0 && this.open.size > MAX_DEPTH)
+      throw new DecodeError(`yaml: exceeded max depth of ${MAX_DEPTH}`)
   }
 
   private alias(name: string): unknown {
@@ -153,6 +168,8 @@ class Composer {
         throw new DecodeError('yaml: map merge requires map or sequence of maps as the value')
       }
       for (const [name, value] of Object.entries(from)) {
+        // Nested merges copy a field once for each level.
+        this.budget.charge(SCALAR_BYTES)
         if (!Object.hasOwn(out, name)) setOwn(out, name, value)
       }
     }

@@ -4,7 +4,7 @@
  */
 import type { KubeObject, StringMap } from '../../object.ts'
 import { newBehavior, newMetrics, newStatuses, oldBehavior, oldMetrics, oldStatuses } from './v1-metrics.ts'
-import { parseJson } from '../../codec/json.ts'
+import { parseUntrustedJson } from '../../codec/json.ts'
 
 const METRICS = 'autoscaling.alpha.kubernetes.io/metrics'
 const CURRENT = 'autoscaling.alpha.kubernetes.io/current-metrics'
@@ -87,7 +87,7 @@ function readAnnotation(annotations: StringMap, name: string): unknown {
   const text = Object.hasOwn(annotations, name) ? annotations[name] : undefined
   if (text === undefined) return undefined
   try {
-    return parseJson(text)
+    return parseUntrustedJson(text)
   } catch {
     return undefined
   }

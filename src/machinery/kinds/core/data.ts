@@ -10,7 +10,7 @@ import { fieldText } from '../fields.ts'
 import { entriesOf, entry, isSet, same, setEntry } from '../json.ts'
 import type { Json } from '../json.ts'
 import { pairProblem } from './tls-pair.ts'
-import { parseJson } from '../../codec/json.ts'
+import { parseUntrustedJson } from '../../codec/json.ts'
 
 /** 1 MiB over all values. */
 const SIZE_LIMIT = 1024 * 1024
@@ -134,7 +134,7 @@ function jsonObject(data: Json, name: string, out: Errors): void {
 function whyNoJsonObject(text: string): string | undefined {
   if (text.trim() === '') return 'unexpected end of JSON input'
   try {
-    const value: unknown = parseJson(text)
+    const value: unknown = parseUntrustedJson(text)
     if (value === null || (typeof value === 'object' && !Array.isArray(value))) return undefined
     const kind = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value
     return `json: cannot unmarshal ${kind} into Go value of type map[string]interface {}`
