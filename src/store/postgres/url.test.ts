@@ -18,6 +18,23 @@ test('parseDatabaseUrl verifies a remote server unless sslmode says otherwise', 
   assert.deepEqual(parse('[::1]:5432/tenantry'), [false, false])
   assert.deepEqual(parse('/tenantry?host=/run/postgresql'), [false, false])
   assert.deepEqual(parse('localhost/tenantry', 'CA'), [true, false])
+  assert.deepEqual(parse('db.example/tenantry?sslrootcert=system'), [true, false])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=verify-ca&sslrootcert=ca.pem'), [true, false])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=require&sslrootcert=', ''), [false, true])
+  assert.deepEqual(parse('db.example/tenantry?sslmode=disable&sslmode=verify-full'), [true, false])
+  assert.deepEqual(parse('/tenantry?host=localhost&host=db.example'), [true, false])
+})
+
+test('parseDatabaseUrl rejects an sslmode that is too weak for the other parameters', () => {
+  for (const query of [
+    'sslmode=verify-ca',
+    'sslmode=verify-ca&sslrootcert=',
+    'sslmode=verify-ca&sslrootcert=ca.pem&sslrootcert=system',
+    'sslmode=prefer&sslnegotiation=direct',
+    ...['disable', 'allow', 'prefer', 'require', 'verify-ca'].map((mode) => `sslmode=${mode}&sslrootcert=system`),
+  ])
+    for (const ca of [undefined, ''])
+      assert.throws(() => parseDatabaseUrl(`postgres://db.example/db?${query}`, ca), /use sslmode=verify-full/, query)
 })
 
 test('parseDatabaseUrl keeps the password out of labels and errors', () => {
