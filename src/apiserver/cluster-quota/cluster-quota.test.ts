@@ -40,6 +40,12 @@ test('concurrent writers in several namespaces get exactly the quota', async () 
   )
 })
 
+test('a quota name that spells the key prefix of a resource does not replace its limit', async () => {
+  const { cluster } = await limited({ quota: { 'count/secrets.core': '9', 'count/secrets': '0' } })
+  const created = cluster.create('v1/secrets', { metadata: { name: 'one', namespace: 'a' } })
+  assert.match(await captureStatusError(created), /limited: count\/secrets=0/)
+})
+
 test('failed writes and dry runs use no quota', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '2' } })
   await cluster.create('v1/pods', pod('tried', 'a'), { ...call, dryRun: true })

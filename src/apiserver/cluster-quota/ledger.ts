@@ -7,7 +7,7 @@ import { quantities, type Quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities, type Quantity } from '../../machinery/quantity.ts'
 import type { Range } from '../../store/contract.ts'
 import type { AdmissionRequest } from '../admission/contract.ts'
-import { prefixOf } from '../registry/key.ts'
+import { isApiResourceName, prefixOf } from '../registry/key.ts'
 import { runsOnOwnNodes } from '../mixed-nodes.ts'
 import { CLUSTER_QUOTA_NAME, type ClusterQuota, type Amounts } from './contract.ts'
 import { addRetainedUsage, findRetainable } from './retained.ts'
@@ -52,7 +52,7 @@ export class QuotaLedger {
     const open = new Map([...this.#tallies].map(([prefix, tally]) => [prefix, [...tally.inFlight]]))
     this.close()
     const names = Object.keys(quota.quota ?? {})
-    const counted = names.flatMap((name) => countedBy(name) ?? [])
+    const counted = names.flatMap((name) => countedBy(name) ?? []).filter(isApiResourceName)
     for (const { group, resource } of [...MEASURED, ...counted]) {
       const prefix = prefixOf(group, resource)
       const evaluator = this.#evaluatorOf(group, resource)

@@ -1,4 +1,5 @@
 /** The CustomResourceDefinition type, and the served resources that are derived from a CRD. */
+import { ownsKeyPrefix } from '../../machinery/kinds/crd/reserved.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
 import { compareVersions, compileSchema } from '../../machinery/schema/index.ts'
@@ -113,11 +114,13 @@ export interface Served {
 }
 
 /**
- * Builds the resources that a CRD serves. A terminating CRD does not allow create.
+ * Builds the resources that a CRD serves. A terminating CRD does not allow create. A CRD that does not own its key prefix
+ * has no resources, so neither a request nor its finalizer reaches the keys.
  *
  * @param revision a revision no older than the CRD's last change
  */
 export function servedResources(definition: Definition, revision: number, converters: Converters): Served {
+  if (!ownsKeyPrefix(definition)) return { resources: [], storage: undefined }
   const family = new Map<string, CustomVersion>()
   const conversion = definition.spec.versions.length > 1 ? converters(definition) : undefined
   for (const version of definition.spec.versions)
@@ -141,7 +144,8 @@ function servedResource(definition: Definition, version: Version, custom: Custom
   if (version.subresources?.status !== undefined) subresources.push({ name: 'status', ...own, verbs: WRITES })
   const info: ResourceInfo = {
     ...own,
-    resource: names.plural,
+    // Admission derives keys from this name, and a client can write any name into the status.
+    resource: definition.spec.names.plural,
     singular: names.singular ?? names.kind.toLowerCase(),
     listKind: names.listKind ?? `${names.kind}List`,
     namespaced: scope === 'Namespaced',

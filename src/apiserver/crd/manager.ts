@@ -99,6 +99,8 @@ class Follower implements CustomResources {
 
   #learn(entry: Entry): void {
     const definition = objectOf(entry) as Definition
+    // An earlier release may have stored custom resources under the prefix of CRDs.
+    if (definition.spec?.names === undefined || !Array.isArray(definition.spec.versions)) return this.#forget(entry)
     const before = this.#known.get(entry.key)
     const same =
       before !== undefined &&
@@ -133,7 +135,8 @@ class Follower implements CustomResources {
     const known = this.#known.get(key)
     const established = known !== undefined && isTrue(known.definition, 'Established')
     const resources = established ? this.#serve(known).resources : NONE
-    if (resources === (this.#published.get(key) ?? NONE)) return
+    const published = this.#published.get(key) ?? NONE
+    if (resources === published || resources.length + published.length === 0) return
     if (resources.length === 0) this.#published.delete(key)
     else this.#published.set(key, resources)
     this.#options.catalog.replace(instancesOf(key), resources)

@@ -1,5 +1,6 @@
 /** Computes the status of a CustomResourceDefinition. */
 import { isBundle } from '../../machinery/kinds/crd/conversion.ts'
+import { ownsKeyPrefix } from '../../machinery/kinds/crd/reserved.ts'
 import { getTransitionTime, setCondition } from '../../machinery/conditions.ts'
 import type { Condition, Definition, Names } from './definition.ts'
 import { FINALIZER, conditionOf, isTrue } from './definition.ts'
@@ -13,6 +14,12 @@ export interface Verdict {
 interface Conflict {
   readonly reason: string
   readonly message: string
+}
+
+const RESERVED: Conflict = {
+  reason: 'ReservedName',
+  message:
+    'spec.group and spec.names.plural are invalid, or belong to a built-in resource or to internal data; delete this CRD, which deletes no other object',
 }
 
 function taken(others: readonly Definition[]) {
@@ -31,6 +38,7 @@ function taken(others: readonly Definition[]) {
 
 /** Accepts the requested names that are free and keeps the previous value of the others. Reports the last conflict. */
 function acceptNames(definition: Definition, others: readonly Definition[]): { names: Names; conflict?: Conflict } {
+  if (!ownsKeyPrefix(definition)) return { names: { plural: '', kind: '' }, conflict: RESERVED }
   const wanted = definition.spec.names
   const before: Partial<Names> = definition.status?.acceptedNames ?? {}
   const { resources, kinds } = taken(others)
@@ -105,7 +113,8 @@ export function computeStatus(definition: Definition, others: readonly Definitio
     conditions.push(condition(definition, 'NamesAccepted', 'False', conflict.reason, conflict.message, now))
   }
   const bundle = definition.spec.conversion?.webhook?.clientConfig?.caBundle ?? ''
-  if (isTrue(definition, 'Established')) conditions.push(conditionOf(definition, 'Established')!)
+  if (conflict !== RESERVED && isTrue(definition, 'Established'))
+    conditions.push(conditionOf(definition, 'Established')!)
   else if (conflict === undefined && bundle !== '' && !isBundle(bundle)) {
     const message = 'The conversion webhook CABundle is invalid'
     conditions.push(condition(definition, 'Established', 'False', 'InvalidCABundle', message, now))

@@ -1,12 +1,18 @@
 /** Keys of objects in a keyspace: `<group or core>/<resource>/<namespace or empty>/<name>`. */
 import type { ServedResource, Target } from '../contract.ts'
 import { errors } from '../../machinery/status.ts'
+import { INTERNAL_GROUP } from '../../machinery/kinds/crd/reserved.ts'
 import { isPathSegmentName } from '../../machinery/names.ts'
 
 /** The prefix of a resource's keys. Events have one store under both of their groups. */
 export function prefixOf(group: string, resource: string): string {
   if (resource === 'events' && group === 'events.k8s.io') return 'core/events/'
   return `${group === '' ? 'core' : group}/${resource}/`
+}
+
+/** Whether names from free text, such as a quota, stay clear of internal data and of the prefixes of the core group. */
+export function isApiResourceName({ group, resource }: { readonly group: string; readonly resource: string }): boolean {
+  return group !== 'core' && group !== INTERNAL_GROUP && !(group + resource).includes('/')
 }
 
 /**

@@ -7,6 +7,7 @@ import { compareKeys } from '../../store/key.ts'
 import { openRange } from '../storage/keyspace.ts'
 import { compressBackup } from './file.ts'
 import { formatTrailer, formatHeader, formatItem, type BackupHeader } from './format.ts'
+import { isStrayInternalKey } from './stray-entries.ts'
 
 /** The fields of a backup header that only the manager knows. */
 export type BackupMetadata = Pick<BackupHeader, 'taken' | 'virtualCluster'> & { readonly id: string }
@@ -54,7 +55,7 @@ async function* generateScannedLines(scan: Scan, about: BackupMetadata): AsyncGe
   const baseKeys = new Set(bootstrapEntries().map(({ key }) => key))
   let count = 0
   for await (const { key, bytes } of scan.rows) {
-    if (bytes === undefined && !baseKeys.has(key)) continue
+    if ((bytes === undefined && !baseKeys.has(key)) || isStrayInternalKey(key)) continue
     yield formatItem(key, bytes)
     count++
   }
@@ -90,7 +91,7 @@ function* generateLines(range: Range, about: BackupMetadata): Generator<Buffer, 
       for (; passed !== undefined && compareKeys(passed.key, entry.key) < 0; passed = base[++next])
         add(passed.key, undefined)
       if (passed?.key === entry.key) next++
-      if (!isBase(entry)) add(entry.key, entry.bytes)
+      if (!isBase(entry) && !isStrayInternalKey(entry.key)) add(entry.key, entry.bytes)
       if (bytes > CHUNK_BYTES) yield taken()
     }
   }

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
 import { withoutAddresses } from './services.ts'
 import { findVolumeKind, isRetainedVolume, keepExpansion, restoreVolume } from './storage.ts'
+import { isStrayObject } from './stray-entries.ts'
 
 export interface RestoreMode {
   /** Whether the target is a different cluster than the saved one, and so has its own keys. */
@@ -27,7 +28,7 @@ export function adaptForRestore(
   now: () => KubeObject | undefined,
   mode: RestoreMode,
 ): KubeObject | null {
-  if (object === null) return null
+  if (object === null || isStrayObject(key, object)) return null
   if (key.startsWith(INTERNAL_KEY_PREFIX)) return mode.copy ? null : object
   if (key.startsWith('core/pods/')) return restorePod(object, mode.running ? now() : undefined)
   if (key.startsWith('core/persistentvolumeclaims/'))

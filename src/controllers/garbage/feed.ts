@@ -1,6 +1,7 @@
 /** The garbage collector's source of objects: one shared informer per resource. */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources as known } from '../../client/resources.ts'
+import { ownsKeyPrefix } from '../../machinery/kinds/crd/reserved.ts'
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../../machinery/object.ts'
 import { discover, type AggregatedResources, type DiscoveredResource } from '../discovery.ts'
 
@@ -143,6 +144,7 @@ function isCollectable({ verbs }: DiscoveredResource): boolean {
 
 /** The resource of an established CRD, in its storage version if that is served. */
 function customResource(crd: KubeObject): Resource[] {
+  if (!ownsKeyPrefix(crd)) return []
   const { spec, status } = crd
   const conditions: { type: string; status: string }[] = status?.conditions ?? []
   if (!conditions.some((one) => one.type === 'Established' && one.status === 'True')) return []

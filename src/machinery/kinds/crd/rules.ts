@@ -13,6 +13,7 @@ import type { Json } from '../json.ts'
 import { conversion } from './conversion.ts'
 import { findExceededLimits } from './limits.ts'
 import { printerColumn, scale, selectableFields } from './paths.ts'
+import { findReservedName } from './reserved.ts'
 import { findSchemaExemptions, findUnsupportedField, validateSchema } from './schema.ts'
 import type { SchemaExemptions } from './schema.ts'
 import { toInternalColumns, toInternalFields, toInternalSchema, toInternalSubresources } from './error-values.ts'
@@ -62,6 +63,9 @@ function* validate(crd: Json, old?: Json): Steps<FieldError[]> {
     out.push(invalid('metadata.name', crd.metadata.name, 'must be spec.names.plural+"."+spec.group'))
   }
   group(spec.group ?? '', out)
+  // Both names are immutable, and a stored CRD must accept the removal of its finalizers.
+  const reserved = old === undefined ? findReservedName(spec.group, names.plural) : undefined
+  if (reserved !== undefined) out.push(reserved)
   const scope: string = spec.scope ?? ''
   if (scope === '') out.push(required('spec.scope'))
   else if (scope !== 'Cluster' && scope !== 'Namespaced') {
