@@ -1,10 +1,10 @@
 /** `create --dry-run`: builds and checks a VirtualCluster without storing it. */
-import { queryString, resourcePath } from '../client/path.ts'
-import { resources } from '../client/resources.ts'
-import { parseJson } from '../machinery/codec/json.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from './errors.ts'
+import { planInitSecret, reportInitSecret } from './init-secret.ts'
+import { warnIfExposed } from './init-secret-content.ts'
+import { postCluster } from './new-cluster.ts'
 import { print, printMessage } from './output.ts'
 import { createUnknownFieldsError, findUnknownFields } from './unknown-fields.ts'
 import type { Host } from './virtual-clusters.ts'
@@ -14,6 +14,7 @@ export function runClientDryRun(object: VirtualCluster, format: string | undefin
   const unknown = findUnknownFields(object.spec)
   if (unknown.length > 0) throw createUnknownFieldsError(object.metadata.name!, unknown)
   printManifest(object, format)
+  warnIfExposed(object, 'This applies to the printed object; without --dry-run, they go into a Secret.', printMessage)
   printMessage('dry run: nothing was created; use --dry-run=server to have the host validate the values')
 }
 
@@ -26,10 +27,11 @@ export async function runServerDryRun(host: Host, object: VirtualCluster, format
 /** Returns the new object as the host would store it. @throws StatusError, CliError */
 export async function validateOnHost(host: Host, object: VirtualCluster): Promise<VirtualCluster> {
   const namespace = object.metadata.namespace!
-  const query = queryString({ dryRun: 'All', fieldValidation: 'Strict' })
   try {
-    const path = resourcePath(resources.virtualclusters, namespace) + query
-    return parseJson(await host.client.raw('POST', path, JSON.stringify(object))) as VirtualCluster
+    const plan = await planInitSecret(host, object, (one) => postCluster(host, one, true))
+    const stored = await postCluster(host, plan.object, true)
+    reportInitSecret(host, plan, true)
+    return stored
   } catch (error) {
     if (!(error instanceof StatusError) || error.code !== 404 || error.status.details?.kind !== 'namespaces')
       throw error

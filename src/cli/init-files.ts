@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { InitChart, InitSpec } from '../manager/api/init.ts'
 import { CliError, exitCodes } from './errors.ts'
+import { printMessage } from './output.ts'
 import { readDocuments } from './user-file.ts'
 
 const isChart = (file: string): boolean => file.endsWith('.tgz')
@@ -16,6 +17,10 @@ export function addInitFiles(spec: { readonly init?: InitSpec }, files: readonly
     manifests: [...manifests, ...files.filter((file) => !isChart(file)).map(toManifest)],
     charts: [...charts, ...files.filter(isChart).map(readChart)],
   }
+  for (const file of files.filter(isChart))
+    printMessage(
+      `note: ${file} is stored in the VirtualCluster, not in a Secret, so every user who may get or list VirtualClusters can read its templates and default values`,
+    )
   // An empty list would replace that of the class.
   return {
     ...spec,

@@ -1,11 +1,12 @@
 /** `create --upgrade`: changes a VirtualCluster that already exists. */
 import { ignoreNotFound } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
-import { isReason } from '../machinery/status.ts'
+import { isReason, StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { createInitSecret, planInitSecret, pruneInitSecrets, readInitSecrets, reportInitSecret } from './init-secret.ts'
 import { createOnHost } from './new-cluster.ts'
 import { createUnknownFieldsError, findUnknownFields } from './unknown-fields.ts'
-import { buildUpgradePatch, recordKeys } from './upgrade-patch.ts'
+import { buildUpgradePatch, recordKeys, type UpgradePatch } from './upgrade-patch.ts'
 import { waitFor, type Host } from './virtual-clusters.ts'
 
 const MAX_ATTEMPTS = 10
@@ -60,13 +61,40 @@ export async function upgradeOnHost(
     // The host would drop an unknown field from a patch.
     const unknown = findUnknownFields(wanted.spec)
     if (unknown.length > 0) throw createUnknownFieldsError(name, unknown)
-    const { body, removed } = buildUpgradePatch(existing, wanted, prunes)
     try {
-      const object = await host.client.patch<VirtualCluster>(resources.virtualclusters, name, { type: 'merge', body }, { namespace, dryRun }) // prettier-ignore
-      if (removed.length > 0) host.notify(`removing what an earlier "tenantry create" has set: ${removed.join(', ')}`)
+      const object = await patchCluster(host, existing, wanted, { prunes, dryRun })
       return { object, isChanged: object.metadata.resourceVersion !== existing.metadata.resourceVersion }
     } catch (error) {
       if (!(isReason(error, 'Conflict') || isReason(error, 'NotFound')) || attempt === MAX_ATTEMPTS) throw error
     }
   }
+}
+
+/** Replaces the Secret of `spec.init` too. The patch applies only to this version of `existing`. */
+async function patchCluster(
+  host: Host,
+  existing: VirtualCluster,
+  wanted: VirtualCluster,
+  { prunes, dryRun }: Omit<UpgradeOptions, 'seconds'>,
+): Promise<VirtualCluster> {
+  const { name = '', namespace = '' } = wanted.metadata
+  const send = ({ body }: UpgradePatch, isDryRun: boolean): Promise<VirtualCluster> =>
+    host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace, dryRun: isDryRun })
+  const secrets = await readInitSecrets(host, existing)
+  const validate = (one: VirtualCluster): Promise<unknown> => send(buildUpgradePatch(existing, one, prunes), true)
+  const plan = await planInitSecret(host, wanted, validate, secrets)
+  const added = dryRun ? undefined : plan.secret
+  if (added !== undefined) await createInitSecret(host, added, existing)
+  const patch = buildUpgradePatch(existing, plan.object, prunes)
+  const object = await send(patch, dryRun).catch(async (error: unknown) => {
+    // After any other failure, the host may have stored the patch.
+    const isRejected = error instanceof StatusError && error.code < 500
+    if (added !== undefined && isRejected) await pruneInitSecrets(host, [added], existing)
+    throw error
+  })
+  if (patch.removed.length > 0)
+    host.notify(`removing what an earlier "tenantry create" has set: ${patch.removed.join(', ')}`)
+  reportInitSecret(host, plan, dryRun)
+  if (!dryRun) await pruneInitSecrets(host, secrets, object)
+  return object
 }

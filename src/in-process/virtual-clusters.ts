@@ -2,7 +2,8 @@
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { resources } from '../client/resources.ts'
-import { ensureNamespace } from '../cli/new-cluster.ts'
+import { listExposedFields } from '../cli/init-secret-content.ts'
+import { createOnHost, ensureNamespace } from '../cli/new-cluster.ts'
 import { DEFAULT_NAMESPACE } from '../cli/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
 import { buildForkOptions } from '../manager/api/fork.ts'
@@ -74,6 +75,8 @@ async function submit(
       changed?.object ?? (await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }))
     return { object, isNew: changed === undefined }
   }
+  if (listExposedFields(manifest.spec.init).length > 0)
+    return { object: await runCommand(host, (own) => createOnHost(own, manifest, TIMEOUT_SECONDS)), isNew: true }
   await host.manager()
   await ensureNamespace(host, namespace)
   return { object: await host.client.create(resources.virtualclusters, manifest, { namespace }), isNew: true }

@@ -7,7 +7,7 @@ import { isReason } from '../../machinery/status.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
-import { createOnHost } from '../new-cluster.ts'
+import { recreateOnHost } from '../new-cluster.ts'
 import { waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
 import { readSummaries, type Summary } from './summary.ts'
@@ -113,7 +113,7 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
     if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
   })
   if (existing === undefined) {
-    await createOnHost(host, buildVirtualCluster(request), request.timeoutSeconds)
+    await recreateOnHost(host, buildVirtualCluster(request), request.timeoutSeconds)
     const object = await find()
     const preconditions = { uid: object.metadata.uid! }
     return {

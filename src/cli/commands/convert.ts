@@ -5,7 +5,8 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
 import { hostOptions, readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { print } from '../output.ts'
+import { warnIfExposed } from '../init-secret-content.ts'
+import { print, printMessage } from '../output.ts'
 import { describeFile, readSettings } from '../user-file.ts'
 import { DEFAULT_NAMESPACE, readNamespace } from '../virtual-clusters.ts'
 
@@ -48,7 +49,10 @@ export const command: Command = {
     const values = mergeSources({ files: input.words.map(readValues) })
     const { convertAndReport } = await import('../vcluster/report.ts')
     const spec = await convertAndReport(values, input)
-    const items = buildObjects(spec, readString(input, 'name') ?? DEFAULT_NAME, readNamespace(input))
+    const metadata = { name: readString(input, 'name') ?? DEFAULT_NAME, namespace: readNamespace(input) }
+    const items = buildObjects(spec, metadata.name, metadata.namespace)
+    const advice = 'Refer to a Secret with secretKeyRef or valuesFrom, or use "tenantry create -f", which creates one.'
+    warnIfExposed({ metadata, spec }, advice, printMessage)
     if (readString(input, 'output') === 'json') print('json', { apiVersion: 'v1', kind: 'List', items }, () => '')
     else
       for (const item of items) {

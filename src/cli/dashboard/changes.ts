@@ -71,8 +71,8 @@ export function createChanges(shared: OpenHost): Changes {
   }
 }
 
-function submit(host: OpenHost, object: VirtualCluster): Promise<void> {
-  return createOnHost(host, object, TIMEOUT_SECONDS).catch((error: unknown) => {
+async function submit(host: OpenHost, object: VirtualCluster): Promise<void> {
+  await createOnHost(host, object, TIMEOUT_SECONDS).catch((error: unknown) => {
     throw explainRejection(error, host, object)
   })
 }

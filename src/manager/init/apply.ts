@@ -22,6 +22,9 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
     {}) as StringMap
   const keys = new Set([...manifests, ...charts, ...missing].map(({ key }) => key))
   const data = Object.fromEntries(Object.entries(before).filter(([key]) => keys.has(key)))
+  // A manifest that has only moved, as into another Secret, is not applied again.
+  const moved = new Set(Object.entries(before).flatMap(([key, digest]) => (keys.has(key) ? [] : digest)))
+  for (const { key, digest } of manifests) if (moved.has(digest)) data[key] ??= digest
   const save = async (entry?: Pick<ManifestEntry, 'key' | 'digest'>): Promise<void> => {
     if (entry !== undefined) data[entry.key] = entry.digest
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: RECORD, data }

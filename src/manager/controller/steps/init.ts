@@ -1,10 +1,25 @@
 /** Reconcile step for `spec.init`. Only the first application holds back the condition Ready. */
 import { parseKubeconfig } from '../../../client/kubeconfig.ts'
+import { listInitSecretNames } from '../../api/init-secret.ts'
+import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { digestContent } from '../../init/content.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
-import { APPLIED } from '../initializer.ts'
+import { APPLIED, type InitProgress } from '../initializer.ts'
 import type { ApiAddresses, Publication } from './expose.ts'
+
+/** Allows for a slow host, and for a difference between its clock and the manager's. */
+const SECRET_GRACE_MS = 30_000
+
+/** `tenantry create` needs the uid of the VirtualCluster for its Secret, so a new cluster may start before that exists. */
+function tolerateLateSecret(context: ReconcileContext, object: VirtualCluster, progress: InitProgress): InitProgress {
+  const isMissing = (name: string): boolean => progress.message.includes(`Secret "${name}" not found`)
+  if (!listInitSecretNames(object.spec.init).some(isMissing)) return progress
+  const remainingMs = Date.parse(object.metadata.creationTimestamp!) + SECRET_GRACE_MS - context.now()
+  if (remainingMs <= 0) return progress
+  context.requeue(object, remainingMs)
+  return { ...progress, reason: 'Initializing' }
+}
 
 /** @param isRestored whether this reconciliation has restored a backup */
 export async function ensureInit(
@@ -36,7 +51,9 @@ export async function ensureInit(
     return { ...connection, server: server.origin, tlsServerName: service.names[0]! }
   }
   const { reason, message } =
-    isUpToDate && !initializer.has(state.id) ? APPLIED : initializer.ensure(state.id, object, content, connect)
+    isUpToDate && !initializer.has(state.id)
+      ? APPLIED
+      : tolerateLateSecret(context, object, initializer.ensure(state.id, object, content, connect))
   if (reason === 'Applied') return { status: { digest }, conditions: [['Initialized', 'True', reason, message]] }
 
   if (reason === 'InitFailed' && !conditions.some((one) => one.message === message))
