@@ -1,6 +1,8 @@
 /** A clock for tests that span days or years. */
 import { systemClock, type Clock } from './clock.ts'
 
+const realClock: Clock = { ...systemClock }
+
 /** A clock that runs in real time and can jump forward. */
 export class JumpingClock implements Clock {
   #ahead: number
@@ -32,9 +34,19 @@ export class JumpingClock implements Clock {
         run()
       },
     }
-    const stop = systemClock.after(delay, one.run)
+    const stop = realClock.after(delay, one.run)
     this.#waiting.add(one)
     return cancel
+  }
+
+  /** Stands in for `systemClock` until it is disposed, for entry points that take no clock. */
+  replaceSystemClock(): Disposable {
+    Object.assign(systemClock, {
+      now: this.now.bind(this),
+      steady: this.steady.bind(this),
+      after: this.after.bind(this),
+    })
+    return { [Symbol.dispose]: () => void Object.assign(systemClock, realClock) }
   }
 
   /** Skips time, as when a machine is suspended. Each timer that became due fires once, in order. */

@@ -185,9 +185,11 @@ suite('spec.sleep', () => {
   })
 
   test('the library and a class set it, also with a store in memory', async () => {
+    const localClock = new JumpingClock(Date.now())
+    using _ = localClock.replaceSystemClock()
     await using local = await createCluster({ store: 'memory' })
     await local.manager()
-    const spec = { defaults: { sleep: { afterIdle: '0.2s' } } }
+    const spec = { defaults: { sleep: { afterIdle: '10m' } } }
     await local.client.create(resources.virtualclusterclasses, { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualClusterClass', metadata: { name: 'drowsy' }, spec }) // prettier-ignore
     for (const options of [
       { name: 'own', ...spec.defaults },
@@ -195,7 +197,11 @@ suite('spec.sleep', () => {
     ]) {
       await using tenant = await createVirtualCluster({ host: local, ...options })
       await tenant.client.create(resources.configmaps, { metadata: { name: 'kept' } }, { namespace: 'default' })
-      await eventually('it sleeps', async () => (await local.client.get(resources.virtualclusters, options.name, at))['status'].phase === 'Sleeping') // prettier-ignore
+      localClock.jump(HOUR / 6)
+      await eventually('it sleeps', async () => {
+        localClock.jump(1000)
+        return (await local.client.get(resources.virtualclusters, options.name, at))['status'].phase === 'Sleeping'
+      })
       await tenant.client.get(resources.configmaps, 'kept', { namespace: 'default' })
     }
   })
@@ -216,8 +222,9 @@ suite('spec.sleep', () => {
   })
 
   test('the endpoint of a new cluster fails no request while the cluster goes to sleep', async () => {
-    await host.create('seamless', { spec: { sleep: { afterIdle: '2s' } } })
+    await host.create('seamless', { spec: { sleep: { afterIdle: '1h' } } })
     const connection = await eventually('it has a kubeconfig', () => readConnection(host, 'seamless'))
+    await host.phase('seamless', 'Running')
     let isAsleep = false
     // Probes leave the cluster idle. Each has a new connection, and is not repeated.
     const probe = async () => {
@@ -229,7 +236,7 @@ suite('spec.sleep', () => {
         await once(response.resume(), 'end')
       }
     }
-    await Promise.all([probe(), probe(), host.phase('seamless', 'Sleeping').finally(() => (isAsleep = true))])
+    await Promise.all([probe(), probe(), fallAsleep('seamless').finally(() => (isAsleep = true))])
   })
 
   test('the retries of a failing spec.init do not keep a cluster awake', async () => {

@@ -1,11 +1,10 @@
-/** An idle dedicated cluster of a replica. The replicas are processes with the real clock, so this takes about 12 minutes. */
+/** An idle dedicated cluster of a replica. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { IDLE_MS } from '../../src/manager/memory/unloader.ts'
 import { eventually } from '../support/eventually.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
+import { fastForward, injectClock } from '../support/process-clock.ts'
 import { findChildByTitle } from '../support/process-title.ts'
 import { ReplicaSet } from '../support/replicas.ts'
 import { send } from '../support/sleep.ts'
@@ -18,10 +17,12 @@ test(
   { skip: skipWithoutPostgres() },
   async () => {
     await using server = await PostgresServer.start()
-    await using set = await ReplicaSet.create(server, '--lease-duration 120')
-    await set.start(2)
+    await using set = await ReplicaSet.create(server, '--lease-duration 600')
+    injectClock(set.cli)
+    const other = await set.start(2)
     const holder = await set.start(3)
-    await set.balanced(2)
+    const replicas = [other.child, holder.child]
+    await fastForward(replicas, set.balanced(2))
     const name = await set.findName(SECOND, 'idle')
     await set.host.create(name, { spec: { engine: 'dedicated' } })
     await set.host.phase(name, 'Running')
@@ -30,8 +31,10 @@ test(
 
     const hasProcess = () => findChildByTitle(`tenantry cluster tenantry/${name}`, holder.child.pid) !== undefined
     assert.equal(hasProcess(), true)
-    await delay(IDLE_MS)
-    await eventually('the process has ended', () => !hasProcess(), IDLE_MS)
+    await fastForward(
+      replicas,
+      eventually('the process has ended', () => !hasProcess()),
+    )
     assert.equal((await send(admin, `${MAPS}/kept`)).code, 200)
     assert.equal(hasProcess(), true)
   },

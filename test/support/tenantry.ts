@@ -10,6 +10,8 @@ export const bin = process.env['TENANTRY_PROGRAM'] ?? join(import.meta.dirname, 
 
 export class Tenantry implements Disposable {
   readonly bin = bin
+  /** Node's arguments for {@link start}, before the command line. */
+  launch: readonly string[] = [bin]
   readonly home = mkdtempSync(join(tmpdir(), 'tenantry-cli-'))
   readonly env: NodeJS.ProcessEnv = {
     PATH: process.env['PATH'],
@@ -37,7 +39,7 @@ export class Tenantry implements Disposable {
     env: Record<string, string> = {},
   ): Promise<{ child: ChildProcess; line: string; milliseconds: number }> {
     const started = performance.now()
-    const child = spawn(process.execPath, [bin, ...words.split(' ')], {
+    const child = spawn(process.execPath, [...this.launch, ...words.split(' ')], {
       env: { ...this.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     })

@@ -263,8 +263,12 @@ function testListener(implementation: Http2Implementation): void {
     })
 
     test('empty ones that ended before they were read', async () => {
+      const ended = Promise.withResolvers<void>()
+      let arrived = 0
       const listener = await serve(async (exchange) => {
-        await sleep(20)
+        // The server acknowledges a ping after it has read all earlier frames.
+        if (++arrived === 20) client.ping(() => ended.resolve())
+        await ended.promise
         await echo(exchange)
       })
       const client = session(listener)
@@ -340,7 +344,7 @@ function testListener(implementation: Http2Implementation): void {
         assert.ok(result.buffered > 8 * piece.length, `${result.buffered}`)
         let drained = false
         const draining = result.drained().then(() => (drained = true))
-        await sleep(20)
+        await eventually('the paused client has received data', () => source.readableLength > 0)
         assert.equal(drained, false)
         let received = 0
         source.on('data', (data: Buffer) => (received += data.length))
@@ -549,11 +553,11 @@ function testListener(implementation: Http2Implementation): void {
     })
 
     test('is bounded', async () => {
-      const listener = await serve(() => new Promise(() => undefined), { close: 100 })
+      const arrived = Promise.withResolvers<void>()
+      const listener = await serve(() => new Promise(() => arrived.resolve()), { close: 100 })
       const client = session(listener)
       const request = over2(client, { ':path': '/' }).catch(() => undefined)
-      await once(client, 'connect')
-      await sleep(20)
+      await arrived.promise
       const started = performance.now()
       await listener.close()
       assert.ok(performance.now() - started < 10_000)

@@ -5,7 +5,6 @@
  */
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
-import { setTimeout as delay } from 'node:timers/promises'
 import { pause, type Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound, isUnavailable } from '../../client/errors.ts'
@@ -149,7 +148,9 @@ export class LeaderElector implements Leadership {
   /** Like {@link acquire}, but the caller renews the Lease. */
   async claim(candidate: Candidate, signal: AbortSignal): Promise<void> {
     this.#candidate = candidate
-    const { log } = this.#options
+    const { clock, log } = this.#options
+    // The clock's timers do not keep the process alive, and a candidate may have no other work.
+    using _ = setInterval(() => undefined, this.#leaseDurationMs)
     let seen: { readonly version: string; readonly since: number } | undefined
     let lost = 0
     for (let logged = false; ;) {
@@ -165,10 +166,10 @@ export class LeaderElector implements Leadership {
       if (holder === undefined || own || ended || expired) {
         try {
           if (await this.#write(lease, sent)) break
-          await delay(RETRY_DELAY_MS, undefined, { signal })
+          await pause(clock, RETRY_DELAY_MS, signal)
         } catch (error) {
           if (!isUnavailable(error) || ++lost > MAX_FAILED_WRITES) throw error
-          await delay(this.#leaseDurationMs / 60, undefined, { signal })
+          await pause(clock, this.#leaseDurationMs / 60, signal)
         }
         continue
       }
@@ -179,7 +180,7 @@ export class LeaderElector implements Leadership {
       if (seen?.version !== version) seen = { version, since: this.steady() }
       if (!logged) log.info(`${this.#holders} ${holder} holds the Lease; waiting until it is released or expires`)
       logged = true
-      await delay(this.#leaseDurationMs / 15, undefined, { signal })
+      await pause(clock, this.#leaseDurationMs / 15, signal)
     }
   }
 
