@@ -40,7 +40,7 @@ export class Progress {
   readonly #running = new Map<string, File>()
   /** Failed tests, held until their output is complete. The runner delivers output file by file. */
   readonly #failed = new Map<string, File>()
-  readonly #durations: { file: string; ms: number }[] = []
+  readonly durations: { file: string; ms: number }[] = []
   readonly #failures: string[] = []
   /** How many were skipped, by reason. */
   readonly #skipped = new Map<string, number>()
@@ -85,7 +85,7 @@ export class Progress {
   tick(now: number): string {
     const { columns } = this.#options
     const running = [...this.#running.keys()].join(', ')
-    const line = `${clock(now - this.#options.start)}  ${this.#durations.length} of ${this.#files} files; ${this.#counts()}; ${running}`
+    const line = `${clock(now - this.#options.start)}  ${this.durations.length} of ${this.#files} files; ${this.#counts()}; ${running}`
     if (columns === undefined) return `${line}\n`
     const cut = line.length < columns ? line : `${line.slice(0, columns - 2)}…`
     if (cut === this.#line) return ''
@@ -97,9 +97,9 @@ export class Progress {
     const lines: string[] = []
     if (this.#options.repeat && this.#failures.length > 0) lines.push('All failures once more:', '', ...this.#failures)
     for (const [reason, count] of this.#skipped) lines.push(`skipped: ${count}, ${reason}`)
-    const slowest = this.#durations.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST)
+    const slowest = this.durations.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST)
     lines.push(`slowest: ${slowest.map(({ file, ms }) => `${file} ${Math.round(ms / 1000)} s`).join(', ')}`)
-    lines.push(`${this.#counts()}; ${this.#durations.length} files in ${clock(now - this.#options.start)}`)
+    lines.push(`${this.#counts()}; ${this.durations.length} files in ${clock(now - this.#options.start)}`)
     return this.#whole(`${lines.join('\n')}\n`)
   }
 
@@ -110,7 +110,7 @@ export class Progress {
 
   #testEnded(data: Data<'test:complete'>): string {
     const file = this.#name(data.entryFile!)
-    if (this.#isFile(data)) this.#durations.push({ file: data.name, ms: data.details.duration_ms })
+    if (this.#isFile(data)) this.durations.push({ file: data.name, ms: data.details.duration_ms })
     const running = this.#running.get(file)
     const path = nameOf(running, data)
     running?.names.delete(data.testId)
@@ -135,7 +135,7 @@ export class Progress {
     const name = this.#name(data.name)
     const file = this.#running.get(name)
     this.#running.delete(name)
-    if (this.#isFile(data)) this.#durations.push({ file: name, ms: data.details.duration_ms })
+    if (this.#isFile(data)) this.durations.push({ file: name, ms: data.details.duration_ms })
     if (data.details.passed || file === undefined) return ''
     if (file.complete) return this.#output(name, file)
     this.#failed.set(name, file)

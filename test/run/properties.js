@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 
-fc.configureGlobal({ seed: 1 })
+fc.configureGlobal({ seed: Number(process.env['TENANTRY_SEED'] ?? 1) })
 
 export * from 'fast-check'
 // oxlint-disable-next-line import/no-default-export -- importers of fast-check expect a default export
