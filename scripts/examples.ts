@@ -1,16 +1,27 @@
 /**
  * Runs the projects in `examples/` as a user would. Each project is copied out of the repository and uses a different
  * Node version and package manager. One installs Tenantry from the repository's URL instead of the tarball. The script
- * then runs the programs and scripts of the released commits (NAME `released`), and the library and launcher tests on
- * older Node versions (NAME `older-node`).
+ * also runs the demo of the installed package (NAME `installed`), the programs and scripts of the released commits
+ * (NAME `released`), and the library and launcher tests on older Node versions (NAME `older-node`).
  *
  * node scripts/examples.ts PACKAGE.tgz [NAME …]
  */
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { buildSync } from 'esbuild'
+import { cacheDir } from '../test/support/kubernetes.ts'
 
 interface Mode {
   /** The major version. */
@@ -29,7 +40,7 @@ const ALL: Readonly<Record<string, Mode>> = {
   vitest: { node: 26, manager: 'pnpm' },
 }
 
-const QUIET = ['--no-audit', '--no-fund', '--loglevel=error']
+const QUIET = ['--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline']
 const INSTALL = { npm: QUIET, yarn: ['--silent'], pnpm: ['--reporter=append-only'] }
 const folder = mkdtempSync(join(tmpdir(), 'tenantry-examples-'))
 const own = join(root, 'node_modules', '.bin')
@@ -49,11 +60,22 @@ function run(
 
 const isChosen = (name: string): boolean => some.length === 0 || some.includes(name)
 
-/** Installs a major version of Node and other tools once. Returns the folder of their programs. */
+/** Installs a major version of Node and other tools into the cache, once. Returns the folder of their programs. */
 function installTools(node: number, ...others: readonly string[]): string {
-  const tools = join(folder, ['tools', node, ...others].join('-'))
+  const tools = join(cacheDir(), 'tools', ['node', node, ...others].join('-'))
   const runtime = `node-${process.platform}-${process.arch}@${node}`
-  if (!existsSync(tools)) run(root, 'npm', ['install', ...QUIET, '--prefix', tools, runtime, ...others])
+  if (!existsSync(tools)) {
+    mkdirSync(dirname(tools), { recursive: true })
+    const partial = mkdtempSync(`${tools}-`)
+    try {
+      run(root, 'npm', ['install', ...QUIET, '--prefix', partial, runtime, ...others])
+      renameSync(partial, tools)
+    } catch (error) {
+      rmSync(partial, { recursive: true })
+      // Another process may have been faster.
+      if (!existsSync(tools)) throw error
+    }
+  }
   return join(tools, 'node_modules', '.bin')
 }
 
@@ -64,6 +86,14 @@ function installReleased(): string {
   cpSync(join(root, 'examples', 'released'), project, { recursive: true })
   run(project, 'npm', ['install', ...QUIET, resolve(packed!)])
   return project
+}
+
+function runInstalled(): void {
+  const project = installReleased()
+  for (const words of [['version'], ['demo', '--once']])
+    run(project, 'npx', ['--no-install', 'tenantry', ...words], [own])
+  if (existsSync(join(project, 'node_modules/.bin/node')))
+    throw new Error("the package replaces the project's own Node")
 }
 
 /** The programs use `await using`, so they run on this Node. The scripts run on the oldest supported one. */
@@ -109,6 +139,7 @@ function runTestOn(node: number, test: string): void {
 }
 
 try {
+  if (isChosen('installed')) runInstalled()
   if (isChosen('released')) runReleased()
   if (isChosen('older-node')) {
     runTestOn(20, 'test/cli/library.test.ts')
