@@ -61,9 +61,9 @@ async function fetched({ path, sha256: hash }: PinnedFile, mirror?: string): Pro
       failures.push(`${url}: ${reasonOf(error as Error)}`)
     }
   }
-  throw new Error(
-    `a package of Debian cannot be fetched; if Debian has replaced it, "node scripts/debian.ts" pins the newest versions\n  ${failures.join('\n  ')}`,
-  )
+  const advice =
+    mirror === undefined ? '\nIf Debian has replaced it, "node scripts/debian.ts" pins the newest versions.' : ''
+  throw new Error(`a package of Debian cannot be fetched\n  ${failures.join('\n  ')}${advice}`)
 }
 
 const reasonOf = ({ message, cause }: Error): string => (cause instanceof Error ? cause.message : message)
