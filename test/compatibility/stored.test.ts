@@ -1,21 +1,29 @@
-/** The current version opens and continues with data directories written by earlier versions. */
+/**
+ * The current version opens and continues with the stored data of earlier versions. The test runs in a network namespace,
+ * in which the recorded ports are free, so the earlier kubeconfigs must work unchanged.
+ *
+ * TENANTRY_RECORDINGS=all opens every recording.
+ */
+import '../support/sealed.ts'
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { globSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { brotliDecompressSync } from 'node:zlib'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
+import { isReason } from '../../src/machinery/status.ts'
 import { syncPods } from '../support/barrier.ts'
 import { eventually } from '../support/eventually.ts'
-import { end, Tenantry } from '../support/tenantry.ts'
+import { skipWithout } from '../support/kubernetes.ts'
+import { PostgresServer, query, skipWithoutPostgres } from '../support/postgres.ts'
+import { Tenantry } from '../support/tenantry.ts'
+import { DUMP_FILE, startInstallation, unpackRecording } from './installation.ts'
 import {
   closeAll,
   PAUSED_FORK,
   PODS,
+  SLEEPING_FORK,
   takeSnapshot,
   TENANTS,
   widget,
@@ -25,35 +33,34 @@ import {
 } from './tenants.ts'
 
 const MANAGED = { labelSelector: 'tenantry.dev/managed-by=tenantry' }
-const archives = globSync('*/*.tar.br', { cwd: import.meta.dirname }).sort()
-assert.notEqual(archives.length, 0)
+const OLDEST_AND_NEWEST = ['2f898dd/killed.tar.br', 'e01c31d/clean.tar.br']
+const others = process.env['TENANTRY_RECORDINGS'] === 'all' ? globSync('*/*.tar.br', { cwd: import.meta.dirname }) : []
+/** Without root, the namespace maps only one user, as root, and PostgreSQL does not run as root. */
+const hasOneUser = readFileSync('/proc/self/uid_map', 'utf8').endsWith(' 1\n')
 
-for (const archive of archives) {
-  test(`the data in ${archive} stays usable`, async () => {
+for (const archive of new Set([...OLDEST_AND_NEWEST, ...others.sort()])) {
+  const hasDatabase = archive.includes('postgres')
+  const skip =
+    hasDatabase && (skipWithoutPostgres() || (hasOneUser && skipWithout(undefined, 'root', 'run it as root')))
+  test(`the data in ${archive} stays usable`, { skip }, async () => {
     using cli = new Tenantry()
     const dataDir = join(cli.home, 'data')
-    mkdirSync(dataDir)
-    const input = brotliDecompressSync(readFileSync(join(import.meta.dirname, archive)))
-    execFileSync('tar', ['-C', dataDir, '-x'], { input })
-    const then = JSON.parse(readFileSync(join(dataDir, 'then.json'), 'utf8')) as Recording
-    const { child } = await cli.start(`up --data-dir ${dataDir}`)
-    const host = new HttpsClient(parseKubeconfig(readFileSync(join(dataDir, 'host.kubeconfig'), 'utf8')))
+    const then = unpackRecording(archive, dataDir)
+    await using database = hasDatabase ? await PostgresServer.start() : undefined
+    const url = await database?.createDatabase()
+    if (url !== undefined) await query(url, readFileSync(join(dataDir, DUMP_FILE), 'utf8'))
+    const hostKubeconfig = readFileSync(join(dataDir, 'host.kubeconfig'), 'utf8')
+    await using installation = await startInstallation(cli, dataDir, url)
+    const { host } = installation
+    await readUsername(parseKubeconfig(hostKubeconfig))
     const clients: Record<string, HttpsClient> = {}
     try {
       for (const [name, text] of Object.entries(then.kubeconfigs)) {
-        await eventually(`${name} accepts its earlier credentials`, async () => {
-          const { status } = await host.get<VirtualCluster>(resources.virtualclusters, name, { namespace: 'tenantry' })
-          // Another program may now use the recorded port.
-          const config = { ...parseKubeconfig(text), server: status!.endpoint! }
-          const robot = new HttpsClient({ server: config.server, ca: config.ca!, token: then.tokens[name]! })
-          try {
-            assert.equal(await usernameOf(robot), 'system:serviceaccount:shop:robot')
-          } finally {
-            await robot.close()
-          }
-          clients[name] = new HttpsClient(config)
-          return true
-        })
+        const config = parseKubeconfig(text)
+        const robot = { server: config.server, ca: config.ca!, token: then.tokens[name]! }
+        const username = await eventually(`${name} serves at ${config.server}`, () => readUsername(robot))
+        assert.equal(username, 'system:serviceaccount:shop:robot')
+        clients[name] = new HttpsClient(config)
       }
 
       await eventually('no object is missing', async () => (await missing()).length === 0).catch(async () =>
@@ -82,15 +89,20 @@ for (const archive of archives) {
         assert.equal((await cli.run(`delete ${PAUSED_FORK}`)).code, 0)
       }
 
-      for (const { name } of TENANTS) assert.equal((await cli.run(`delete ${name}`)).code, 0)
+      if (then.lifecycle !== undefined) {
+        await checkLifecycle(host, then.lifecycle)
+        assert.equal((await cli.run(`delete ${SLEEPING_FORK}`)).code, 0)
+      }
+
+      assert.equal((await cli.run(`delete ${TENANTS.map(({ name }) => name).join(' ')}`)).code, 0)
       const kinds = ['pods', 'services', 'configmaps', 'secrets', 'namespaces'] as const
       for (const kind of kinds) assert.deepEqual((await host.list(resources[kind], MANAGED)).items, [])
-      assert.deepEqual(readdirSync(join(dataDir, 'dedicated')).filter((name) => name !== 'compile-cache'), []) // prettier-ignore
+      const dedicated = join(dataDir, 'dedicated')
+      for (const name of existsSync(dedicated) ? readdirSync(dedicated) : []) assert.equal(name, 'compile-cache')
     } finally {
       await closeAll(clients)
-      await host.close()
-      assert.equal(await end(child, 'SIGTERM'), 0)
     }
+    for (const status of await installation.stop('SIGTERM')) assert.equal(status, 0)
 
     async function missing(): Promise<string[]> {
       const now = new Set(lines(await takeSnapshot(host, clients)))
@@ -107,9 +119,25 @@ const reviews = {
   namespaced: false,
 }
 
-async function usernameOf(client: HttpsClient): Promise<string> {
+async function readUsername(connection: ConstructorParameters<typeof HttpsClient>[0]): Promise<string> {
+  const client = new HttpsClient(connection)
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview', metadata: {} }
-  return (await client.create(reviews, review))['status'].userInfo.username
+  return (await client.create(reviews, review).finally(() => client.close()))['status'].userInfo.username
+}
+
+async function checkLifecycle(host: HttpsClient, then: NonNullable<Recording['lifecycle']>): Promise<void> {
+  const readStatus = async (name: string) =>
+    (await host.get(resources.virtualclusters, name, { namespace: 'tenantry' }))['status']
+  const { uptime } = await eventually('the time since the recording postpones the expiry', async () => {
+    const { expiry } = await readStatus('red')
+    return expiry.time > then.expiry.time && expiry
+  })
+  assert.deepEqual(uptime, then.expiry.uptime)
+  await assert.rejects(readUsername(parseKubeconfig(then.revokedKubeconfig)), (error) =>
+    isReason(error, 'Unauthorized'),
+  )
+  assert.equal((await readStatus(SLEEPING_FORK)).phase, 'Sleeping')
+  await eventually(`a request wakes ${SLEEPING_FORK}`, () => readUsername(parseKubeconfig(then.sleepingKubeconfig)))
 }
 
 function lines({ tenants, pods, services, records = [] }: Snapshot): string[] {

@@ -2,6 +2,7 @@
 import type { Client, Resource } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
+import type { ExpiryStatus } from '../../src/manager/api/ttl.ts'
 
 /** Virtual clusters in both engines and both placements, in the namespace `tenantry`. */
 export const TENANTS = [
@@ -13,6 +14,9 @@ export const TENANTS = [
 
 /** A fork of `red` that has never started, in versions that have classes. */
 export const PAUSED_FORK = 'pink'
+
+/** A fork of `red` that is asleep, in versions that have a time to live. */
+export const SLEEPING_FORK = 'brown'
 
 /** The default class of all tenants, if the recorded version has classes. Its features keep state on the host. */
 export const DEFAULT_CLASS: KubeObject = {
@@ -180,7 +184,7 @@ async function listRecords(host: Client): Promise<string[]> {
   return [
     ...clusters.items.flatMap(({ metadata, status }) =>
       // One line for each key, so that later releases may add keys.
-      ['class', 'dns', 'fork', 'withdrawnRules'].flatMap((field) =>
+      ['class', 'dns', 'fork', 'init', 'withdrawnRules'].flatMap((field) =>
         Object.entries(status[field] ?? {}).map((entry) => `${metadata.name!} ${field} ${JSON.stringify(entry)}`),
       ),
     ),
@@ -204,6 +208,14 @@ export interface Recording {
   readonly kubeconfigs: Readonly<Record<string, string>>
   /** The token of each tenant's ServiceAccount `robot`. */
   readonly tokens: Readonly<Record<string, string>>
+  /** Absent in versions without a time to live. */
+  readonly lifecycle?: {
+    /** `status.expiry` of `red`. */
+    readonly expiry: ExpiryStatus
+    /** The admin kubeconfig of `red` before its credentials were rotated. */
+    readonly revokedKubeconfig: string
+    readonly sleepingKubeconfig: string
+  }
 }
 
 export async function closeAll(clients: Readonly<Record<string, Client>>): Promise<void> {

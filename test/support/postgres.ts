@@ -53,6 +53,16 @@ export async function query<Row = Record<string, unknown>>(url: string, text: st
   }
 }
 
+/** Returns a database as statements for {@link query}. */
+export function dumpDatabase(url: string): string {
+  const dump = execFileSync(find('pg_dump')!, ['--inserts', '--no-owner', url], {
+    encoding: 'utf8',
+    maxBuffer: 64 << 20,
+  })
+  // Lines that start with a backslash are commands of psql.
+  return dump.replaceAll(/^\\.*\n/gm, '')
+}
+
 export class PostgresServer implements AsyncDisposable {
   readonly dir = createDirectory()
   readonly #data = join(this.dir, 'data')

@@ -9,7 +9,7 @@ import type { CommandResult } from './kubectl.ts'
 export const bin = process.env['TENANTRY_PROGRAM'] ?? join(import.meta.dirname, '../../bin/tenantry.js')
 
 export class Tenantry implements Disposable {
-  readonly bin = bin
+  readonly bin: string
   /** Node's arguments for {@link start}, before the command line. */
   launch: readonly string[] = [bin]
   readonly home = mkdtempSync(join(tmpdir(), 'tenantry-cli-'))
@@ -19,8 +19,12 @@ export class Tenantry implements Disposable {
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? join(tmpdir(), 'tenantry-compile'),
   }
 
+  constructor(program = bin) {
+    this.bin = program
+  }
+
   /** Runs a command line to its end; `program` is another `tenantry` than this tree's. */
-  async run(words: string, env: Record<string, string> = {}, program = bin): Promise<CommandResult> {
+  async run(words: string, env: Record<string, string> = {}, program = this.bin): Promise<CommandResult> {
     const child = spawn(process.execPath, [program, ...words.split(' ')], {
       env: { ...this.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
