@@ -22,6 +22,7 @@ import { eventually } from '../support/eventually.ts'
 import { toLoopback } from '../support/loopback-pods.ts'
 import { freePort } from '../support/processes.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
+import { checkPromisedTime } from '../support/promised-times.ts'
 
 const at = { namespace: 'tenantry' }
 const NETWORK = String(randomInt(1, 255))
@@ -193,7 +194,7 @@ suite('the DNS pods of an installation', () => {
     await assertEventually(name, 'ENOTFOUND')
   })
 
-  test('a change is visible on both pods promptly', async (t) => {
+  test('each of a series of changes becomes visible on both pods', async (t) => {
     const { port } = await readSlice('red-dns')
     const delays: number[] = []
     for (let i = 0; i < 21; i++) {
@@ -204,12 +205,7 @@ suite('the DNS pods of an installation', () => {
       await Promise.all(dns.map((pod) => eventually('the name resolves', () => isVisible(pod))))
       delays.push(performance.now() - acknowledged)
     }
-    delays.sort((a, b) => a - b)
-    t.diagnostic(
-      `visible on both pods after ${delays[10]!.toFixed(1)} ms (median), at most ${delays[20]!.toFixed(1)} ms`,
-    )
-    // Only the fastest change is bounded, and loosely, because other processes may starve these.
-    assert.ok(delays[0]! < 1000, String(delays))
+    checkPromisedTime(t, 'the propagation of a change to the DNS pods', delays)
   })
 
   test("spec.dns reaches both pods, and only their own tenant's zone", async (t) => {

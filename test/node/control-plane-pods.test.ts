@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import type { KubeObject } from '../../src/machinery/object.ts'
-import { buildEarlierCommit, commitOrThis, REPOSITORY } from '../support/earlier-commit.ts'
+import { buildEarlierCommit, REPOSITORY } from '../support/earlier-commit.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'
@@ -41,7 +41,7 @@ const CURL = 'curl --silent --fail --max-time 3 --cacert /var/run/secrets/kubern
 test('a dedicated control plane runs in a pod of its own', { skip }, async (t) => {
   using cli = new Tenantry()
   const [kubeconfig, image] = [join(cli.home, 'host'), join(cli.home, 'image.tar')]
-  const earlier = buildEarlierCommit(commitOrThis(EARLIER))
+  const earlier = buildEarlierCommit(EARLIER)
   const script = join(import.meta.dirname, '../../scripts/image.ts')
   const built = promisify(execFile)(process.execPath, [script, image, '--name', `${REPOSITORY}:today`])
   await using node = await startNode()

@@ -12,7 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import type { Endpoint } from '../../src/manager/networking/installation.ts'
-import { buildEarlierCommit, commitOrThis, REPOSITORY } from '../support/earlier-commit.ts'
+import { buildEarlierCommit, REPOSITORY } from '../support/earlier-commit.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'
@@ -58,7 +58,7 @@ const APPLICATION = toList(
 test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) => {
   using cli = new Tenantry()
   const kubeconfig = join(cli.home, 'host')
-  const earlier = buildEarlierCommit(commitOrThis(EARLIER))
+  const earlier = buildEarlierCommit(EARLIER)
   const image = join(cli.home, 'image.tar')
   const built = promisify(execFile)(process.execPath, [
     join(import.meta.dirname, '../../scripts/image.ts'),

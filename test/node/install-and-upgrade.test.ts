@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { eventually } from '../support/eventually.ts'
-import { commitOrThis, buildEarlierCommit, REPOSITORY } from '../support/earlier-commit.ts'
+import { buildEarlierCommit, REPOSITORY } from '../support/earlier-commit.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir } from '../support/kubernetes.ts'
 import { images } from '../support/node/images.ts'
@@ -108,7 +108,7 @@ test(
     using cli = new Tenantry()
     const kubeconfig = join(cli.home, 'host')
     const program = join(kubernetesDir(), 'kubectl')
-    const before = buildEarlierCommit(commitOrThis(EARLIER))
+    const before = buildEarlierCommit(EARLIER)
     const image = join(cli.home, 'image.tar')
     const words = [join(import.meta.dirname, '../../scripts/image.ts'), image, '--name', `${REPOSITORY}:today`]
     const built = promisify(execFile)(process.execPath, words)

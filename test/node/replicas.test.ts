@@ -16,7 +16,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { ClientGoLoad, skipWithoutClientGo } from '../support/client-go-load.ts'
-import { buildEarlierCommit, commitOrThis, REPOSITORY } from '../support/earlier-commit.ts'
+import { buildEarlierCommit, REPOSITORY } from '../support/earlier-commit.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'
@@ -28,6 +28,7 @@ import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { Processes } from '../support/processes.ts'
 import { findName, haveEqualShares, readHolders } from '../support/replicas.ts'
 import { Tenantry } from '../support/tenantry.ts'
+import { checkPromisedTime } from '../support/promised-times.ts'
 
 const plugin = join(kubernetesDir(), 'kube-router')
 const skip =
@@ -93,7 +94,7 @@ async function measureOutage(kubeconfig: string, disrupt: () => Promise<unknown>
 test('an installation with three replicas survives upgrades and the loss of a node', { skip }, async (t) => {
   await using cleanup = new AsyncDisposableStack()
   const cli = cleanup.use(new Tenantry())
-  const earlier = IS_SHORT ? undefined : buildEarlierCommit(commitOrThis(EARLIER))
+  const earlier = IS_SHORT ? undefined : buildEarlierCommit(EARLIER)
   const image = join(cli.home, 'image.tar')
   const built = promisify(execFile)(process.execPath, [join(import.meta.dirname, '../../scripts/image.ts'), image, '--name', `${REPOSITORY}:today`]) // prettier-ignore
   const database = cleanup.use(await PostgresServer.start())
@@ -212,10 +213,11 @@ test('an installation with three replicas survives upgrades and the loss of a no
   await t.test('the other replicas take over from a killed one', LONG_FORM, async () => {
     const victim = await findPodOn('node-1')
     const text = await createOn(victim, 'killed')
-    t.diagnostic(`killed: ${await measureOutage(text, () => node.killContainers('tenantry', 'manager', victim))} ms`)
+    const outageMs = await measureOutage(text, () => node.killContainers('tenantry', 'manager', victim))
     await waitForShares(3)
     const logs = await host.run('-n tenantry logs -l tenantry.dev/component=manager --tail=-1')
     assert.match(logs, new RegExp(`the replica ${victim} has ended`), 'the takeover has waited for the Lease')
+    checkPromisedTime(t, 'the takeover from a killed replica', [outageMs])
   })
 
   await t.test('a drain fails no request', async () =>
@@ -235,9 +237,10 @@ test('an installation with three replicas survives upgrades and the loss of a no
     assert.equal(await eventually('a replica runs on node-2', () => findPodOn('node-2')), 'tenantry-2')
     await waitForShares(3)
     const text = await createOn('tenantry-2', 'cut')
-    t.diagnostic(`node lost: ${await measureOutage(text, () => second.run('ip', ['link', 'set', 'node0', 'down']))} ms`)
+    const outageMs = await measureOutage(text, () => second.run('ip', ['link', 'set', 'node0', 'down']))
     await waitForShares(2)
     await eventually('the first tenant works', () => tenant.run('exec client -c client -- kubectl get --raw /version --request-timeout=5s')) // prettier-ignore
+    checkPromisedTime(t, 'the takeover after the loss of a node', [outageMs])
   })
 
   await t.test("the tenant's pod was never restarted, and no lookup has failed", async () => {

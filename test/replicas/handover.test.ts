@@ -7,6 +7,7 @@ import { ClientGoLoad, skipWithoutClientGo } from '../support/client-go-load.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { ReplicaSet } from '../support/replicas.ts'
 import { end } from '../support/tenantry.ts'
+import { checkPromisedTime } from '../support/promised-times.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_HANDOVER_ROUNDS'] ?? 1)
 const NUMBERS = [2, 3]
@@ -71,16 +72,13 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
       assert.deepEqual({ failures, leasesLost }, { failures: [], leasesLost: 0 })
       assert.ok(resumes >= ROUNDS, 'the virtual cluster has not moved')
     }
-    const pauses = reports
-      .flatMap(({ slow }) =>
-        moves.map(([from, to]) =>
-          Math.max(0, ...slow.filter(([at, ms]) => at + ms >= from && at <= to).map(([, ms]) => ms)),
-        ),
-      )
-      .toSorted((a, b) => a - b)
-    const sum = (field: 'requests' | 'resumes' | 'relists') => reports.reduce((all, report) => all + report[field], 0)
-    t.diagnostic(
-      `${sum('requests')} requests; ${sum('resumes')} watches resumed, ${sum('relists')} with a new list; slowest request of each change: median ${pauses[pauses.length >> 1]} ms, maximum ${pauses.at(-1)} ms`,
+    const pauses = reports.flatMap(({ slow }) =>
+      moves.map(([from, to]) =>
+        Math.max(0, ...slow.filter(([at, ms]) => at + ms >= from && at <= to).map(([, ms]) => ms)),
+      ),
     )
+    const sum = (field: 'requests' | 'resumes' | 'relists') => reports.reduce((all, report) => all + report[field], 0)
+    t.diagnostic(`${sum('requests')} requests; ${sum('resumes')} watches resumed, ${sum('relists')} with a new list`)
+    checkPromisedTime(t, 'the pause of a handover', pauses)
   })
 })

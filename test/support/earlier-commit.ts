@@ -1,5 +1,5 @@
 /** Builds an earlier commit of this repository as users had it: the image and the command that installs it. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDir } from './kubernetes.ts'
@@ -21,26 +21,14 @@ export const REPOSITORY = 'registry.example/tenantry'
 const tagOf = (commit: string): string => commit.slice(0, 12)
 const folderOf = (commit: string): string => join(cacheDir(), 'earlier', tagOf(commit))
 
-const git = (...words: string[]): string => execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
-
-/**
- * Returns the commit, or the current one if the clone is too shallow. The upgrade steps then run without an older
- * program.
- */
-export function commitOrThis(commit: string): string {
-  try {
-    git('cat-file', '-e', `${commit}^{tree}`)
-    return commit
-  } catch {
-    process.stderr.write(
-      `this clone lacks commit ${commit}, so HEAD is used instead; "git fetch --unshallow" fetches it.\n`,
-    )
-    return git('rev-parse', 'HEAD').trim()
-  }
+function assertCommitExists(commit: string): void {
+  if (spawnSync('git', ['cat-file', '-e', `${commit}^{tree}`], { cwd: root }).status !== 0)
+    throw new Error(`this clone lacks the earlier commit ${commit}; run "git fetch --unshallow"`)
 }
 
 /** Writes the files of a commit to a new directory, which it returns. The dependencies are those of this tree. */
 export function extractCommit(commit: string, tree: string): string {
+  assertCommitExists(commit)
   mkdirSync(tree)
   const input = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: 1 << 30 })
   execFileSync('tar', ['-x'], { cwd: tree, input })
@@ -50,6 +38,7 @@ export function extractCommit(commit: string, tree: string): string {
 
 /** Builds the image of a commit, once. Its dependencies are those of this tree. */
 export function buildEarlierCommit(commit: string): EarlierBuild {
+  assertCommitExists(commit)
   const folder = folderOf(commit)
   const tag = tagOf(commit)
   const build: EarlierBuild = {
