@@ -54,7 +54,7 @@ async function measure(name: string, make: () => Promise<unknown>): Promise<numb
 async function createFork(name: string): Promise<void> {
   await host.create(resources.virtualclusters, { metadata: { name }, spec: { from: { name: 'source' } } }, at)
   await waitFor(
-    { client: host, again: String },
+    { client: host, again: String, notify: console.error },
     { ...at, name, seconds: 120, subject: name, done: (now) => (now?.status?.phase === 'Running' ? now : undefined) },
   )
 }

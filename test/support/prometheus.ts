@@ -33,5 +33,8 @@ export interface Sample {
 export async function queryPrometheus(get: (path: string) => Promise<string>, query: string): Promise<Sample[]> {
   const { data, error } = JSON.parse(await get(`/api/v1/query?${new URLSearchParams({ query }).toString()}`))
   if (error !== undefined) throw new Error(`${query}: ${error}`)
-  return data.result.map(({ metric, value }) => ({ metric, value: Number(value[1]) }))
+  return data.result.map(({ metric, value }: { metric: Record<string, string>; value: [number, string] }) => ({
+    metric,
+    value: Number(value[1]),
+  }))
 }
