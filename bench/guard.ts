@@ -1,281 +1,86 @@
 /**
- * Fails if a virtual cluster, a synced pod or a write costs over 10% more than `guard.json` records. It measures no
- * durations, only figures that do not depend on machine load: writes and their bytes, JavaScript allocations and
- * retained heap, idle resident memory, and the progress of other tenants.
+ * Counts the writes to the store, and their bytes, that an API request, a virtual cluster and a synced pod cause. It fails
+ * unless the counts are exactly those of guard.json. heap.ts compares the figures that vary between runs.
  *
- * Compare with the baseline: node --expose-gc --no-opt bench/guard.ts
- * Record a new baseline:     node --expose-gc --no-opt bench/guard.ts --accept
+ * Usage: node bench/guard.ts [--accept]     --accept records the counts
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { enableCompileCache } from 'node:module'
-import { tmpdir } from 'node:os'
+// This import comes first, because modules keep references to the clocks.
+import { runFor } from './guard/virtual-time.ts'
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { getHeapStatistics } from 'node:v8'
-import { HttpsClient } from '../src/client/https.ts'
-import { parseKubeconfig } from '../src/client/kubeconfig.ts'
-import {
-  createCluster,
-  createVirtualCluster,
-  resources,
-  type Client,
-  type HostCluster,
-  type KubeObject,
-  type TestCluster,
-  type VirtualCluster,
-} from '../src/index.ts'
-import { shrinkDecoded } from '../src/store/decoded.ts'
+import { parseArgs } from 'node:util'
+import { createCluster, resources } from '../src/index.ts'
 import { StoredRange, type Transaction } from '../src/store/range.ts'
-import { findChildByTitle } from '../test/support/process-title.ts'
-import { deploy } from './pod-target.ts'
-import { pause, readRss } from './report.ts'
+import { findDifferences, flatten, type Costs } from './guard/costs.ts'
+import { buildPod } from './guard/pod.ts'
 
-/** Costs by scenario and metric. */
-type Costs = Record<string, Record<string, number>>
-
-const MEASURE = join(import.meta.dirname, 'guard.json')
-const MAX_COST_RATIO = 1.1
-/** Absolute differences up to these values are noise, regardless of their relative size. */
-const NOISE: Readonly<Record<string, number>> = {
-  writes: 0.05,
-  'bytes written': 16,
-  'MiB resident': 2,
-  'writes meanwhile': 50,
-}
+const BASELINE_FILE = join(import.meta.dirname, 'guard.json')
+/** Long enough for the writes that follow an operation, such as events and usage status. */
+const SCENARIO_MS = 30_000
+/** The length of keys, certificates and kubeconfigs is random, so long runs of base64 count as nothing. */
+const BASE64 = /[\w+/]{64}(?:[\w+/=]|\\n)*/g
 const at = { namespace: 'default' }
 
-const gc = (globalThis as { gc?: () => void }).gc
-if (gc === undefined) throw new Error('run it as: node --expose-gc --no-opt bench/guard.ts')
+const { values: flags } = parseArgs({ options: { accept: { type: 'boolean', default: false } } })
+const costs: Costs = {}
+let counts: Record<string, number> = {}
 
-const written = { writes: 0, bytes: 0 }
 const { committed } = StoredRange.prototype
 StoredRange.prototype.committed = function (this: StoredRange, transaction: Transaction) {
-  written.writes += transaction.changes.length
-  for (const { entry } of transaction.changes) written.bytes += entry.bytes.length
+  for (const { entry } of transaction.changes) {
+    const metric = `writes of ${this.identity.id.split('/')[0]!} ${entry.key.split('/')[1]!}`
+    // Heartbeats belong to no operation.
+    if (metric === 'writes of host leases' || metric === 'writes of host nodes') continue
+    counts[metric] = (counts[metric] ?? 0) + 1
+    counts['bytes'] = (counts['bytes'] ?? 0) + Buffer.from(entry.bytes).toString('latin1').replace(BASE64, '').length
+  }
   committed.call(this, transaction)
 }
 
-/**
- * Bytes in use after a full garbage collection. A single reading can include hundreds of KiB that background work holds
- * for a moment, so the result is the least of several.
- */
-async function kept(): Promise<number> {
-  let leastBytes = Infinity
-  for (let i = 0; i < 6; i++) {
-    await pause(20)
-    shrinkDecoded(0)
-    gc!()
-    const { heapUsed, external } = process.memoryUsage()
-    leastBytes = Math.min(leastBytes, heapUsed + external)
-  }
-  return leastBytes
+async function count<T>(scenario: string, work: () => Promise<T>): Promise<T> {
+  counts = { bytes: 0 }
+  const result = await runFor(SCENARIO_MS, work())
+  costs[scenario] = { ...counts }
+  return result
 }
 
-/** Measures the cost per operation over `count` operations, excluding the warm-up. */
-async function each(
-  count: number,
-  work: (name: string, count: number) => Promise<void>,
-): Promise<Record<string, number>> {
-  await work('first', count)
-  const before = await kept()
-  const { writes, bytes } = written
-  const allocated = getHeapStatistics().total_allocated_bytes
-  await work('then', count)
-  const costs = {
-    writes: written.writes - writes,
-    'bytes written': written.bytes - bytes,
-    'bytes allocated': getHeapStatistics().total_allocated_bytes - allocated,
-    'bytes kept': (await kept()) - before,
-  }
-  return Object.fromEntries(Object.entries(costs).map(([name, value]) => [name, value / count]))
-}
-
-/** Resolves when the given number of objects satisfy the predicate. */
-async function until<T extends KubeObject>(
-  client: Client,
-  resource: Parameters<Client['informer']>[0],
-  count: number,
-  done: (object: T) => boolean,
-): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>()
-  const seen = new Set<string>()
-  const stop = client.informer<T>(resource).onEvent(({ type, object }) => {
-    if (type === 'delete' || !done(object)) return
-    if (seen.add(object.metadata.name!).size === count) resolve()
-  })
-  await promise
-  stop()
-}
-
-async function virtualClusters(host: HostCluster, costs: Costs): Promise<void> {
-  const manager = await host.manager()
-  const created: VirtualCluster[] = []
-  costs['a virtual cluster'] = await each(50, async (prefix, count) => {
-    for (let i = 0; i < count; i++)
-      await host.client.create(resources.virtualclusters, { metadata: { name: `${prefix}-${i}`, ...at } })
-    await until<VirtualCluster>(host.client, resources.virtualclusters, count, ({ metadata, status }) =>
-      metadata.name!.startsWith(prefix) ? status?.phase === 'Running' : false,
+async function countRequests(): Promise<void> {
+  const cluster = await runFor(SCENARIO_MS, createCluster({ controllers: 'envtest' }))
+  await count('a created pod', () => cluster.client.create(resources.pods, buildPod('a'), at))
+  const body = { status: { phase: 'Running', podIP: '10.0.0.1', startTime: '2030-01-01T00:00:00Z' } }
+  for (const scenario of ['a status patch', 'the same patch again'])
+    await count(scenario, () =>
+      cluster.client.patch(resources.pods, 'a', { type: 'merge', body }, { ...at, subresource: 'status' }),
     )
-    // Each cluster reports that it is running.
-    await until(host.client, resources.events, count, (event) => event['involvedObject'].name.startsWith(prefix))
-    created.push(...host.client.informer<VirtualCluster>(resources.virtualclusters).list())
-  })
-  costs['its first use'] = await each(50, async (prefix, count) => {
-    for (const { metadata } of created.filter((one) => one.metadata.name!.startsWith(prefix)).slice(0, count))
-      await manager.controlPlane(metadata.uid!)!.admin.get(resources.namespaces, 'default')
-  })
+  await runFor(SCENARIO_MS, cluster[Symbol.asyncDispose]())
 }
 
-const pod = (name: string): KubeObject => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name, labels: { app: 'guard' } },
-  spec: {
-    terminationGracePeriodSeconds: 0,
-    containers: [{ name: 'c', image: 'guard:1', resources: { requests: { cpu: '1m', memory: '1Mi' } } }],
-  },
-})
-
-async function pods(host: HostCluster, costs: Costs): Promise<void> {
-  await using tenant = await createVirtualCluster({ host, name: 'pods' })
-  costs['a synced pod'] = await each(60, async (prefix, count) => {
-    for (let i = 0; i < count; i++) {
-      await tenant.client.create(resources.pods, pod(`${prefix}-${i}`), at)
-      await until(
-        tenant.client,
-        resources.pods,
-        i + 1,
-        (one) => one.metadata.name!.startsWith(prefix) && isRunning(one),
-      )
-    }
-  })
+async function countVirtualCluster(): Promise<void> {
+  const host = await runFor(SCENARIO_MS, createCluster({ nodes: 1 }))
+  const manager = await runFor(SCENARIO_MS, host.manager())
+  const create = (name: string) => host.client.create(resources.virtualclusters, { metadata: { name } }, at)
+  // The manager starts one unused cluster before its first request.
+  await count('a virtual cluster that starts early', () => create('a'))
+  const { metadata } = await count('a virtual cluster', () => create('b'))
+  const { admin } = manager.controlPlane(metadata.uid!)!
+  await count('its first request', () => admin.get(resources.namespaces, 'default'))
+  for (const name of ['first', 'second'])
+    await count(`its ${name} pod`, () => admin.create(resources.pods, buildPod(name), at))
+  const { items } = await count('a list of its pods', () => admin.list(resources.pods))
+  assert.equal(items.map(({ status }) => status.phase).join(), 'Running,Running')
+  await runFor(SCENARIO_MS, host[Symbol.asyncDispose]())
 }
 
-/** Milliseconds after startup until a process is idle. */
-const RESTING = 5000
-
-async function dedicated(host: HostCluster, costs: Costs): Promise<void> {
-  // One cache for all hosts. A process that misses a file in it keeps Node's TypeScript parser in memory.
-  enableCompileCache()
-  // The first run warms up the compiled code for the second.
-  for (const name of ['first', 'then']) {
-    await using tenant = await createVirtualCluster({ host, name, engine: 'dedicated' })
-    await tenant.client.get(resources.namespaces, 'default')
-    if (name === 'first') continue
-    await pause(RESTING)
-    costs['a dedicated process'] = { 'MiB resident': readRss(findChildByTitle(`tenantry cluster tenantry/${name}`)!) }
-  }
-}
-
-async function writes(costs: Costs): Promise<void> {
-  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
-  const client = new HttpsClient(parseKubeconfig(cluster.kubeconfig))
-  const account = { metadata: { name: 'default', ...at } }
-  await client.create(resources.serviceaccounts, account)
-  costs['a pod created over TLS'] = await each(150, async (prefix, count) => {
-    for (let i = 0; i < count; i++) await client.create(resources.pods, pod(`${prefix}-${i}`), at)
-  })
-  costs['its status patched'] = await each(150, async (prefix, count) => {
-    for (let i = 0; i < count; i++) {
-      const body = { status: { phase: 'Running', podIP: `10.0.0.${i & 255}`, startTime: '2030-01-01T00:00:00Z' } }
-      await client.patch(resources.pods, `${prefix}-${i}`, { type: 'merge', body }, { ...at, subresource: 'status' })
-    }
-  })
-  await client.close()
-}
-
-const STORM = 400
-/** Concurrent requests. */
-const AT_ONCE = 64
-
-async function requests({ kubeconfig }: TestCluster): Promise<void> {
-  const client = new HttpsClient(parseKubeconfig(kubeconfig))
-  let next = 0
-  const work = async (): Promise<void> => {
-    while (next < STORM) await client.create(resources.pods, pod(`many-${next++}`), at)
-  }
-  await Promise.all(Array.from({ length: AT_ONCE }, work))
-  await client.close()
-}
-
-/** Measures a quiet tenant's pod latency as the number of a greedy tenant's writes that happen in the meantime. */
-async function measureAlongside(
-  host: HostCluster,
-  create: (greedy: TestCluster) => Promise<void>,
-): Promise<Record<string, number>> {
-  await using quiet = await createVirtualCluster({ host, name: 'quiet' })
-  await using greedy = await createVirtualCluster({ host, name: 'greedy' })
-  const many = greedy.client.informer(resources.pods)
-  const created = (): number => many.list('default').length
-  const one = async (count: number): Promise<void> => {
-    await quiet.client.create(resources.pods, pod(`few-${count}`), at)
-    await until(quiet.client, resources.pods, count + 1, isRunning)
-  }
-  await one(0)
-  const { writes } = written
-  const storm = create(greedy)
-  let count = 0
-  while (created() < STORM * 0.75) await one(++count)
-  const meanwhile = (written.writes - writes) / count
-  await storm
-  return { 'writes meanwhile': meanwhile }
-}
-
-function isRunning({ status }: KubeObject): boolean {
-  return (status as { phase?: string } | undefined)?.phase === 'Running'
-}
-
-async function onDisk(costs: Costs): Promise<void> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-guard-'))
-  try {
-    await using host = await createCluster({ store: 'sqlite', dataDir, nodes: 10 })
-    costs['a pod during a burst of pods'] = await measureAlongside(host, requests)
-    costs['a pod during a large Deployment'] = await measureAlongside(host, ({ client }) => deploy(client, STORM))
-  } finally {
-    rmSync(dataDir, { recursive: true, force: true })
-  }
-}
-
-async function measure(): Promise<Costs> {
-  const costs: Costs = {}
-  await writes(costs)
-  await using host = await createCluster({ nodes: 3 })
-  await virtualClusters(host, costs)
-  await pods(host, costs)
-  await dedicated(host, costs)
-  await onDisk(costs)
-  return costs
-}
-
-function hasRegressed(how: string, value: number, before: number | undefined): boolean {
-  return before !== undefined && value > Math.max(before * MAX_COST_RATIO, before + (NOISE[how] ?? 1024))
-}
-
-const known = existsSync(MEASURE) ? (JSON.parse(readFileSync(MEASURE, 'utf8')) as Costs) : {}
-const rows = (costs: Costs) =>
-  Object.entries(costs).flatMap(([what, found]) =>
-    Object.entries(found).map(([how, value]) => ({ what, how, value, before: known[what]?.[how] })),
+await countRequests()
+await countVirtualCluster()
+if (flags.accept) writeFileSync(BASELINE_FILE, `${JSON.stringify(costs, undefined, 2)}\n`)
+const differences = findDifferences(costs, JSON.parse(readFileSync(BASELINE_FILE, 'utf8')) as Costs)
+if (differences.length === 0) console.log(`all ${flatten(costs).size} counts are those of bench/guard.json`)
+else {
+  console.error(`these counts differ from bench/guard.json:\n  ${differences.join('\n  ')}`)
+  console.error(
+    'if the change is intended, run "node bench/guard.ts --accept" and give the cause in the commit message',
   )
-const regressions = (costs: Costs) => rows(costs).filter(({ how, value, before }) => hasRegressed(how, value, before))
-
-const accepts = process.argv.includes('--accept')
-/** Takes the minimum of two runs, because random interference on a busy machine does not repeat. */
-function least(one: Costs, other: Costs): Costs {
-  const costs: Costs = {}
-  for (const { what, how, value } of rows(one))
-    (costs[what] ??= {})[how] = Number(Math.min(value, other[what]![how]!).toFixed(1))
-  return costs
-}
-// The first run fills the caches that all clusters share.
-let costs = least(await measure(), await measure())
-for (let more = 0; more < 2 && !accepts && regressions(costs).length > 0; more++) costs = least(costs, await measure())
-for (const { what, how, value, before } of rows(costs)) {
-  const change = before === undefined ? '' : `  was ${before}${hasRegressed(how, value, before) ? '  REGRESSED' : ''}`
-  console.log(`${what.padEnd(24)} ${how.padEnd(16)} ${value.toFixed(1).padStart(10)}${change}`)
-}
-if (accepts) writeFileSync(MEASURE, `${JSON.stringify(costs, undefined, 2)}\n`)
-else if (regressions(costs).length > 0) {
-  const names = regressions(costs).map(({ what, how }) => `${what} (${how})`)
-  console.error(`costs more than 10% above bench/guard.json: ${names.join(', ')}`)
-  console.error('if the cost is justified, run with --accept and give the reason in the commit message')
   process.exitCode = 1
 }

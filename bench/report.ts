@@ -1,6 +1,9 @@
 /** Shared benchmark helpers: percentiles, waiting, and printing results. */
 import { appendFileSync, readFileSync } from 'node:fs'
 
+/** Node never exits with this code by itself, so `all.ts` can tell a missed goal from a crash. */
+export const MISSED_GOAL_EXIT_CODE = 2
+
 export interface Result {
   readonly name: string
   readonly value: number
@@ -25,7 +28,9 @@ export function publish(figure: Figure): void {
   if (file !== undefined) appendFileSync(file, `${JSON.stringify({ name, value, unit, reference })}\n`)
 }
 
+/** Prints a result. After a missed goal the benchmark continues, and exits with {@link MISSED_GOAL_EXIT_CODE}. */
 export function report(result: Result): void {
+  if (!meetsGoal(result)) process.exitCode ||= MISSED_GOAL_EXIT_CODE
   const { name, value, unit, goal, comparison } = result
   const verdict = goal === undefined ? '' : `  goal ${goal.sign} ${goal.value} ${meetsGoal(result) ? 'met' : 'MISSED'}`
   process.stdout.write(
