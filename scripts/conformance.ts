@@ -18,7 +18,8 @@
  *   --trusted    like --virtual, with the isolation profile `trusted`
  *   --webhooks   an embedded cluster and upstream's webhook server; admission webhook tests
  *
- * `--sample N` runs a deterministic sample of N tests. `--add` adds newly passing tests to the known-green list.
+ * `--sample N` runs a fixed sample of N tests, or that of TENANTRY_SEED.
+ * `--add` adds newly passing tests to the known-green list.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,6 +31,7 @@ import { judge, type Result } from '../test/conformance/report.ts'
 import { startWithWebhooks } from '../test/conformance/webhooks.ts'
 import { missingPrograms, runSuite, startEmbedded } from '../test/conformance/suite.ts'
 import type { Launcher } from '../test/support/processes.ts'
+import { readSeed } from '../test/support/seed.ts'
 
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
@@ -87,7 +89,10 @@ async function main(): Promise<number> {
   const selected = from
     .flatMap(readList)
     .filter((name) => !slow.has(name) && (words.length === 0 || words.some((word) => name.includes(word))))
-  const names = values.sample === undefined ? selected : sampleOf(selected, Number(values.sample))
+  const seed = readSeed(undefined)
+  const names = values.sample === undefined ? selected : sampleOf(selected, Number(values.sample), seed)
+  if (values.sample !== undefined && seed !== undefined)
+    print(`conformance: the sample of TENANTRY_SEED=${seed}:\n  ${names.join('\n  ')}`)
   if (names.length === 0) {
     print(`conformance: no test of ${from.join(', ')} is selected`)
     return 2

@@ -15,7 +15,7 @@
  *   --most       limits the number of distinct differences that are printed (default 60)
  *   --cached     reuses kube-apiserver's responses from an earlier run, and starts it only when some are missing
  *   --open       runs only the cases in test/parity/open.txt, the list of known differences
- *   --sample     runs a deterministic sample of N generated cases, and the whole corpus
+ *   --sample     runs a fixed sample of N generated cases, or that of TENANTRY_SEED, and the whole corpus
  *   --gate       fails only for cases that differ and are not in test/parity/open.txt
  *   --write-open rewrites test/parity/open.txt after a full run; the list must get shorter
  *   --by-group   prints one table row per API group
@@ -38,6 +38,7 @@ import { details, summary, type Result } from '../test/parity/report.ts'
 import { readSeeds } from '../test/parity/seeds.ts'
 import { CONCURRENCY, startEmbedded, startReal, type Server } from '../test/parity/servers.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
+import { readSeed } from '../test/support/seed.ts'
 
 const { values } = parseArgs({
   options: {
@@ -165,10 +166,11 @@ function groupOf(kind: string): string {
 function sampled(cases: readonly Case[]): Case[] {
   if (values.sample === undefined) return [...cases]
   const most = Number(values.sample)
-  const chosen = new Set(
-    cases.toSorted((a, b) => hash(`sample ${a.id}`) - hash(`sample ${b.id}`)).slice(0, most).map((c) => c.id), // prettier-ignore
-  )
-  return cases.filter((c) => chosen.has(c.id) || c.byHand === true)
+  const seed = readSeed(undefined)
+  print(`parity: ${seed === undefined ? 'the fixed sample' : `the sample of TENANTRY_SEED=${seed}`}`)
+  const rank = ({ id }: Case): number => hash(`sample${seed ?? ''} ${id}`)
+  const chosen = new Set(cases.toSorted((a, b) => rank(a) - rank(b)).slice(0, most))
+  return cases.filter((c) => chosen.has(c) || c.byHand === true)
 }
 
 function seconds(since: number): string {

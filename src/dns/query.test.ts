@@ -7,8 +7,9 @@ import { readQuery, type Query } from './query.ts'
 import { readAnswers, encodeRejection, render, createReply, readSpans } from './reply.ts'
 import { buildQuery, formatMessage } from './message-fixture.ts'
 import { MalformedMessageError } from './wire.ts'
+import { readSeed } from '../../test/support/seed.ts'
 
-const seed = 20_260_101
+const seed = readSeed(20_260_101)
 const a = buildQuery('Web.Default.svc.cluster.local', 'A')
 
 test('readQuery lowercases the name', () => {

@@ -61,5 +61,7 @@ test('a sample is always the same, and in the order of the list', () => {
   const sample = sampleOf(names, 20)
   assert.equal(sample.length, 20)
   assert.deepEqual(sample, sampleOf(names.toReversed(), 20).toReversed())
+  assert.deepEqual(sampleOf(names, 20, 7), sampleOf(names, 20, 7))
+  assert.notDeepEqual(sampleOf(names, 20, 7), sampleOf(names, 20, 8))
   assert.deepEqual(sampleOf(names, 1000), names)
 })

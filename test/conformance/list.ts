@@ -60,8 +60,11 @@ export function formatList(names: Iterable<string>, heading: string): string {
 }
 
 /** Returns a deterministic sample of a list's names. */
-export function sampleOf(names: readonly string[], count: number): string[] {
-  const hash = (name: string) => createHash('sha256').update(name).digest('hex')
+export function sampleOf(names: readonly string[], count: number, seed?: number): string[] {
+  const hash = (name: string) =>
+    createHash('sha256')
+      .update(`${seed ?? ''}${name}`)
+      .digest('hex')
   const chosen = new Set(names.toSorted((a, b) => (hash(a) < hash(b) ? -1 : 1)).slice(0, count))
   return names.filter((name) => chosen.has(name))
 }

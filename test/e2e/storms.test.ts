@@ -15,10 +15,11 @@ import { ADDED_KEY_PREFIX, findDifferences, snapshotForeignObjects } from './sto
 import { Random } from './storms/random.ts'
 import type { Tenant } from './storms/tenant.ts'
 import { at, World } from './storms/world.ts'
+import { readSeed } from '../support/seed.ts'
 
 const programs = findControlPlane()
 const rounds = Number(process.env['TENANTRY_STORM_ROUNDS'] ?? 4)
-const seed = Number(process.env['TENANTRY_STORM_SEED'] ?? 1)
+const seed = readSeed(1, 'TENANTRY_STORM_SEED')
 const MINUTE = 60_000
 
 /** The faults that last for one round. Each returns the function that ends it. */

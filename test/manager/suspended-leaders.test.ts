@@ -11,7 +11,10 @@ import { resources } from '../../src/client/resources.ts'
 import { isReason } from '../../src/machinery/status.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, web, type AuditEvent } from '../support/managers.ts'
+import { Random } from '../e2e/storms/random.ts'
+import { readSeed } from '../support/seed.ts'
 
+const random = new Random(readSeed(1))
 const rounds = Number(process.env['TENANTRY_PAUSE_ROUNDS'] ?? 4)
 
 let host: ManagedHost
@@ -57,19 +60,19 @@ test(`leaders are suspended and resumed at random, ${rounds} times: a resumed fo
     // On a busy machine some rounds are too short to prove anything.
     for (let round = 0; round < rounds || (round < 5 * rounds && !judge.hasEnoughWrites); round++) {
       await eventually('one manager leads', () => judge.lately > ENOUGH)
-      await delay(Math.random() * 1000)
+      await delay(random.next() * 1000)
       const before = judge.takeovers
       const holder = judge.holder!
       const child = children.get(holder)!
       child.kill('SIGSTOP')
       // Sometimes the manager resumes before its Lease expires.
       const short = round % 3 === 2
-      if (short) await delay(Math.random() * seconds * 1000)
+      if (short) await delay(random.next() * seconds * 1000)
       else await eventually('another manager has taken over', () => judge.takeovers > before)
-      await delay(Math.random() * 500)
+      await delay(random.next() * 500)
       judge.wakes(holder)
       child.kill('SIGCONT')
-      await delay(500 + Math.random() * 1000)
+      await delay(500 + random.next() * 1000)
     }
     await eventually('the last manager leads', () => judge.lately > ENOUGH)
   } finally {

@@ -14,9 +14,10 @@ import { end } from '../support/tenantry.ts'
 import { checkHistory } from './linearizability.ts'
 import { Register } from './register.ts'
 import { Random } from '../e2e/storms/random.ts'
+import { readSeed } from '../support/seed.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_FAULT_ROUNDS'] ?? 2)
-const SEED = Number(process.env['TENANTRY_FAULT_SEED'] ?? 1)
+const SEED = readSeed(1, 'TENANTRY_FAULT_SEED')
 /** A busy machine needs a longer one, or the replicas evict each other without a fault. */
 const LEASE_SECONDS = Number(process.env['TENANTRY_FAULT_LEASE_SECONDS'] ?? 6)
 const NUMBERS = [2, 3, 4]

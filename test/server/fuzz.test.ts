@@ -17,9 +17,10 @@ import { DEFINITION, HUGE, families, huge, type Hostile } from './fuzz/hostile.t
 import { Random } from './fuzz/random.ts'
 import { eventually } from '../support/eventually.ts'
 import { Session, type SessionResponse } from '../support/session.ts'
+import { readSeed } from '../support/seed.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_FUZZ_ROUNDS'] ?? 24)
-const SEED = Number(process.env['TENANTRY_FUZZ_SEED'] ?? 1)
+const SEED = readSeed(1, 'TENANTRY_FUZZ_SEED')
 /** The CPU milliseconds that one event-loop tick may take. The first requests of a family include compilation. */
 const STALL = 50
 const WARM = 5
@@ -94,33 +95,37 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     ...Object.entries(costly),
   ]
   for (const [name, { before = [], request: family }] of all) {
-    it(name, { timeout: (huge.has(name) ? 600_000 : 300_000) * Math.max(1, ROUNDS / 24) }, async () => {
-      const random = new Random(SEED * 7919 + name.length)
-      const one = async (request: Hostile): Promise<void> =>
-        judge(request, await withDeadline(textOf(request), send(hostile, request)))
-      /** Returns the longest event-loop stall while these requests are served. */
-      const sendAll = async (requests: readonly Hostile[]): Promise<number> => {
-        await Promise.all([...requests.map(one), probe(other)])
-        const { longest, failures } = await stats()
-        assert.deepEqual(failures, [])
-        return longest
-      }
-      for (const request of before) await one(request)
-      // Huge ones take a second each, costly ones too.
-      const few = huge.has(name) ? 2 : Object.hasOwn(costly, name) ? 4 : 1
-      const [warm, rounds] = few > 1 ? [2, Math.ceil(ROUNDS / few)] : [WARM, ROUNDS]
-      for (let i = 0; i < warm; i++) await one(family(random, i))
-      const start = await stats()
-      for (let i = warm; i < warm + rounds; i += 4) {
-        const requests = [i, i + 1, i + 2, i + 3].map((n) => family(random, n))
-        let longest = await sendAll(requests)
-        // A stall that does not recur with the same requests came from compilation or another cause.
-        for (let again = 0; again < 4 && longest > STALL; again++) longest = await sendAll(requests)
-        const about = () => requests.map(textOf).join('\n')
-        assert.ok(longest <= STALL, `the loop did one thing for ${longest.toFixed(0)} ms, one of\n${about()}`)
-      }
-      await letGo(start)
-    })
+    it(
+      `${name} (seed ${SEED})`,
+      { timeout: (huge.has(name) ? 600_000 : 300_000) * Math.max(1, ROUNDS / 24) },
+      async () => {
+        const random = new Random(SEED * 7919 + name.length)
+        const one = async (request: Hostile): Promise<void> =>
+          judge(request, await withDeadline(textOf(request), send(hostile, request)))
+        /** Returns the longest event-loop stall while these requests are served. */
+        const sendAll = async (requests: readonly Hostile[]): Promise<number> => {
+          await Promise.all([...requests.map(one), probe(other)])
+          const { longest, failures } = await stats()
+          assert.deepEqual(failures, [])
+          return longest
+        }
+        for (const request of before) await one(request)
+        // Huge ones take a second each, costly ones too.
+        const few = huge.has(name) ? 2 : Object.hasOwn(costly, name) ? 4 : 1
+        const [warm, rounds] = few > 1 ? [2, Math.ceil(ROUNDS / few)] : [WARM, ROUNDS]
+        for (let i = 0; i < warm; i++) await one(family(random, i))
+        const start = await stats()
+        for (let i = warm; i < warm + rounds; i += 4) {
+          const requests = [i, i + 1, i + 2, i + 3].map((n) => family(random, n))
+          let longest = await sendAll(requests)
+          // A stall that does not recur with the same requests came from compilation or another cause.
+          for (let again = 0; again < 4 && longest > STALL; again++) longest = await sendAll(requests)
+          const about = () => requests.map(textOf).join('\n')
+          assert.ok(longest <= STALL, `the loop did one thing for ${longest.toFixed(0)} ms, one of\n${about()}`)
+        }
+        await letGo(start)
+      },
+    )
   }
 
   it('slow bodies, torn connections and streams without end', { timeout: 300_000 }, async () => {

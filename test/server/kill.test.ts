@@ -15,7 +15,10 @@ import { eventually } from '../support/eventually.ts'
 import { freePort } from '../support/processes.ts'
 import { Session } from '../support/session.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
+import { Random } from '../e2e/storms/random.ts'
+import { readSeed } from '../support/seed.ts'
 
+const random = new Random(readSeed(1))
 const rounds = Number(process.env['TENANTRY_KILL_ROUNDS'] ?? 3)
 const WRITERS = 12
 
@@ -64,7 +67,7 @@ async function load(kubeconfig: string, round: number, seen: Seen, kill: () => P
   })()
   // The kill happens during writes, however slow the startup is.
   await Promise.race([eventually('some steps are done', () => steps >= 2 * WRITERS), Promise.all(writers)])
-  await new Promise((resolve) => setTimeout(resolve, Math.random() * 600))
+  await new Promise((resolve) => setTimeout(resolve, random.next() * 600))
   await kill()
   await Promise.all([...writers, lists])
   session.close()

@@ -9,7 +9,10 @@ import type { Entry, Range } from '../../src/store/contract.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { openAt } from './kill/open.ts'
 import { isDelete, keyOf, ranges, valueOf, writersOfRange } from './kill/plan.ts'
+import { Random } from '../e2e/storms/random.ts'
+import { readSeed } from '../support/seed.ts'
 
+const random = new Random(readSeed(1))
 const rounds = Number(process.env['TENANTRY_KILL_ROUNDS'] ?? 10)
 const directory = mkdtempSync(join(tmpdir(), 'tenantry-kill-'))
 after(() => rmSync(directory, { recursive: true, force: true }))
@@ -70,7 +73,7 @@ async function checkKills(location: string, afterKill?: (round: number) => Promi
   const before = new Map<string, { readonly revision: number; readonly entries: readonly Entry[] }>()
   let writes = 0
   for (let round = 0; round < rounds; round++) {
-    const newest = await killedWriter(location, round, Math.random() * 600)
+    const newest = await killedWriter(location, round, random.next() * 600)
     await afterKill?.(round)
     const store = await openAt(location)
     for (const id of ranges) {

@@ -8,7 +8,10 @@ import { durableStore } from '../../src/store/durable.ts'
 import { PostgresBackend, type PostgresOptions } from '../../src/store/postgres.ts'
 import { eventually } from '../support/eventually.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
+import { Random } from '../e2e/storms/random.ts'
+import { readSeed } from '../support/seed.ts'
 
+const random = new Random(readSeed(1))
 const rounds = Number(process.env['TENANTRY_FAILOVER_ROUNDS'] ?? 1)
 const KEY = 'core/configmaps/d/a'
 const readText = (range: Range, key = KEY) => range.get(key)?.bytes.toString()
@@ -48,7 +51,7 @@ describe('PostgresBackend with a synchronous standby', { skip: skipWithoutPostgr
       const waitForWrites = (least: number) =>
         Promise.race([...writers, eventually('all writers make progress', () => Math.min(...counts) > least)])
       await waitForWrites(10)
-      await delay(Math.random() * 200)
+      await delay(random.next() * 200)
       await pair.primary.crash()
       await pair.standby.promote()
       await waitForWrites(Math.max(...counts) + 10)

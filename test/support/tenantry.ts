@@ -11,7 +11,7 @@ export const bin = process.env['TENANTRY_PROGRAM'] ?? join(import.meta.dirname, 
 export class Tenantry implements Disposable {
   readonly bin: string
   /** Node's arguments for {@link start}, before the command line. */
-  launch: readonly string[] = [bin]
+  launch: readonly string[]
   readonly home = mkdtempSync(join(tmpdir(), 'tenantry-cli-'))
   readonly env: NodeJS.ProcessEnv = {
     PATH: process.env['PATH'],
@@ -21,6 +21,7 @@ export class Tenantry implements Disposable {
 
   constructor(program = bin) {
     this.bin = program
+    this.launch = [program]
   }
 
   /** Runs a command line to its end; `program` is another `tenantry` than this tree's. */

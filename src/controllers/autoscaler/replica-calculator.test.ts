@@ -9,6 +9,7 @@ import {
   replicasOfValue,
   type PodMetrics,
 } from './replica-calculator.ts'
+import { createSequence, readSeed } from '../../../test/support/seed.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const ago = (seconds: number): string => new Date(NOW - seconds * 1000).toISOString()
@@ -128,9 +129,10 @@ function reference(states: string, values: readonly (number | '-')[], target: nu
   return wanted
 }
 
-test('random pods match a naive reference implementation', () => {
-  let seed = 7
-  const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
+const SEED = readSeed(7)
+
+test(`random pods match a naive reference implementation (seed ${SEED})`, () => {
+  const next = createSequence(SEED)
   for (let round = 0; round < 5000; round++) {
     const states = `r${Array.from({ length: next(8) }, () => 'rrrrupfd'[next(8)]).join('')}`
     const values = states.split('').map((_, i) => (i > 0 && next(4) === 0 ? '-' : next(300)))

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Autoscaler } from './objects.ts'
 import { limitReplicas, newHistory, recordRescale, type History } from './stabilization.ts'
+import { createSequence, readSeed } from '../../../test/support/seed.ts'
 
 type Spec = Autoscaler['spec']
 
@@ -78,9 +79,10 @@ test('Min takes the slowest policy, Disabled none, and a window waits before it 
   ])
 })
 
-test('random behaviours stay within bounds, never move against the proposal, and keep a bounded history', () => {
-  let seed = 11
-  const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
+const SEED = readSeed(11)
+
+test(`random behaviours stay within bounds, never move against the proposal, and keep a bounded history (seed ${SEED})`, () => {
+  const next = createSequence(SEED)
   const rules = () => ({
     stabilizationWindowSeconds: next(90),
     selectPolicy: ['Max', 'Min', 'Disabled'][next(3)]!,

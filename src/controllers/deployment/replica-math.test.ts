@@ -13,6 +13,7 @@ import {
   scaledValue,
   shrinkOldSets,
 } from './replica-math.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 interface Size {
   readonly replicas: number
@@ -119,7 +120,7 @@ test('proportional scaling adds up, moves in the right direction and is never ne
         else assert.ok(total >= allowed && total < before)
       },
     ),
-    { seed: 20_260_101 },
+    { seed: readSeed(20_260_101) },
   )
 })
 
@@ -154,7 +155,7 @@ test('a rollout ends from any state, within its limits in every step', () => {
         assert.ok(old.every((replicas) => replicas === 0))
       },
     ),
-    { seed: 20_260_101 },
+    { seed: readSeed(20_260_101) },
   )
 })
 

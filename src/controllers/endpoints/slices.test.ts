@@ -5,6 +5,7 @@ import type { Pod, Service } from '../objects.ts'
 import { findPort } from './endpoint.ts'
 import { type EndpointSlice, MAX_ENDPOINTS, sliceChanges } from './slices.ts'
 import { CAPACITY, subsetsOf } from './subsets.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 const service: Service = {
   metadata: { name: 'web', namespace: 'default', uid: 'web', labels: { team: 'a' } },
@@ -115,7 +116,7 @@ test('after any series of changes the slices hold exactly the pods, none too ful
         assert.deepEqual(again, { create: [], update: [], delete: [] })
       }
     }),
-    { seed: 20_260_101, numRuns: 40 },
+    { seed: readSeed(20_260_101), numRuns: 40 },
   )
 })
 

@@ -11,6 +11,7 @@ import { metSuccessPolicy } from './success-policy.ts'
 import { buildTerminalStatus, countFinalizedPods, track } from './tracking.ts'
 import { jobPod } from './template.ts'
 import { summarizeJob } from './summary.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const ago = (seconds: number): string => `${new Date(NOW - seconds * 1000).toISOString().slice(0, 19)}Z`
@@ -47,7 +48,7 @@ test('index sets round-trip through their string form', () => {
     const free = Array.from({ length: 41 }, (_, i) => i).filter((i) => !a.includes(i))
     assert.deepEqual(left.missing(count, 41), free.slice(0, count))
   })
-  fc.assert(property, { seed: 20_260_101, numRuns: 200 })
+  fc.assert(property, { seed: readSeed(20_260_101), numRuns: 200 })
   assert.equal(String(Indexes.of([0, 1, 2, 4, 5, 9])), '0-2,4,5,9')
   assert.equal(String(Indexes.parse('0,x,2-9', 5)), '0,2-4')
 })

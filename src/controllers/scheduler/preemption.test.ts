@@ -7,6 +7,7 @@ import { chooseNode, type SchedulingContext } from './decision.ts'
 import { NodeState } from './node-state.ts'
 import { getPodInfo } from './pod-info.ts'
 import { type Guard, planPreemption, mayPreempt } from './preemption.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 interface Shape {
   readonly priority?: number
@@ -216,6 +217,6 @@ test('in any preemption, the victims have lower priority and are all needed, the
         plan.node.remove(victim.uid)
       }
     }),
-    { seed: 20_260_101 },
+    { seed: readSeed(20_260_101) },
   )
 })

@@ -9,6 +9,7 @@ import { behaviourOf, tagOf } from './behaviour.ts'
 import { HostPorts } from './host-ports.ts'
 import { statusAt, terminationTime } from './status.ts'
 import { containerStateAt } from './timeline.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 const START = Date.parse('2026-01-01T00:00:00Z')
 
@@ -172,7 +173,7 @@ test('long crash loops are counted without walking through them', () => {
       assert.equal(found.restarts, restarts)
       assert.ok(found.next > now)
     }),
-    { seed: 20_260_101, numRuns: 200 },
+    { seed: readSeed(20_260_101), numRuns: 200 },
   )
 })
 

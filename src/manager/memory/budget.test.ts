@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { Registry } from '../../apiserver/metrics/registry.ts'
 import { budgetMetrics } from '../metrics.ts'
 import { MemoryBudget } from './budget.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 const MIB = 1 << 20
 const usage = (bytes: number) => ({ storedBytes: bytes, eventBytes: 0, memoryBytes: bytes })
@@ -38,7 +39,7 @@ test('MemoryBudget leaves room for a small cluster and loads everything again, w
       const restarted = createBudget().budget
       for (const account of accounts.toReversed()) restarted.admit(account, account.engine, usage(account.storedBytes))
     }),
-    { seed: 1 },
+    { seed: readSeed(1) },
   )
 })
 

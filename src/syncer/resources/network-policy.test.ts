@@ -17,6 +17,7 @@ import { NETWORK_POLICY_FIELDS, networkPolicies, ISOLATION_POLICIES, createIsola
 import { pods } from './pod/pod.ts'
 import type { Peer, PolicySpec } from '../policy/network-isolation.ts'
 import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
+import { readSeed } from '../../../test/support/seed.ts'
 
 fieldsSuite({
   fields: NETWORK_POLICY_FIELDS,
@@ -168,7 +169,8 @@ for (const mode of ['namespaces', 'single'] as const) {
     for (const networkIsolation of [undefined, {}])
       test(`the host allows the same connections as the virtual cluster${networkIsolation === undefined ? '' : ', within network isolation'}`, () => {
         let [yes, no] = [0, 0]
-        for (let seed = 1; seed <= (networkIsolation === undefined ? 100 : 40); seed++) {
+        const first = readSeed(1)
+        for (let seed = first; seed < first + (networkIsolation === undefined ? 100 : 40); seed++) {
           const d = dice(seed)
           const namespaces: Record<string, StringMap> = {}
           for (const name of NAMESPACES) {

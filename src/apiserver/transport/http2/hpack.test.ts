@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { ConnectionError } from './error.ts'
 import { HpackDecoder, headerBlockSize, writeFields, writeHeaderBlock } from './hpack.ts'
+import { readSeed } from '../../../../test/support/seed.ts'
 
 const limits = { headerBytes: 4096, headerCount: 8 }
 const read = (reader: HpackDecoder, hex: string) => reader.read(Buffer.from(hex, 'hex'))
@@ -92,6 +93,6 @@ test('arbitrary bytes decode to headers or an error, and encoding round-trips', 
       const end = writeFields(written, 0, fields)
       assert.deepEqual(new HpackDecoder(limits).read(written.subarray(0, end)), fields)
     }),
-    { seed: 20_260_101, numRuns: 2000 },
+    { seed: readSeed(20_260_101), numRuns: 2000 },
   )
 })

@@ -5,6 +5,7 @@ import { tenantPod, tenantView } from '../../fixture.ts'
 import { pods } from './pod.ts'
 import { hostPriority } from './priority.ts'
 import type { HostPriorityClass } from '../../types.ts'
+import { createSequence, readSeed } from '../../../../test/support/seed.ts'
 
 const nonPreempting = (name: string, value: number): HostPriorityClass => ({ name, value, preempts: false })
 const offered = [
@@ -26,9 +27,10 @@ test('hostPriority picks the highest class that is not above the pod', () => {
   assert.equal(className(0, 'night'), 'night')
 })
 
-test('hostPriority preserves the order of random priorities', () => {
-  let seed = 5
-  const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
+const SEED = readSeed(5)
+
+test(`hostPriority preserves the order of random priorities (seed ${SEED})`, () => {
+  const next = createSequence(SEED)
   for (let round = 0; round < 2000; round++) {
     const classes = Array.from({ length: next(5) }, (_, i) => nonPreempting(`c${i}`, next(40) - 20))
     const [low, high] = [next(50) - 25, next(50) - 25].toSorted((a, b) => a - b)

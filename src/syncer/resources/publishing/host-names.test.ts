@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { hostsOf, indexKeys, lookupKeys, overlaps } from './host-names.ts'
+import { readSeed } from '../../../../test/support/seed.ts'
 
 test('overlaps follows the wildcard rules of each API', () => {
   const ingress = (name: string) => ({ name, deep: false })
@@ -30,7 +31,7 @@ test('lookupKeys finds every overlapping name in an index, however long the name
       pattern,
       (a, b) => !overlaps(a, b) || lookupKeys(a.name).some((key) => indexKeys(b.name).includes(key)),
     ),
-    { seed: 1, numRuns: 3000 },
+    { seed: readSeed(1), numRuns: 3000 },
   )
 })
 

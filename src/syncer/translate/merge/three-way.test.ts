@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { findOverwritten } from './overwritten.ts'
 import { mergeThreeWay, takeFingerprint } from './three-way.ts'
+import { readSeed } from '../../../../test/support/seed.ts'
 
 const options = { depth: 16, tracksValues: false }
 const merge = (last: unknown, desired: unknown, actual: unknown, level = options) =>
@@ -43,7 +44,7 @@ test('mergeThreeWay gives the desired value when the host added nothing, at any 
     fc.property(json, json, fc.constantFrom(1, 2, 16), (last, desired, depth) => {
       assert.deepEqual(plain(merge(last, desired, last, { ...options, depth }).value), plain(desired))
     }),
-    { seed: 1, numRuns: 500 },
+    { seed: readSeed(1), numRuns: 500 },
   )
 })
 
