@@ -59,6 +59,11 @@ async function countRequests(): Promise<void> {
 async function countVirtualCluster(): Promise<void> {
   const host = await runFor(SCENARIO_MS, createCluster({ nodes: 1 }))
   const manager = await runFor(SCENARIO_MS, host.manager())
+  // An event's name has the time and its component's count of events. This pod bypasses the scheduler, so that later events
+  // of the scheduler and the node have different names although no time passes between them.
+  const bound = buildPod('bound')
+  bound['spec'].nodeName = 'node-1'
+  await runFor(SCENARIO_MS, host.client.create(resources.pods, bound, at))
   const create = (name: string) => host.client.create(resources.virtualclusters, { metadata: { name } }, at)
   // The manager starts one unused cluster before its first request.
   await count('a virtual cluster that starts early', () => create('a'))
