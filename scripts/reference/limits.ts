@@ -20,6 +20,12 @@ import { DEFAULT_DNS_PORT_RANGE } from '../../src/manager/networking/dns-ports.t
 import { KUBELET_LIMITS } from '../../src/manager/pod-proxy/kubelet/kubelets.ts'
 import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
 import { DEFAULT_STORE_LIMIT } from '../../src/manager/api/store-limit.ts'
+import { JOB_MEMORY_BYTES } from '../../src/cluster/jobs/contract.ts'
+import { MAX_JOBS } from '../../src/cluster/jobs/run.ts'
+import { MAX_REFERENCED_BYTES } from '../../src/manager/controller/initializer.ts'
+import { MAX_DOWNLOAD_BYTES } from '../../src/manager/init/download.ts'
+import { MAX_ENCODED_BYTES } from '../../src/manager/init/encode.ts'
+import { HELM_SHARE, MAX_HELM_BYTES } from '../../src/manager/init/helm-local.ts'
 import { MAX_NAME_LENGTH } from '../../src/manager/api/virtual-cluster.ts'
 import { defaultLimits } from '../../src/store/history.ts'
 import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
@@ -91,6 +97,21 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Work on one object with thousands of fields',
     `${number(THREAD_LIMITS.heapMiB)} MiB, ${number(THREAD_LIMITS.cpuMs / 1000)} s of CPU time per step`,
     '413 Request Entity Too Large',
+  ],
+  [
+    'Memory of a job that parses manifests, chart values or a backup, or downloads a chart',
+    `${mebibytes(JOB_MEMORY_BYTES)}; ${MAX_JOBS} jobs parse at a time`,
+    'The job fails; further jobs wait',
+  ],
+  [
+    'Size of `spec.init`',
+    `${mebibytes(MAX_REFERENCED_BYTES)} of referenced ConfigMaps and Secrets, ${mebibytes(MAX_ENCODED_BYTES)} of manifests as JSON, ${mebibytes(MAX_DOWNLOAD_BYTES)} per download`,
+    'The condition `Initialized` has the reason `InitFailed`',
+  ],
+  [
+    "Memory of Helm on the manager's machine",
+    `${number(HELM_SHARE * 100)} % of the manager's memory limit, from ${mebibytes(JOB_MEMORY_BYTES)} to ${mebibytes(MAX_HELM_BYTES)}`,
+    'The condition `Initialized` has the reason `InitFailed`',
   ],
   [
     'Watch history',

@@ -15,6 +15,7 @@ import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts
 import { createCluster } from '../../src/index.ts'
 import { registerBackupMetrics } from '../../src/manager/backup/scheduled/metrics.ts'
 import { budgetMetrics, syncerMetrics } from '../../src/manager/metrics.ts'
+import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
 import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
 
@@ -41,6 +42,7 @@ export function ofProcess(): readonly Metric[] {
   syncerMetrics(registry)
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, () => assert.fail('only names are read'))
+  registerJobMetrics(registry)
   registerQuarantineMetrics(registry, () => [])
   registerBackupMetrics(registry, () => [])
   waitMetrics(registry)

@@ -7,6 +7,8 @@ import type { Credential } from './credentials/credentials.ts'
 import { undici } from './undici.ts'
 
 export interface PoolOptions {
+  /** See TransportOptions. */
+  readonly maxResponseBytes?: number | undefined
   /** The maximum number of connections for non-streaming requests. */
   readonly connections: number
   /** Milliseconds. */
@@ -54,7 +56,7 @@ export class Pools {
       ...common,
       connections,
       bodyTimeout: timeout,
-      maxResponseSize: MAX_RESPONSE_BYTES,
+      maxResponseSize: options.maxResponseBytes ?? MAX_RESPONSE_BYTES,
     })
     this.#multiplex = multiplex
     // No pings are needed: multiplexing is for local servers, where no proxy drops idle connections.

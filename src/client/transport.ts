@@ -25,6 +25,8 @@ export interface TransportOptions {
   readonly timeout?: number
   /** The maximum number of retries after Retry-After, a gateway error or a broken connection. @default 3 */
   readonly retries?: number
+  /** A non-streaming request fails if its response is larger. @default 511 MiB */
+  readonly maxResponseBytes?: number
   /** @default 'tenantry' */
   readonly userAgent?: string
   /** @default the system clock */
@@ -115,7 +117,7 @@ export class Transport implements Wire {
     this.#prefix = url.pathname.replace(/\/+$/, '')
     this.#connection = connection
     this.#credentials = new Credentials(connection, clock, this.#closed.signal)
-    this.#options = { connections, timeout, multiplex }
+    this.#options = { connections, timeout, multiplex, maxResponseBytes: options.maxResponseBytes }
     this.#retries = retries
     this.#authorization = options.authorization
     this.#clock = clock

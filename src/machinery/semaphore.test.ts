@@ -28,3 +28,14 @@ test('Semaphore limits concurrency and keeps the order, also when tasks fail', a
   void semaphore.take(async () => void started.push(6))
   assert.deepEqual(started.slice(5), [5, 6])
 })
+
+test('Semaphore drops a queued task whose signal aborts, and keeps the others', async () => {
+  const [semaphore, held, abort] = [new Semaphore(1), Promise.withResolvers(), new AbortController()]
+  void semaphore.take(() => held.promise)
+  const dropped = semaphore.take(async () => assert.fail('the task ran'), abort.signal)
+  const kept = semaphore.take(async () => 'kept')
+  abort.abort(new Error('stopped'))
+  await assert.rejects(dropped, /stopped/)
+  held.resolve(undefined)
+  assert.equal(await kept, 'kept')
+})

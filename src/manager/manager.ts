@@ -35,6 +35,7 @@ import {
 } from './controller/startup.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
+import { ReferencedObjects } from './controller/referenced-objects.ts'
 import { LeaderElector, type Leadership } from './leader-election/elector.ts'
 import type { Replica } from './replicas/replica.ts'
 import { RestoreMarkers } from './replicas/restore-markers.ts'
@@ -76,6 +77,7 @@ export class Manager {
   readonly #host: Client
   readonly #queue: ReconcileQueue
   #reconciler: Reconciler | undefined
+  readonly #referenced: ReferencedObjects
   readonly #references: ConfigReferences
   readonly #services: ControlPlaneServices
   readonly #dns: DnsServers
@@ -148,7 +150,10 @@ export class Manager {
         for (const object of this.#informer?.list() ?? []) if (selects(object)) this.enqueue(toOwner(object))
       },
     })
-    this.#references = new ConfigReferences(this.#host, (uid) => this.#enqueueByUid(uid))
+    this.#referenced = new ReferencedObjects(this.#host, options.budget.charges)
+    this.#references = new ConfigReferences(this.#referenced, 'spec.authenticationFrom', (uid) =>
+      this.#enqueueByUid(uid),
+    )
     this.#services = new ControlPlaneServices(this.#host, options.advertised, {
       pod: options.pod,
       installation: options.dnsPodsNamespace,
@@ -369,6 +374,7 @@ export class Manager {
       services: this.#services,
       ...(this.#options.isolation !== undefined && { isolation: this.#options.isolation }),
       dns: this.#dns,
+      referenced: this.#referenced,
       references: this.#references,
       kubeconfigs: new KubeconfigExports({ host, signal: this.#stopping.signal, enqueue: (one) => this.enqueue(one) }),
       classes: this.#classes,

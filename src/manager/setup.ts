@@ -31,6 +31,7 @@ import { Unloader } from './memory/unloader.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
 import { budgetMetrics, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
+import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
 import { Watchdog } from './quarantine/watchdog.ts'
 import { registerReplicaMetrics } from './replicas/metrics.ts'
@@ -184,6 +185,7 @@ export function createManager({
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
   budgetMetrics(runtime.registry, () => budget)
   if (typeof store !== 'string') registerReplicaMetrics(runtime.registry, () => manager.replica!)
+  registerJobMetrics(runtime.registry)
   registerQuarantineMetrics(runtime.registry, () => manager.trials.blamed.values())
   registerBackupMetrics(runtime.registry, () => manager.backups?.listStates() ?? [])
   const toControlPlaneId = (stateId: string) => getKeyspaceId(toStateId(stateId))

@@ -48,7 +48,7 @@ describe('spec.init', () => {
     assert.equal(code, 0, stderr)
   }
   const startManager = async () => {
-    const words = `manager --kubeconfig ${host.path('kubeconfig')} --data-dir ${host.path('data')} --allow-calls 127.0.0.1/32`
+    const words = `manager --kubeconfig ${host.path('kubeconfig')} --data-dir ${host.path('data')} --allow-calls 127.0.0.1/32 --memory-limit 1Gi`
     manager = (await cli.start(words, { PATH: host.path('bin') })).child
   }
   const connect = async (name: string) => {
@@ -206,10 +206,21 @@ describe('spec.init', () => {
     process.env.PATH = `${host.path('bin')}:${PATH}`
     t.after(() => void (process.env.PATH = PATH))
     const connection = { server: `https://127.0.0.1:${api.address().port}`, insecureSkipTlsVerify: true, token: 'a' }
-    const target = { client: host.client, connection, clock: systemClock, signal: t.signal }
+    const target = { client: host.client, connection, clock: systemClock, signal: t.signal, onWait() {} }
     const spec = { name: 'a', archive: packageChart().toString('base64') }
-    await assert.rejects(createLocalInstaller()(target, { spec, namespace: 'default', timeoutMs: 1000, values: [] }))
+    await assert.rejects(
+      createLocalInstaller(2 ** 30)(target, { spec, namespace: 'default', timeoutMs: 1000, values: [] }),
+    )
     assert.deepEqual([requests.api > 0, requests.other], [true, 0])
+  })
+
+  it('ends a local Helm that exceeds its memory', { skip }, async () => {
+    const archive = packageChart({ 'templates/large.yaml': '# {{ repeat 900000000 "a" | sha256sum }}' }).toString(
+      'base64',
+    )
+    await host.create('large', { spec: { init: { charts: [{ name: 'a', archive }] } } })
+    await waitFor('large', 'Ready', 'InitFailed', /Helm needs more than the 102 MiB/)
+    await edit('large', { init: null })
   })
 
   it('rejects a chart that is a path or an option', async () => {

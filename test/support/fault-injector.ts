@@ -34,6 +34,8 @@ if (isMainThread && process.argv.includes('manager')) {
   JSON.stringify = (...given: Parameters<typeof stringify>) => {
     const text = stringify(...given)
     if (text?.includes('fault.test/sync') && text.includes('tenantry.dev/managed-by')) queueMicrotask(crash)
+    // A reconciliation computes the digests of referenced texts and of inline manifests.
+    if (typeof given[0] === 'string' && given[0].endsWith('# fault.test/digest')) queueMicrotask(crash)
     return text
   }
 }

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Registry } from '../../apiserver/metrics/registry.ts'
 import { JobLimitError } from './contract.ts'
+import { registerJobMetrics } from './limits.ts'
+import { limitProcessMemory } from './process-memory.ts'
 import { runJob } from './run.ts'
 
 const worker = new URL('testdata/job.ts', import.meta.url)
@@ -19,11 +22,23 @@ test('runJob passes on the error of a job', () =>
 for (const task of ['heap', 'buffers'])
   test(`runJob ends a job that exceeds its memory: ${task}`, () => assert.rejects(run(task), isLimit(/96 MiB/)))
 
-test('runJob ends a job that exceeds its time', () =>
-  assert.rejects(run('block', { timeoutMs: 10 }), isLimit(/0.01 s/)))
+test('runJob ends a job that exceeds its time, and counts that', async () => {
+  const registry = new Registry()
+  registerJobMetrics(registry)
+  const count = () => Number(/^tenantry_job_limits_exceeded_total (\d+)/m.exec(registry.render())[1])
+  const before = count()
+  await assert.rejects(run('block', { timeoutMs: 10 }), isLimit(/0.01 s/))
+  assert.equal(count(), before + 1)
+})
 
 test('runJob kills a blocked job when its signal aborts', async () => {
   const abort = new AbortController()
   const onItem = () => void setImmediate(() => abort.abort(new Error('stopped')))
   await assert.rejects(run('block', { signal: abort.signal, onItem }), /stopped/)
+})
+
+test('limitProcessMemory reports a process below its own limit if the cgroup is full', async () => {
+  const excess = Promise.withResolvers()
+  using _ = limitProcessMemory(process.pid, Infinity, excess.resolve, () => 0.96)
+  assert.equal(await excess.promise, 'cgroup')
 })

@@ -5,17 +5,11 @@ import { getCompileCacheDir } from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Semaphore } from '../../machinery/semaphore.ts'
-import {
-  JOB_MEMORY_BYTES,
-  JOB_TIMEOUT_MS,
-  JobFailedError,
-  JobLimitError,
-  type Job,
-  type JobMessage,
-} from './contract.ts'
-import { measureProcess, watchProcessMemory } from './process-memory.ts'
+import { JOB_MEMORY_BYTES, JOB_TIMEOUT_MS, JobFailedError, type Job, type JobMessage } from './contract.ts'
+import { abortAtLimit, type JobLimit } from './limits.ts'
+import { limitProcessMemory, measureProcess } from './process-memory.ts'
 
-const MAX_JOBS = 2
+export const MAX_JOBS = 2
 /** The heap limit is below the job's limit, so that V8 collects garbage before the process is killed for it. */
 const NODE_FLAGS = [`--max-old-space-size=${(JOB_MEMORY_BYTES >> 20) - 16}`, '--max-semi-space-size=2']
 const KEPT_STDERR_LENGTH = 4096
@@ -27,38 +21,38 @@ const slots = new Semaphore(MAX_JOBS)
  * @throws JobLimitError, JobFailedError, the reason of the signal, or the error of `onItem`
  */
 export function runJob<Result, Item = never>(job: Job<Item>): Promise<Result> {
-  return slots.take(() => runProcess(job)) as Promise<Result>
+  return slots.take(() => runUnqueuedJob<Result, Item>(job), job.signal)
 }
 
-async function runProcess<Item>(job: Job<Item>): Promise<unknown> {
+/** Like {@link runJob}, for a job that waits for a tenant's server and would block the queue. The caller bounds their number. */
+export async function runUnqueuedJob<Result, Item = never>(job: Job<Item>): Promise<Result> {
   const { activity, timeoutMs = JOB_TIMEOUT_MS } = job
   const failure = new AbortController()
   const signal = AbortSignal.any([failure.signal, ...(job.signal ? [job.signal] : [])])
-  const fail = (cause: string): void => failure.abort(new JobLimitError(`${activity} ${cause}`))
-  const failForMemory = (): void =>
-    fail(`needs more than the ${JOB_MEMORY_BYTES >> 20} MiB of memory that a job may use`)
+  const fail = (limit: JobLimit): void =>
+    abortAtLimit(failure, limit, { activity, timeoutMs, memoryBytes: JOB_MEMORY_BYTES })
   signal.throwIfAborted()
 
   await using cleanup = new AsyncDisposableStack()
   const child = startProcess(job.worker, signal)
   const closed = new Promise<void>((resolve) => child.on('error', () => undefined).once('close', () => resolve()))
   cleanup.defer(() => (child.kill('SIGKILL'), closed))
-  cleanup.use(setTimeout(() => fail(`takes longer than the ${timeoutMs / 1000} s that a job may run`), timeoutMs))
+  cleanup.use(setTimeout(() => fail('time'), timeoutMs))
   let stderr = ''
   child.stderr?.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(0, KEPT_STDERR_LENGTH)))
 
   try {
     for await (const [message] of on(child, 'message', { signal, close: ['close'] }) as AsyncIterable<[JobMessage]>) {
-      if (message.type === 'result') return message.value
+      if (message.type === 'result') return message.value as Result
       if (message.type === 'error') throw new JobFailedError(message.message, message.className)
       if (message.type === 'ready') {
         const limitBytes = (await measureProcess(child.pid!)) + JOB_MEMORY_BYTES
-        cleanup.use(watchProcessMemory(child.pid!, (bytes) => bytes > limitBytes && failForMemory()))
+        cleanup.use(limitProcessMemory(child.pid!, limitBytes, fail))
       } else await job.onItem?.(message.value as Item)
       // A failed send means that the process has exited, which ends this loop.
       child.send(message.type === 'ready' ? { input: job.input } : {}, () => undefined)
     }
-    if (/out of memory|invalid (array length|size)/i.test(stderr)) failForMemory()
+    if (/out of memory|invalid (array length|size)/i.test(stderr)) fail('memory')
     throw new Error(`${activity} ended with ${String(child.signalCode ?? child.exitCode)}`, { cause: stderr })
   } catch (error) {
     signal.throwIfAborted()

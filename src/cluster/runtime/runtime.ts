@@ -1,6 +1,6 @@
 /** The services that all embedded clusters of a process share. */
 import { DialPools } from '../../apiserver/dial/dialer.ts'
-import { findCgroupGauge } from './cgroup-memory.ts'
+import { findCgroupGauge } from '../jobs/cgroup-memory.ts'
 import { registerProcessMetrics } from './process-metrics.ts'
 import { registerQueueMetrics } from './queue-metrics.ts'
 import { FairShare } from '../../apiserver/fairshare/fairshare.ts'

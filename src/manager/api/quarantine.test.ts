@@ -31,3 +31,9 @@ test('dropExpiredStrikes forgets a single strike after a day, and never a quaran
   assert.equal(dropExpiredStrikes(single, 25 * HOUR_MS), undefined)
   assert.deepEqual(dropExpiredStrikes(both, 9999 * HOUR_MS), both.strikes)
 })
+
+test('getQuarantineLevel stops a cluster for a strike of its reconciliation during the quarantine', () => {
+  assert.equal(getQuarantineLevel(withStrikes([0, 'Reconcile'], [1, 'Reconcile'])), 'isolated')
+  assert.equal(getQuarantineLevel(withStrikes([0, 'Sync'], [1, 'Sync'], [2, 'Sync'])), 'unsynced')
+  assert.equal(getQuarantineLevel(withStrikes([0, 'Sync'], [1, 'Sync'], [99, 'Reconcile'])), 'stopped')
+})

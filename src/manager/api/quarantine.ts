@@ -8,7 +8,8 @@ export interface Strike {
   /** RFC 3339. */
   readonly time: string
   readonly cause: 'Crash' | 'Stall' | 'OutOfMemory'
-  readonly work: 'ControlPlane' | 'Sync'
+  /** `Reconcile` is all other work of the manager for the cluster, such as `spec.init`, a fork or a backup. */
+  readonly work: 'ControlPlane' | 'Sync' | 'Reconcile'
 }
 
 /** The virtual cluster is one of several that may have caused an exit. */
@@ -28,8 +29,11 @@ export interface QuarantineStatus {
 /** Two strikes within this time quarantine a virtual cluster. */
 export const STRIKE_WINDOW_MS = 86_400_000
 
-/** `isolated`: the control plane is dedicated. `unsynced`: in addition, the syncer leaves the cluster out. */
-export type QuarantineLevel = 'none' | 'isolated' | 'unsynced'
+/**
+ * Each level includes the one before. `isolated`: the control plane is dedicated, and neither `spec.init` nor a restore runs.
+ * `unsynced`: the syncer leaves the cluster out. `stopped`: the cluster does not start.
+ */
+export type QuarantineLevel = 'none' | 'isolated' | 'unsynced' | 'stopped'
 
 /** Oldest first. */
 export function listStrikes(status: QuarantineStatus | undefined): Strike[] {
@@ -44,6 +48,7 @@ export function getQuarantineLevel(status: QuarantineStatus | undefined): Quaran
     ({ time }, i) => i > 0 && Date.parse(time) - Date.parse(strikes[i - 1]!.time) <= STRIKE_WINDOW_MS,
   )
   if (second < 0) return 'none'
+  if (strikes.slice(second + 1).some(({ work }) => work === 'Reconcile')) return 'stopped'
   const isSync = ({ work }: Strike): boolean => work === 'Sync'
   // The syncer of a dedicated control plane still runs in the manager.
   return strikes.slice(second - 1, second + 1).every(isSync) || strikes.slice(second + 1).some(isSync)
@@ -52,7 +57,10 @@ export function getQuarantineLevel(status: QuarantineStatus | undefined): Quaran
 }
 
 export const isSyncStopped = (status: QuarantineStatus | undefined): boolean =>
-  getQuarantineLevel(status) === 'unsynced'
+  ['unsynced', 'stopped'].includes(getQuarantineLevel(status))
+
+export const isQuarantined = ({ status }: { readonly status?: { readonly quarantine?: QuarantineStatus } }): boolean =>
+  getQuarantineLevel(status?.quarantine) !== 'none'
 
 /** Returns the strikes that still count, or undefined if there are none. */
 export function dropExpiredStrikes(status: QuarantineStatus, now: number): QuarantineStatus['strikes'] {
@@ -79,7 +87,11 @@ export const QUARANTINE_SCHEMA = {
         properties: {
           time: EXIT_TIME,
           cause: { type: 'string', enum: ['Crash', 'Stall', 'OutOfMemory'], description: 'Why the manager exited.' },
-          work: { type: 'string', enum: ['ControlPlane', 'Sync'], description: 'What ran for the virtual cluster.' },
+          work: {
+            type: 'string',
+            enum: ['ControlPlane', 'Sync', 'Reconcile'],
+            description: 'What ran for the virtual cluster.',
+          },
         },
       },
     },

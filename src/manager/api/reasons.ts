@@ -15,6 +15,7 @@ export const REASONS = {
     InsufficientMemory:
       "The virtual cluster's data does not fit into the manager's memory. The cluster starts as soon as it fits.",
     Suspected: 'The start is delayed for one lease duration, to find out which virtual cluster ended a manager.',
+    Quarantined: 'The quarantine holds back the start, a restore or `spec.init`. See the condition Quarantined.',
     WaitingForPod: 'The pod of the dedicated control plane is not ready. See the condition ControlPlanePod.',
     Initializing: 'The API server is serving, and `spec.init` is being applied for the first time.',
     InitFailed: 'The API server is serving, but `spec.init` has never been applied. See the condition Initialized.',
@@ -70,6 +71,7 @@ export const REASONS = {
     Applied: 'All manifests and charts of `spec.init` have been applied.',
     Initializing: 'New content is being applied. The message names what is awaited.',
     InitFailed: 'The message names the object or the release, and the cause. The manager retries.',
+    Quarantined: '`spec.init` is neither read nor applied until the quarantine is lifted.',
   },
   KubeconfigsWritten: {
     Written: 'All Secrets of `spec.kubeconfigSecrets` are up to date.',
@@ -86,6 +88,7 @@ export const REASONS = {
   Quarantined: {
     Isolated: 'The virtual cluster has crashed or stalled a manager twice, so its control plane is dedicated.',
     SyncStopped: 'Its syncer was the cause. The control plane is dedicated, and nothing is synced.',
+    Stopped: 'Its reconciliation has ended a manager during the quarantine, so the virtual cluster does not start.',
     FirstStrike: 'The virtual cluster has crashed or stalled a manager once.',
     Suspected: 'The virtual cluster is one of several that may have crashed or stalled a manager.',
   },

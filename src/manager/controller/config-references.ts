@@ -1,75 +1,80 @@
 /** Reads the ConfigMap or Secret key that a VirtualCluster refers to, and watches it for as long as the reference exists. */
-import type { Client, Informer } from '../../client/contract.ts'
-import { resources } from '../../client/resources.ts'
-import type { KubeObject } from '../../machinery/object.ts'
 import type { KeyReference, TextSource } from '../api/key-reference.ts'
 import type { ObjectUid } from '../api/ids.ts'
+import type { ObjectLocation, ReferencedObject, ReferencedObjects } from './referenced-objects.ts'
 
 /** The reference is malformed, or its object or key does not exist. */
 export class ConfigReferenceError extends Error {}
 
 interface Watch {
   readonly id: string
-  readonly informer: Informer
-  /** The value that was last read, or UNREAD before the first read. */
+  readonly object: ReferencedObject
+  /** The value that was last read or reported, or UNREAD before the first read. */
   text: string | undefined | typeof UNREAD
-  readonly stop: () => void
+  readonly listener: () => void
 }
 
 const UNREAD = Symbol('unread')
 
 /** Each `User` has at most one reference. */
 export class ConfigReferences<User extends string = ObjectUid> {
-  readonly #host: Client
+  readonly #objects: ReferencedObjects
+  readonly #field: string
   readonly #onChange: (user: User) => void
   readonly #watches = new Map<User, Watch>()
 
   /** `onChange` is called when the value that a VirtualCluster refers to changes, appears or disappears. */
-  constructor(host: Client, onChange: (user: User) => void) {
-    this.#host = host
+  constructor(objects: ReferencedObjects, field: string, onChange: (user: User) => void) {
+    this.#objects = objects
+    this.#field = field
     this.#onChange = onChange
   }
 
-  /** Returns the referenced value, and watches it in place of any previous reference. @throws ConfigReferenceError */
+  /** Returns the bytes of the objects that some users refer to. */
+  measure(users: ReadonlySet<User>): number {
+    const objects = new Set(users.values().map((user) => this.#watches.get(user)?.object))
+    return objects.values().reduce((sum, object) => sum + (object?.dataBytes ?? 0), 0)
+  }
+
+  /**
+   * Returns the referenced value, and watches it in place of any previous reference.
+   * @throws ConfigReferenceError, BudgetExceededError
+   */
   async read(user: User, namespace: string, source: TextSource): Promise<string> {
     const [kind, { name, key }] = parseSource(source)
     const id = JSON.stringify([kind, namespace, name, key])
     let watch = this.#watches.get(user)
     if (watch?.id !== id) {
       this.forget(user)
-      watch = this.#watch(user, id, namespace, { kind, name, key })
+      watch = this.#watch(user, id, { kind, namespace, name }, key)
     }
-    const { informer } = watch
-    await informer.ready()
-    const object = informer.get(namespace, name)
-    const text = object === undefined ? undefined : readKey(object, kind, key)
+    const { object } = watch
+    await object.ready()
+    const text = object.read(key)
     watch.text = text
-    if (object === undefined) throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} not found`)
+    if (!object.exists) throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} not found`)
     if (text === undefined)
       throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} has no key ${JSON.stringify(key)}`)
     return text
   }
 
-  /** Starts a watch on the single object. The watch stops when the reference is removed. */
-  #watch(user: User, id: string, namespace: string, { kind, name, key }: KeyLocation): Watch {
-    const controller = new AbortController()
-    const resource = kind === 'Secret' ? resources.secrets : resources.configmaps
-    const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: controller.signal }
-    const informer = this.#host.informer(resource, selection)
-    const watch: Watch = { id, informer, text: UNREAD, stop: () => controller.abort() }
+  #watch(user: User, id: string, location: ObjectLocation, key: string): Watch {
+    const listener = (): void => {
+      const { object, text } = watch
+      if (object.signal.aborted) this.forget(user)
+      if (text === UNREAD || (!object.signal.aborted && object.read(key) === text)) return
+      // The budget no longer counts the previous text.
+      watch.text = object.read(key)
+      this.#onChange(user)
+    }
+    const watch: Watch = { id, listener, text: UNREAD, object: this.#objects.watch(location, this.#field, listener) }
     this.#watches.set(user, watch)
-    const unsubscribe = informer.onEvent(({ type, object }) => {
-      const { metadata } = object
-      if (metadata.namespace !== namespace || metadata.name !== name || watch.text === UNREAD) return
-      const now = type === 'delete' ? undefined : readKey(object, kind, key)
-      if (now !== watch.text) this.#onChange(user)
-    })
-    controller.signal.addEventListener('abort', unsubscribe, { once: true })
     return watch
   }
 
   forget(user: User): void {
-    this.#watches.get(user)?.stop()
+    const watch = this.#watches.get(user)
+    watch?.object.removeListener(watch.listener)
     this.#watches.delete(user)
   }
 
@@ -83,18 +88,8 @@ export class ConfigReferences<User extends string = ObjectUid> {
   }
 }
 
-interface KeyLocation extends KeyReference {
-  readonly kind: 'Secret' | 'ConfigMap'
-}
-
 function parseSource({ configMapKeyRef, secretKeyRef }: TextSource): readonly ['Secret' | 'ConfigMap', KeyReference] {
   if (secretKeyRef !== undefined && configMapKeyRef === undefined) return ['Secret', secretKeyRef]
   if (configMapKeyRef !== undefined && secretKeyRef === undefined) return ['ConfigMap', configMapKeyRef]
   throw new ConfigReferenceError('exactly one of configMapKeyRef and secretKeyRef must be set')
-}
-
-function readKey(object: KubeObject, kind: 'Secret' | 'ConfigMap', key: string): string | undefined {
-  const data = (object['data'] ?? {}) as Record<string, string>
-  if (!Object.hasOwn(data, key)) return undefined
-  return kind === 'Secret' ? Buffer.from(data[key]!, 'base64').toString('utf8') : data[key]
 }

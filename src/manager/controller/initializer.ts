@@ -9,13 +9,18 @@ import type { StateId } from '../api/ids.ts'
 import type { InitSpec } from '../api/init.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { applyContent } from '../init/apply.ts'
-import { computeDigest, InitError, resolveContent, type InitContent } from '../init/content.ts'
+import { fingerprintContent, InitError, resolveContent, type InitContent } from '../init/content.ts'
 import { deleteAbandonedJob, installWithJob } from '../init/helm-job.ts'
 import { createLocalInstaller } from '../init/helm-local.ts'
 import type { InstallChart } from '../init/helm.ts'
+import { openWire } from '../init/wire.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import { BudgetExceededError } from '../memory/charges.ts'
+import type { Trials } from '../quarantine/trials.ts'
 import { getIdleLimitMs } from '../sleep/timing.ts'
 import { keyOf } from '../state/registry.ts'
 import { ConfigReferenceError, ConfigReferences } from './config-references.ts'
+import { describeHolder, type ReferencedObjects } from './referenced-objects.ts'
 
 export interface InitProgress {
   readonly reason: 'Initializing' | 'InitFailed' | 'Applied'
@@ -23,7 +28,9 @@ export interface InitProgress {
 }
 
 export interface InitializerOptions {
-  readonly host: Client
+  readonly referenced: ReferencedObjects
+  readonly budget: MemoryBudget
+  readonly trials: Trials
   readonly clock: Clock
   readonly log: Log
   readonly egress?: EgressOptions | undefined
@@ -35,6 +42,7 @@ export interface InitializerOptions {
 }
 
 interface Run {
+  readonly id: StateId
   /** Covers the credentials too, so that a correction takes effect at once. */
   readonly fingerprint: string
   readonly stopped: AbortController
@@ -43,6 +51,10 @@ interface Run {
 }
 
 export const APPLIED: InitProgress = { reason: 'Applied', message: 'spec.init is applied' }
+/** For the ConfigMaps and Secrets of one spec. Sixteen full Secrets have 22 MiB. */
+export const MAX_REFERENCED_BYTES = 24 << 20
+const FIELD = 'spec.init'
+const REFUSAL_RETRY_MS = 60_000
 const FIRST_RETRY_MS = 2000
 const MAX_RETRY_MS = 300_000
 const MAX_MESSAGE_LENGTH = 1000
@@ -64,22 +76,43 @@ export class Initializer {
     options.signal.addEventListener('abort', () => this.#references.forEach((_, id) => this.forget(id)), { once: true })
   }
 
-  /** Reads what the spec refers to, and reconciles the cluster again when that changes. */
-  async resolve(id: StateId, object: VirtualCluster, init: InitSpec): Promise<InitContent> {
-    const { host, requeue } = this.#options
-    const references = this.#references.get(id) ?? new ConfigReferences<string>(host, () => requeue(object, 0))
-    this.#references.set(id, references)
+  /** Reads what the spec refers to, and reconciles the cluster again when that changes. Returns an error if that is too large. */
+  async resolve(id: StateId, object: VirtualCluster, init: InitSpec): Promise<InitContent | Error> {
+    const { requeue, trials } = this.#options
+    const references = this.#references.get(id) ?? this.#createReferences(id, object)
     const used = new Set<string>()
-    const content = await resolveContent(init, (source) => {
-      const key = JSON.stringify(source)
-      used.add(key)
-      return references.read(key, object.metadata.namespace!, source).catch((error: unknown) => {
-        if (error instanceof ConfigReferenceError) return error
-        throw error
+    try {
+      const content = await resolveContent(init, async (source) => {
+        const key = JSON.stringify(source)
+        used.add(key)
+        const text = await references.read(key, object.metadata.namespace!, source).catch((error: unknown) => {
+          if (error instanceof ConfigReferenceError) return error
+          throw error
+        })
+        trials.beginStep(id)
+        if (references.measure(used) <= MAX_REFERENCED_BYTES) return text
+        throw new InitError(
+          `spec.init refers to ConfigMaps and Secrets with more than ${MAX_REFERENCED_BYTES >> 20} MiB; use fewer or smaller objects`,
+        )
       })
+      references.retain(used)
+      return content
+    } catch (error) {
+      if (!(error instanceof BudgetExceededError || error instanceof InitError)) throw error
+      this.forget(id)
+      requeue(object, REFUSAL_RETRY_MS)
+      return error
+    }
+  }
+
+  #createReferences(id: StateId, object: VirtualCluster): ConfigReferences<string> {
+    const references = new ConfigReferences<string>(this.#options.referenced, FIELD, () => {
+      // A run holds the previous content, which the budget no longer counts, and the reconciliation may fail early.
+      this.#runs.get(id)?.stopped.abort()
+      this.#options.requeue(object, 0)
     })
-    references.retain(used)
-    return content
+    this.#references.set(id, references)
+    return references
   }
 
   /** Whether this process has worked on the cluster since its control plane started. */
@@ -93,16 +126,16 @@ export class Initializer {
 
   /** Starts applying the content in place of any other, unless that has begun. Each change of the progress requeues the cluster. */
   ensure(id: StateId, object: VirtualCluster, content: InitContent, connect: () => Connection): InitProgress {
-    const fingerprint = computeDigest(content)
+    const fingerprint = fingerprintContent(content)
     const previous = this.#runs.get(id)
     const maxRetryMs = computeMaxRetryMs(object)
-    if (previous?.fingerprint === fingerprint) {
+    if (previous?.fingerprint === fingerprint && !previous.stopped.signal.aborted) {
       previous.maxRetryMs = maxRetryMs
       return previous.progress
     }
     previous?.stopped.abort()
     const progress = { reason: 'Initializing', message: 'spec.init is being applied' } as const
-    const run: Run = { fingerprint, stopped: new AbortController(), progress, maxRetryMs }
+    const run: Run = { id, fingerprint, stopped: new AbortController(), progress, maxRetryMs }
     this.#runs.set(id, run)
     // The loop rejects only when it is stopped.
     this.#applyUntilDone(run, object, content, connect).catch(() => undefined)
@@ -130,9 +163,11 @@ export class Initializer {
     content: InitContent,
     connect: () => Connection,
   ): Promise<void> {
-    const { clock, egress, services, requeue } = this.#options
+    const { clock, egress, services, requeue, budget, trials } = this.#options
     const { signal } = run.stopped
-    const install = services.reachable ? installWithJob : (this.#installLocally ??= createLocalInstaller(egress))
+    const install = services.reachable
+      ? installWithJob
+      : (this.#installLocally ??= createLocalInstaller(budget.memoryLimitBytes, egress))
     const report = (reason: InitProgress['reason'], message: string): void => {
       signal.throwIfAborted()
       run.progress = { reason, message: message.slice(0, MAX_MESSAGE_LENGTH) }
@@ -143,9 +178,15 @@ export class Initializer {
       void (run.progress.reason === 'Initializing' && report('Initializing', cause))
     for (let delayMs = FIRST_RETRY_MS; ; delayMs = Math.min(delayMs * 2, run.maxRetryMs)) {
       const connection = connect()
-      const client = new HttpsClient(connection)
+      const wire = openWire(connection, () => trials.beginStep(run.id))
+      const client = new HttpsClient(wire)
       try {
-        await applyContent({ client, connection, clock, signal, onWait }, content, install)
+        using charge = budget.charges.open(describeHolder(FIELD, object.metadata.namespace!))
+        const reserve = (bytes: number): void => {
+          trials.beginStep(run.id)
+          charge.resize(charge.bytes + bytes)
+        }
+        await applyContent({ client, wire, connection, clock, signal, onWait, reserve }, content, install)
         return report(APPLIED.reason, APPLIED.message)
       } catch (error) {
         const { message } = error as Error

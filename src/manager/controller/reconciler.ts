@@ -62,6 +62,7 @@ export class Reconciler {
       await this.tracker.release(namespace!, name!)
       return 'requeue-after-lease'
     }
+    this.#context.trials.beginStep(this.tracker.getStateId(getUid(object)))
     if (deletionTimestamp === undefined) return this.#reconcileLive(object)
     await finalize(this.#context, object, signal)
     return 'done'
@@ -73,7 +74,8 @@ export class Reconciler {
     let { object } = assigned
     try {
       const state = context.states.identify(object)
-      const choice = await chooseClass(context, assigned, state)
+      const step = this.#attributeSteps(state)
+      const choice = await step(chooseClass(context, assigned, state))
       object = choice.object
       this.tracker.track(object, state.id)
       context.syncer.unfence(state.id)
@@ -82,13 +84,13 @@ export class Reconciler {
       const claim = !isLost(object, state) || getRecoveryDecision(object) !== undefined
       object = await context.statusWriter.ensureMetadata(object, state.id, claim)
       await context.transfers.acceptRequest(object, state)
-      await applyQuarantine(context, object, state.id)
-      if (!(await ensureFork(context, object, state, choice))) return 'done'
+      await step(applyQuarantine(context, object, state))
+      if (!(await step(ensureFork(context, object, state, choice)))) return 'done'
       requireClassIfNew(context, choice, state)
       if (choice.object.spec.paused === true) await pause(context, object, state.id)
-      else if (await keepAsleep(context, object, state)) return 'done'
-      else if (await completePause(context, object, state.id)) {
-        await reportRestore(context, object, state.id)
+      else if (await step(keepAsleep(context, object, state))) return 'done'
+      else if (await step(completePause(context, object, state.id))) {
+        await step(reportRestore(context, object, state.id))
         await runWithClass(context, object, choice, (effective) => this.#ensureRunning(effective, state))
       }
       return 'done'
@@ -118,32 +120,36 @@ export class Reconciler {
     const context = this.#context
     const owner = { namespace: object.metadata.namespace!, name: object.metadata.name! }
     const current: Reconciliation = { object, owner, state, running: this.tracker.running.get(state.id) }
+    const step = this.#attributeSteps(state)
 
     validateSpec(context, current)
-    const backup = await recoverState(context, current)
-    const settings = await resolveSettings(context, current)
+    const backup = await step(recoverState(context, current))
+    const settings = await step(resolveSettings(context, current))
     checkServiceRange(context, current, settings)
     if (backup === undefined) prewarmControlPlane(context, current)
-    const addresses = await exposeApiServer(context, current)
-    const controlPlane = await ensureControlPlane(context, current, settings, addresses, backup)
+    const addresses = await step(exposeApiServer(context, current))
+    const controlPlane = await step(ensureControlPlane(context, current, settings, addresses, backup))
     // The writes of the publication overlap with the sync step, which shortens the creation of a cluster.
     const publication = publishEndpoint(context, current, addresses, controlPlane.plane)
-    await ensureSync(context, current, settings, addresses, controlPlane)
+    await step(ensureSync(context, current, settings, addresses, controlPlane))
     context.replica?.router.wake()
     context.sleeping.handOver(state.id, controlPlane.plane)
-    current.init = await ensureInit(
-      context,
-      current,
-      { ...addresses, ...publication },
-      controlPlane.plane,
-      backup !== undefined,
+    current.init = await step(
+      ensureInit(context, current, { ...addresses, ...publication }, controlPlane.plane, backup !== undefined),
     )
-    current.exportCondition = await exportKubeconfigs(context, current, controlPlane.plane, publication)
-    await reportRunning(context, current, settings, addresses, controlPlane.plane, publication)
-    await cloneVolumes(context, current, controlPlane.plane)
+    current.exportCondition = await step(exportKubeconfigs(context, current, controlPlane.plane, publication))
+    await step(reportRunning(context, current, settings, addresses, controlPlane.plane, publication))
+    await step(cloneVolumes(context, current, controlPlane.plane))
     // The requests of Helm may be far apart, and a sleep would interrupt it.
-    if (!context.initializer.isBusy(state.id)) await sleepIfDue(context, current, controlPlane.plane)
+    if (!context.initializer.isBusy(state.id)) await step(sleepIfDue(context, current, controlPlane.plane))
     await unloadIfIdle(context, current, controlPlane.plane, publication)
+  }
+
+  /** Returns a function that awaits a step, and attributes the next one to the cluster, so that each can earn a strike. */
+  #attributeSteps({ id }: IdentifiedState): <T>(step: Promise<T>) => Promise<T> {
+    const begin = (): void => this.#context.trials.beginStep(id)
+    begin()
+    return (step) => step.finally(begin)
   }
 
   /** Finishes an interrupted deletion whose VirtualCluster no longer exists. */

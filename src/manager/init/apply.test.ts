@@ -1,15 +1,23 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '../../client/clock.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { createCluster, resources } from '../../index.ts'
 import { ensureInit } from '../controller/steps/init.ts'
 import { applyContent } from './apply.ts'
 import { resolveContent } from './content.ts'
 import { installWithJob } from './helm-job.ts'
+import { openWire } from './wire.ts'
 
 const formatMap = (name: string) => `{apiVersion: v1, kind: ConfigMap, metadata: {name: ${name}}}`
 const read = async ({ configMapKeyRef, secretKeyRef }) =>
   formatMap(configMapKeyRef?.name ?? `secret-${secretKeyRef.name}`)
+
+function buildTarget(t, { client, kubeconfig }, more = {}) {
+  const wire = openWire(parseKubeconfig(kubeconfig), () => undefined)
+  t.after(() => wire.close())
+  return { client, wire, clock: systemClock, signal: t.signal, onWait() {}, reserve() {}, ...more }
+}
 
 const INIT = {
   manifests: [
@@ -43,7 +51,7 @@ const STORED_STATUS = {
   conditions: [{ type: 'Initialized', status: 'True' }],
 }
 
-test('applyContent applies only the entries that a stored record lacks', async () => {
+test('applyContent applies only the entries that a stored record lacks', async (t) => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const { client } = cluster
   const record = { metadata: { name: 'tenantry-init' }, data: STORED_RECORD }
@@ -56,16 +64,16 @@ test('applyContent applies only the entries that a stored record lacks', async (
     read,
   )
   const installed = []
-  const target = { client, clock: systemClock, signal: new AbortController().signal, onWait() {} }
+  const target = buildTarget(t, cluster)
   await applyContent(target, content, async (_, { spec }) => void installed.push(spec.name))
   const { items } = await client.list(resources.configmaps, { namespace: 'default' })
   assert.deepEqual([items.map(({ metadata }) => metadata.name), installed], [['added'], ['added']])
 })
 
-test("applyContent keeps the values from a Secret out of Helm's messages", async () => {
+test("applyContent keeps the values from a Secret out of Helm's messages", async (t) => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const messages = []
-  const target = { client: cluster.client, clock: systemClock, signal: new AbortController().signal, onWait: (cause) => messages.push(cause) } // prettier-ignore
+  const target = buildTarget(t, cluster, { onWait: (cause) => messages.push(cause) })
   const chart = { name: 'db', archive: 'H4sI', valuesFrom: { secretKeyRef: { name: 'db', key: 'a' } }, credentialsSecret: 'repo' } // prettier-ignore
   async function apply(values, message) {
     const texts = { a: values, username: 'robot', password: 'open.sesame' }
@@ -85,11 +93,11 @@ test("applyContent keeps the values from a Secret out of Helm's messages", async
   assert.equal(await apply('key: [hunter2', 'error near hunter2'), 'spec.init.charts[0].valuesFrom is not valid YAML')
 })
 
-test('applyContent deletes the Job of a chart that was removed during its installation', async () => {
+test('applyContent deletes the Job of a chart that was removed during its installation', async (t) => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const { client } = cluster
   const apply = async (init, signal = new AbortController().signal, clock = systemClock) =>
-    applyContent({ client, clock, signal, onWait() {} }, await resolveContent(init, read), installWithJob)
+    applyContent(buildTarget(t, cluster, { clock, signal }), await resolveContent(init, read), installWithJob)
   const count = async () => {
     const kinds = [resources.jobs, resources.secrets, resources.clusterrolebindings, resources.serviceaccounts]
     const lists = await Promise.all(

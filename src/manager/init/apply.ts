@@ -4,12 +4,14 @@
  */
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { StringMap } from '../../machinery/object.ts'
 import { InitError, type InitContent, type ManifestEntry } from './content.ts'
+import { encodeManifests } from './encode.ts'
 import { deleteAbandonedJob } from './helm-job.ts'
 import type { HelmTarget, InstallChart } from './helm.ts'
-import { applyObjects, FIELD_MANAGER, parseManifest } from './manifests.ts'
+import { applyObjects, FIELD_MANAGER } from './manifests.ts'
 import { createMask } from './secret-values.ts'
+import type { EncodedObject } from './tasks.ts'
 
 const RECORD = { name: 'tenantry-init', namespace: 'kube-system' }
 
@@ -37,15 +39,15 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
   if (lacking !== undefined) throw new InitError(`${lacking.field}: ${lacking.problem}`)
   if (Object.keys(before).some((key) => !keys.has(key))) await save()
 
-  const postponed: [ManifestEntry, KubeObject[]][] = []
-  for (const [entry, objects] of manifests.filter(isDue).map((one) => [one, parseManifest(one)] as const)) {
-    const rest = await applyObjects(target, entry, objects)
-    if (rest.size === 0) await save(entry)
-    else postponed.push([entry, [...rest.keys()]])
+  const postponed: [ManifestEntry, EncodedObject[]][] = []
+  for (const [entry, objects] of await encodeManifests(target, manifests.filter(isDue))) {
+    const { postponed: rest } = await applyObjects(target, entry, objects)
+    if (rest.length === 0) await save(entry)
+    else postponed.push([entry, rest])
   }
   for (const chart of charts.filter(isDue)) {
     const subject = `${chart.field}: release ${chart.namespace}/${chart.spec.name}`
-    const mask = createMask(chart)
+    const mask = await createMask(target, chart)
     const onWait = (cause: string): void => target.onWait(`${subject}: ${mask(cause)}`)
     target.onWait(`${subject}: Helm is running`)
     await install({ ...target, onWait }, chart, helmImage).catch((error: unknown) => {
@@ -54,8 +56,8 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
     await save(chart)
   }
   for (const [entry, objects] of postponed) {
-    const [error] = (await applyObjects(target, entry, objects)).values()
-    if (error !== undefined) throw error
+    const { message } = await applyObjects(target, entry, objects)
+    if (message !== undefined) throw new InitError(message)
     await save(entry)
   }
 }

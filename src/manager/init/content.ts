@@ -140,3 +140,12 @@ export async function resolveContent(init: InitSpec, read: ReadText): Promise<In
 /** Changes whenever an entry is added, removed or changed. */
 export const digestContent = ({ manifests, charts, missing }: InitContent): string =>
   computeDigest([...manifests, ...charts, ...missing].map(({ key, digest }) => [key, digest]))
+
+/** Covers the settings and the credentials too. Large texts count by their digests. */
+export const fingerprintContent = ({ manifests, charts, missing, helmImage }: InitContent): string =>
+  computeDigest([
+    manifests.map(({ field, key, digest }) => [field, key, digest]),
+    charts.map(({ field, digest, spec, credentials }) => computeDigest([field, digest, spec, credentials])),
+    missing,
+    helmImage,
+  ])

@@ -81,7 +81,9 @@ test('findChartUrl finds an exact version or the newest release, also in a large
   const describe = (name) =>
     `  ${name}:\n${['2.0.0-rc.1', 'v1.1.0', '1.0.0'].map((version) => `  - urls:\n    - ${name}-${version}.tgz\n    version: ${version}\n`).join('')}`
   for (const count of [3, 10_000]) {
-    const index = `apiVersion: v1\nentries:\n${Array.from({ length: count }, (_, i) => describe(`c${i}`)).join('')}generated: now\n`
+    const index = Buffer.from(
+      `apiVersion: v1\nentries:\n${Array.from({ length: count }, (_, i) => describe(`c${i}`)).join('')}generated: now\n`,
+    )
     assert.equal(findChartUrl(index, 'c1', undefined), 'c1-v1.1.0.tgz')
     assert.equal(findChartUrl(index, `c${count - 1}`, '1.0.0'), `c${count - 1}-1.0.0.tgz`)
     assert.throws(() => findChartUrl(index, 'c1', '3.0.0'), /has no chart c1 3\.0\.0/)

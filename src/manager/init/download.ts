@@ -33,8 +33,8 @@ class HttpError extends Error {
 }
 
 const MAX_REDIRECTS = 5
-const MAX_DOWNLOAD_BYTES = 32 << 20
-/** Parsing blocks the event loop that tenants share. */
+export const MAX_DOWNLOAD_BYTES = 32 << 20
+/** Parsed YAML takes many times the memory of its text. */
 const MAX_PARSED_BYTES = 1 << 20
 const OCI_MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
 const OCI_CHART = 'application/vnd.cncf.helm.chart.content.v1.tar+gzip'
@@ -47,15 +47,19 @@ export async function downloadChart({ spec, credentials }: ChartEntry, options: 
   const fetch = { ...options, insecure, origin: url.origin, authorization: basic }
   if (chart.startsWith('oci:')) return pullFromRegistry(url, version!, fetch)
   if (repo === undefined) return get(url, fetch)
-  const index = await get(new URL('index.yaml', url), fetch)
-  return get(new URL(findChartUrl(index.toString(), chart, version), url), fetch)
+  const location = findChartUrl(await get(new URL('index.yaml', url), fetch), chart, version)
+  return get(new URL(location, url), fetch)
 }
 
 /** Helm writes the versions of a chart from newest to oldest. @throws Error if the index lacks the version */
-export function findChartUrl(index: string, chart: string, wanted: string | undefined): string {
+export function findChartUrl(index: Buffer, chart: string, wanted: string | undefined): string {
   type Index = { entries?: Record<string, { version?: unknown; urls?: string[] }[]> }
   const trim = (version: unknown): string => String(version).replace(/^v/, '')
-  const text = index.length <= MAX_PARSED_BYTES ? index : cutIndex(index, chart, wanted && trim(wanted))
+  // As UTF-8, one wide character would double the memory of a large index.
+  const text =
+    index.length <= MAX_PARSED_BYTES
+      ? index.toString()
+      : Buffer.from(cutIndex(index.toString('latin1'), chart, wanted && trim(wanted)), 'latin1')
   const versions = parse<Index>(text, 'index.yaml').entries?.[chart]
   const found = (Array.isArray(versions) ? versions : []).find(({ version }) =>
     wanted === undefined ? !/^[^+]*-/.test(trim(version)) : trim(version) === trim(wanted),
@@ -131,14 +135,15 @@ async function get(url: URL, fetch: Fetch, redirects = 0): Promise<Buffer> {
       if (location === undefined || redirects === MAX_REDIRECTS) throw new HttpError(url, response)
       return await get(new URL(location, url), fetch, redirects + 1)
     }
-    const chunks: Buffer[] = []
+    // Only the pages that are written take memory.
+    const body = Buffer.allocUnsafeSlow(MAX_DOWNLOAD_BYTES)
     let bytes = 0
     for await (const chunk of response as AsyncIterable<Buffer>) {
-      bytes += chunk.length
-      if (bytes > MAX_DOWNLOAD_BYTES) throw new Error(`${url.pathname} is larger than ${MAX_DOWNLOAD_BYTES >> 20} MiB`)
-      chunks.push(chunk)
+      if (bytes + chunk.length > body.length)
+        throw new Error(`${url.pathname} is larger than ${MAX_DOWNLOAD_BYTES >> 20} MiB`)
+      bytes += chunk.copy(body, bytes)
     }
-    return Buffer.concat(chunks)
+    return body.subarray(0, bytes)
   } finally {
     socket.destroy()
   }

@@ -1,33 +1,27 @@
 /** Helm's messages may quote a chart's values, and more users may read a status than a Secret. */
-import { decodeUserFile } from '../../machinery/codec/user-file.ts'
+import { JobFailedError } from '../../cluster/jobs/contract.ts'
+import { runJob } from '../../cluster/jobs/run.ts'
 import { InitError, type ChartEntry } from './content.ts'
+import type { Target } from './manifests.ts'
+import { buildJob, MAX_MASKED_LENGTH } from './tasks.ts'
 
-/** Shorter words would hide most of a message, and are no secret. */
-const MIN_WORD_LENGTH = 4
-/** Bounds the work for a message, which the tenant can change at any rate. The status shows less than this. */
-const MAX_MESSAGE_LENGTH = 4096
 const MASK = '***'
 
 /** Returns a function that hides what the chart has from Secrets, in plain text and in base64. @throws InitError */
-export function createMask({ field, spec, values, credentials }: ChartEntry): (message: string) => string {
-  const texts = credentials === undefined ? [] : [credentials.password]
+export async function createMask({ signal, reserve }: Target, chart: ChartEntry): Promise<(message: string) => string> {
+  const password = chart.credentials?.password ?? ''
+  const values = chart.spec.valuesFrom?.secretKeyRef === undefined ? '' : chart.values[0]!
+  let words = ''
   try {
-    if (spec.valuesFrom?.secretKeyRef !== undefined) collectScalars(decodeUserFile(values[0]!), texts)
-  } catch {
-    throw new InitError(`${field}.valuesFrom is not valid YAML`)
+    if (password || values)
+      words = await runJob(buildJob('parsing the values', { type: 'secrets', password, values }, signal))
+    reserve(Buffer.byteLength(words))
+  } catch (error) {
+    const cause = error instanceof JobFailedError ? ' is not valid YAML' : `: ${(error as Error).message}`
+    throw new InitError(`${chart.field}.valuesFrom${cause}`)
   }
-  // Helm's output loses its line breaks, so each word is hidden by itself.
-  const words = texts.flatMap((text) => [...text.split(/\s+/), Buffer.from(text).toString('base64')])
-  const longestFirst = [...new Set(words)]
-    .filter(({ length }) => length >= MIN_WORD_LENGTH)
-    .sort((a, b) => b.length - a.length)
   return (message) =>
-    longestFirst.reduce((text, word) => text.replaceAll(word, MASK), message.slice(0, MAX_MESSAGE_LENGTH))
-}
-
-function collectScalars(value: unknown, texts: string[]): void {
-  if (typeof value === 'object' && value !== null)
-    for (const inner of Object.values(value)) collectScalars(inner, texts)
-  else if ((typeof value === 'string' || typeof value === 'number') && String(value).length >= MIN_WORD_LENGTH)
-    texts.push(String(value))
+    words
+      .split('\n')
+      .reduce((text, word) => (word ? text.replaceAll(word, MASK) : text), message.slice(0, MAX_MASKED_LENGTH))
 }

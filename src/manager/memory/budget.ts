@@ -20,6 +20,7 @@ import {
   hasRoomForProcess,
   type Totals,
 } from './shares.ts'
+import { Charges } from './charges.ts'
 import { describeStore, type StoreStatus } from './status.ts'
 import { parseBytes } from '../api/store-limit.ts'
 
@@ -65,12 +66,17 @@ export class MemoryBudget implements Totals {
   readonly #listeners = new Set<() => void>()
   #cancelReview: (() => void) | undefined
   #closed = false
+  readonly charges: Charges = new Charges(this)
   totalBytes = 0
   dedicatedBytes = 0
   processes = 0
 
   constructor(options: BudgetOptions) {
     this.#options = options
+  }
+
+  get memoryLimitBytes(): number {
+    return this.#options.memoryLimitBytes
   }
 
   get usableBytes(): number {

@@ -30,7 +30,7 @@ function bisect(count: number, exits: (running: string[]) => boolean): { name?: 
 
 test('blame gives a strike only to the cluster whose turn it was', () => {
   const clusters = createClusters(3)
-  assert.deepEqual(blame({ ...incident, clusters, culprit: { cluster: clusters[1], isSync: false } }), [
+  assert.deepEqual(blame({ ...incident, clusters, culprit: { cluster: clusters[1], work: 'ControlPlane' } }), [
     {
       namespace: 'n',
       name: 'c1',
@@ -42,7 +42,7 @@ test('blame gives a strike only to the cluster whose turn it was', () => {
 
 test('blame attributes every turn of a dedicated cluster to its syncer', () => {
   const cluster = { ...createClusters(1)[0], isPacked: false }
-  const [{ patch }] = blame({ ...incident, clusters: [cluster], culprit: { cluster, isSync: false } })
+  const [{ patch }] = blame({ ...incident, clusters: [cluster], culprit: { cluster, work: 'ControlPlane' } })
   assert.equal(patch.strikes!['x'].work, 'Sync')
 })
 
@@ -65,4 +65,9 @@ test('blame bounds the suspects, and delays one at first', () => {
     findings.filter(({ patch }) => patch.suspicion!.delayed).map(({ name }) => name),
     ['c0'],
   )
+})
+
+test('blame attributes a proven exit of an unsynced cluster to its reconciliation', () => {
+  const cluster = { ...createClusters(1)[0], isPacked: false, isUnsynced: true, trial: 'started-late' }
+  assert.equal(blame({ ...incident, clusters: [cluster] })[0].patch.strikes!['x'].work, 'Reconcile')
 })

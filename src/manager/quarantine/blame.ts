@@ -20,6 +20,8 @@ export interface ClusterReference {
 export interface WatchedCluster extends ClusterReference {
   /** Whether its control plane runs in this process. Otherwise only its syncer does. */
   readonly isPacked: boolean
+  /** Whether the quarantine has stopped its syncer, so that only its reconciliation runs in this process. */
+  readonly isUnsynced?: boolean
   /** For a suspect: whether it waits for its start, has started at once, or has started after its delay. */
   readonly trial?: 'waiting' | 'started' | 'started-late' | undefined
 }
@@ -29,7 +31,7 @@ export interface Incident {
   readonly time: string
   readonly cause: Strike['cause']
   /** The only cluster that has run in the current callback. */
-  readonly culprit?: { readonly cluster: WatchedCluster; readonly isSync: boolean } | undefined
+  readonly culprit?: { readonly cluster: WatchedCluster; readonly work: Strike['work'] } | undefined
   /** The clusters that have had a turn in this process or are suspects, the most recent first. */
   readonly clusters: readonly WatchedCluster[]
 }
@@ -46,9 +48,11 @@ export function blame({ id, time, cause, culprit, clusters }: Incident): Finding
     uid,
     patch,
   })
-  const strike = (isSync: boolean) => ({ [id]: { time, cause, work: isSync ? 'Sync' : 'ControlPlane' } }) as const
-  if (culprit !== undefined)
-    return [find(culprit.cluster, { strikes: strike(culprit.isSync || !culprit.cluster.isPacked) })]
+  const strike = ({ isPacked, isUnsynced }: WatchedCluster, seen: Strike['work']): Record<string, Strike> => {
+    const work = isUnsynced === true ? 'Reconcile' : seen === 'ControlPlane' && !isPacked ? 'Sync' : seen
+    return { [id]: { time, cause, work } }
+  }
+  if (culprit !== undefined) return [find(culprit.cluster, { strikes: strike(culprit.cluster, culprit.work) })]
 
   const running = clusters.filter(({ trial }) => trial !== 'waiting')
   const tried = running.filter(({ trial }) => trial !== undefined)
@@ -60,7 +64,7 @@ export function blame({ id, time, cause, culprit, clusters }: Incident): Finding
     ...suspects.map((cluster, i) =>
       find(cluster, {
         suspicion: { time, delayed: i < delayedCount },
-        ...(isProven && { strikes: strike(!cluster.isPacked) }),
+        ...(isProven && { strikes: strike(cluster, 'ControlPlane') }),
       }),
     ),
     ...clusters.filter(({ trial }) => trial === 'waiting').map((cluster) => find(cluster, { suspicion: null })),

@@ -14,7 +14,19 @@ const CAUSES: Record<Strike['cause'], string> = {
   Stall: 'stalled the manager',
   OutOfMemory: "exhausted the manager's memory",
 }
-const WORK: Record<Strike['work'], string> = { ControlPlane: 'control plane', Sync: 'syncer' }
+const WORK: Record<Strike['work'], string> = {
+  ControlPlane: 'control plane',
+  Sync: 'syncer',
+  Reconcile: 'reconciliation',
+}
+const EFFECTS = {
+  isolated: ['Isolated', 'its control plane is dedicated, and spec.init and restores are stopped'],
+  unsynced: [
+    'SyncStopped',
+    'its control plane is dedicated and nothing is synced, and spec.init and restores are stopped',
+  ],
+  stopped: ['Stopped', 'its control plane, its sync, spec.init, backups and restores are stopped'],
+} as const
 
 /** Returns the condition Synced of a running cluster whose pods run on the host. */
 export function describeSync(quarantine: QuarantineStatus | undefined): ConditionUpdate {
@@ -37,7 +49,6 @@ export function describeQuarantine({ metadata, status }: VirtualCluster): Condit
   if (level === 'none')
     return ['Quarantined', 'False', 'FirstStrike', `${what}; a second strike within a day quarantines it`]
   const lift = `the host administrator lifts the quarantine with: kubectl patch virtualcluster ${metadata.name!} -n ${metadata.namespace!} --subresource status --type merge -p '{"status":{"quarantine":null}}'`
-  return level === 'isolated'
-    ? ['Quarantined', 'True', 'Isolated', `${what}, not for the first time, so its control plane is dedicated; ${lift}`]
-    : ['Quarantined', 'True', 'SyncStopped', `${what}, not for the first time, so its control plane is dedicated and nothing is synced; ${lift}`] // prettier-ignore
+  const [reason, effect] = EFFECTS[level]
+  return ['Quarantined', 'True', reason, `${what}, not for the first time, so ${effect}; ${lift}`]
 }

@@ -7,7 +7,7 @@ export function registerQuarantineMetrics(registry: Registry, listBlamed: () => 
     registry.gauge({ name, help, labels: ['virtual_cluster'], series: Infinity })
   const quarantined = gauge(
     'tenantry_quarantined',
-    '1 if the virtual cluster is quarantined, 2 if its sync is stopped as well. Only for virtual clusters with strikes.',
+    '1 if the virtual cluster is quarantined, 2 if its sync is stopped as well, 3 if it does not start. Only for virtual clusters with strikes.',
   )
   const strikes = gauge('tenantry_quarantine_strikes', 'Exits of a manager that the virtual cluster has caused.')
   let shown: BlamedCluster[] = []
@@ -15,7 +15,7 @@ export function registerQuarantineMetrics(registry: Registry, listBlamed: () => 
     for (const { name } of shown) for (const each of [quarantined, strikes]) each.delete([name])
     shown = [...listBlamed()]
     for (const cluster of shown) {
-      quarantined.set({ none: 0, isolated: 1, unsynced: 2 }[cluster.level], [cluster.name])
+      quarantined.set({ none: 0, isolated: 1, unsynced: 2, stopped: 3 }[cluster.level], [cluster.name])
       strikes.set(cluster.strikes, [cluster.name])
     }
   })

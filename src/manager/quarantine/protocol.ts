@@ -1,11 +1,12 @@
 /** What the main thread and the watchdog thread share. */
 import type { MessagePort } from 'node:worker_threads'
 import type { Connection } from '../../client/connection.ts'
+import type { Strike } from '../api/quarantine.ts'
 import type { WatchedCluster } from './blame.ts'
 
 /** Indexes into `WatchdogData.cells`. */
 export const CELL = {
-  /** Whose turn it is: NOBODY, SEVERAL, or twice the cluster's slot, plus 1 for its syncer. */
+  /** Whose turn it is: NOBODY, SEVERAL, or the result of `encodeTurn`. */
   turn: 0,
   /** 1 while the watchdog waits without a timeout. */
   parked: 1,
@@ -20,6 +21,12 @@ export const NOBODY = 0
 export const SEVERAL = 1
 /** More than the virtual clusters for which a manager has ports. */
 export const SLOT_COUNT = 1 << 16
+
+const WORKS = ['ControlPlane', 'Sync', 'Reconcile'] as const satisfies Strike['work'][]
+
+export const encodeTurn = (slot: number, work: Strike['work']): number => (slot << 2) | WORKS.indexOf(work)
+export const getSlot = (turn: number): number => turn >> 2
+export const getWork = (turn: number): Strike['work'] => WORKS[turn & 3]!
 
 export interface WatchdogData {
   readonly cells: Int32Array<SharedArrayBuffer>

@@ -54,10 +54,19 @@ export class Trials {
     if (strikes === 0) this.blamed.delete(uid)
     else this.blamed.set(uid, { name: `${namespace}/${name}`, level, strikes })
     // Nothing further can be done about such a cluster, and leaving it out bounds its strikes.
-    const isExempt = level === 'unsynced'
+    const isExempt = level === 'stopped'
+    const isUnsynced = level === 'unsynced'
     const trial = this.#getTrial(uid, isExempt ? undefined : status?.suspicion)
-    this.#options.watchdog?.watch(id, isExempt ? undefined : { namespace, name, uid, isPacked, trial: trial?.phase })
+    this.#options.watchdog?.watch(
+      id,
+      isExempt ? undefined : { namespace, name, uid, isPacked, isUnsynced, trial: trial?.phase },
+    )
     return trial
+  }
+
+  /** Attributes the rest of the current callback to the reconciliation of a cluster. Each `await` of I/O ends that. */
+  beginStep(id: StateId | undefined): void {
+    if (id !== undefined) this.#options.watchdog?.beginStep(id)
   }
 
   forget(uid: ObjectUid, id: StateId | undefined): void {

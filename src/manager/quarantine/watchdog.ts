@@ -11,7 +11,16 @@ import { equalJson } from '../../machinery/equality.ts'
 import { ownFile } from '../../machinery/own-file.ts'
 import type { WatchedCluster } from './blame.ts'
 import { FINDINGS_FILE, loadFindings, removeFindings, reportFindings } from './findings.ts'
-import { CELL, NOBODY, SEVERAL, SLOT_COUNT, type WatchdogData, type WatchdogMessage } from './protocol.ts'
+import {
+  CELL,
+  encodeTurn,
+  getSlot,
+  NOBODY,
+  SEVERAL,
+  SLOT_COUNT,
+  type WatchdogData,
+  type WatchdogMessage,
+} from './protocol.ts'
 
 /** A stall is reported before the other replicas take over, so that they know of the strike. */
 const STALL_SHARE_OF_LEASE = 0.6
@@ -74,7 +83,7 @@ export class Watchdog {
   watch(stateId: string, cluster: WatchedCluster | undefined): void {
     const code = this.#codes.get(stateId)
     if (this.#stallMs === undefined || (code === undefined && cluster === undefined)) return
-    const slot = code === undefined ? (this.#freeSlots.pop() ?? this.#clusters.length) : code >> 1
+    const slot = code === undefined ? (this.#freeSlots.pop() ?? this.#clusters.length) : getSlot(code)
     if (slot >= SLOT_COUNT || equalJson(this.#clusters[slot], cluster)) return
     this.#clusters[slot] = cluster
     const controlPlaneId = this.#options.toControlPlaneId(stateId)
@@ -83,17 +92,24 @@ export class Watchdog {
       this.#codes.delete(controlPlaneId)
       this.#turns[slot] = 0
       this.#freeSlots.push(slot)
-    } else this.#codes.set(controlPlaneId, 2 * slot).set(stateId, 2 * slot + 1)
+    } else this.#codes.set(controlPlaneId, encodeTurn(slot, 'ControlPlane')).set(stateId, encodeTurn(slot, 'Sync'))
     this.#send({ type: 'cluster', slot, cluster })
   }
 
   /** Attributes the rest of the current callback, with its microtasks, to a control plane or a syncer. */
-  readonly beginTurn = (id: string): void => {
-    const code = this.#codes.get(id)
+  readonly beginTurn = (id: string): void => this.#begin(this.#codes.get(id))
+
+  /** Like `beginTurn`, for any other work of the manager for a cluster. */
+  beginStep(stateId: string): void {
+    const code = this.#codes.get(stateId)
+    this.#begin(code && encodeTurn(getSlot(code), 'Reconcile'))
+  }
+
+  #begin(code: number | undefined): void {
     const before = this.#turn
     if (code === undefined || code === before) return
-    this.#turns[code >> 1] = ++this.#turns[0]!
-    this.#turn = before === NOBODY || before >> 1 === code >> 1 ? code : SEVERAL
+    this.#turns[getSlot(code)] = ++this.#turns[0]!
+    this.#turn = before === NOBODY || getSlot(before) === getSlot(code) ? code : SEVERAL
     Atomics.store(this.#cells, CELL.turn, this.#turn)
     if (before !== NOBODY) return
     void RESOLVED.then(this.#endTurnAfterMicrotasks)

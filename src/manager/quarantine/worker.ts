@@ -9,7 +9,7 @@ import { createJsonLog } from '../../cluster/log.ts'
 import type { Strike } from '../api/quarantine.ts'
 import { blame, type Finding, type WatchedCluster } from './blame.ts'
 import { removeFindings, reportFindings, saveFindings } from './findings.ts'
-import { CELL, NOBODY, type WatchdogData, type WatchdogMessage } from './protocol.ts'
+import { CELL, getSlot, getWork, NOBODY, type WatchdogData, type WatchdogMessage } from './protocol.ts'
 import { readMainThreadCpuMs, StallMeter } from './stall-meter.ts'
 
 const POLL_INTERVAL_MS = 50
@@ -64,12 +64,12 @@ function park(latestTurn: number): void {
 
 function investigate(cause: Strike['cause']): Finding[] {
   const turn = Atomics.load(cells, CELL.turn)
-  const cluster = clusters.get(turn >> 1)
+  const cluster = clusters.get(getSlot(turn))
   return blame({
     id: crypto.randomUUID(),
     time: new Date().toISOString(),
     cause,
-    culprit: cluster && { cluster, isSync: turn % 2 === 1 },
+    culprit: cluster && { cluster, work: getWork(turn) },
     clusters: [...clusters]
       .filter(([slot, { trial }]) => turns[slot]! > 0 || trial !== undefined)
       .toSorted(([a], [b]) => turns[b]! - turns[a]!)

@@ -11,7 +11,7 @@ import {
 
 /** The virtual cluster cannot start yet. Its phase becomes Waiting, and nothing is changed on the host. */
 export class RecoveryRequiredError extends Error {
-  readonly reason: 'StateLost' | 'StateOutdated' | 'Restoring' | 'InsufficientMemory' | 'Suspected'
+  readonly reason: 'StateLost' | 'StateOutdated' | 'Restoring' | 'InsufficientMemory' | 'Suspected' | 'Quarantined'
 
   constructor(reason: RecoveryRequiredError['reason'], message: string) {
     super(message)

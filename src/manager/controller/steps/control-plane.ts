@@ -3,6 +3,7 @@ import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
 import { getEngineName } from '../../api/engine-name.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../../engines/engine.ts'
+import { computeDigest } from '../../init/content.ts'
 import { toApiServerAddress } from '../../networking/address.ts'
 import { listClusterDomains } from '../../networking/dns-settings.ts'
 import { RECOVERY_HINT, getRecoveryDecision, RecoveryRequiredError } from '../../state/recovery.ts'
@@ -47,7 +48,7 @@ export async function ensureControlPlane(
     spec.engine,
     spec.pod,
     object.spec.authentication,
-    settings.authenticationText,
+    settings.authenticationText && computeDigest(settings.authenticationText),
     object.spec.audit,
     spec.names,
     spec.serviceAccountIssuer,

@@ -2,6 +2,7 @@
 import { parseKubeconfig } from '../../../client/kubeconfig.ts'
 import { listInitSecretNames } from '../../api/init-secret.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
+import { isQuarantined } from '../../api/quarantine.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { digestContent } from '../../init/content.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
@@ -37,11 +38,21 @@ export async function ensureInit(
       initializer.abandon(object, plane.client)
     return undefined
   }
-  const content = await initializer.resolve(state.id, object, object.spec.init)
-  const digest = digestContent(content)
   // The status saves a request that would start a lazy control plane, but it does not describe replaced data.
   const isReplaced = running === undefined && (isRestored || context.volatile || state.state !== 'kept')
   const applied = isReplaced ? undefined : init
+  const hold = (reason: 'Initializing' | 'InitFailed' | 'Quarantined', message: string): Reconciliation['init'] => {
+    if (reason === 'InitFailed' && !conditions.some((one) => one.message === message))
+      context.event(object, 'Warning', reason, message)
+    const wasReady = !isReplaced && conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
+    const types = wasReady || applied !== undefined ? (['Initialized'] as const) : (['Initialized', 'Ready'] as const)
+    return { status: applied, conditions: types.map((type) => [type, 'False', reason, message]) }
+  }
+  if (isQuarantined(context.statusWriter.getLatest(object)))
+    return hold('Quarantined', 'spec.init is neither read nor applied; see the condition Quarantined')
+  const content = await initializer.resolve(state.id, object, object.spec.init)
+  if (content instanceof Error) return hold('InitFailed', content.message)
+  const digest = digestContent(content)
   const isUpToDate =
     applied?.digest === digest && conditions.some(({ type, status }) => type === 'Initialized' && status === 'True')
   const connect = () => {
@@ -55,10 +66,5 @@ export async function ensureInit(
       ? APPLIED
       : tolerateLateSecret(context, object, initializer.ensure(state.id, object, content, connect))
   if (reason === 'Applied') return { status: { digest }, conditions: [['Initialized', 'True', reason, message]] }
-
-  if (reason === 'InitFailed' && !conditions.some((one) => one.message === message))
-    context.event(object, 'Warning', reason, message)
-  const wasReady = !isReplaced && conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
-  const types = wasReady || applied !== undefined ? (['Initialized'] as const) : (['Initialized', 'Ready'] as const)
-  return { status: applied, conditions: types.map((type) => [type, 'False', reason, message]) }
+  return hold(reason, message)
 }

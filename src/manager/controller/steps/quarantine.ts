@@ -1,14 +1,20 @@
 /** Reconcile step: follows `status.quarantine`. The steps for the control plane and the sync read the level themselves. */
 import { getEngineName } from '../../api/engine-name.ts'
-import type { StateId } from '../../api/ids.ts'
-import { dropExpiredStrikes } from '../../api/quarantine.ts'
+import { getUid } from '../../api/ids.ts'
+import { dropExpiredStrikes, getQuarantineLevel } from '../../api/quarantine.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { describeQuarantine } from '../../quarantine/condition.ts'
+import type { IdentifiedState } from '../../state/identify.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ReconcileContext } from '../context.ts'
 
-/** @throws RecoveryRequiredError while the start of a suspect is delayed */
-export async function applyQuarantine(context: ReconcileContext, cached: VirtualCluster, id: StateId): Promise<void> {
+/** @throws RecoveryRequiredError while the start of a suspect is delayed, or the quarantine prevents the start */
+export async function applyQuarantine(
+  context: ReconcileContext,
+  cached: VirtualCluster,
+  state: IdentifiedState,
+): Promise<void> {
+  const { id } = state
   const { statusWriter, trials, tracker } = context
   const object = statusWriter.getLatest(cached)
   const trial = trials.observe(object, id, getEngineName(object) === 'packed')
@@ -20,6 +26,7 @@ export async function applyQuarantine(context: ReconcileContext, cached: Virtual
     await statusWriter.trimQuarantine(object, remaining)
   }
   recordChange(context, statusWriter.getLatest(object))
+  await stopWork(context, object, state)
   if (trial === undefined) return
   context.requeue(object, Math.ceil(trial.remainingMs))
   if (trial.phase !== 'waiting' || object.spec.paused === true) return
@@ -28,6 +35,27 @@ export async function applyQuarantine(context: ReconcileContext, cached: Virtual
   throw new RecoveryRequiredError(
     'Suspected',
     'the start is delayed for one lease duration, to find out whether this virtual cluster has ended a manager',
+  )
+}
+
+/** @throws RecoveryRequiredError */
+async function stopWork(
+  { initializer, transfers, references, tracker }: ReconcileContext,
+  object: VirtualCluster,
+  { id, state }: IdentifiedState,
+): Promise<void> {
+  const level = getQuarantineLevel(object.status?.quarantine)
+  if (level === 'none') return
+  initializer.forget(id)
+  // A pause is the way to stop the pods, and reads no input of the tenant.
+  if (object.spec.paused === true && state === 'kept') return
+  if (level !== 'stopped' && !transfers.hasUpload(id)) return
+  references.forget(getUid(object))
+  await tracker.stop(id, 'restart')
+  const effect = level === 'stopped' ? 'the virtual cluster does not start' : 'the uploaded backup is not restored'
+  throw new RecoveryRequiredError(
+    'Quarantined',
+    `${effect} until the quarantine is lifted; see the condition Quarantined`,
   )
 }
 

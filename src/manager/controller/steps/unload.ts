@@ -1,5 +1,5 @@
 /** Reconcile step: stops an idle dedicated control plane. The cluster stays Running, and a connection starts it again. */
-import { isSyncStopped } from '../../api/quarantine.ts'
+import { isQuarantined, isSyncStopped } from '../../api/quarantine.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { digestContent } from '../../init/content.ts'
 import { maySleep } from '../../sleep/timing.ts'
@@ -28,9 +28,10 @@ export async function unloadIfIdle(
   if (replica === undefined && (await sleeping.takePort(id, owner, port)).port !== port)
     return context.requeue(object, 0)
   unloader.markUnloaded(id, owner, absenceMs)
+  if (object.spec.init === undefined || isQuarantined(context.statusWriter.getLatest(object))) return
   // A change of what `spec.init` refers to must start the control plane, so the watches begin again.
-  const content = object.spec.init && (await context.initializer.resolve(id, object, object.spec.init))
-  if (content !== undefined && digestContent(content) !== current.init?.status?.digest) context.requeue(object, 0)
+  const content = await context.initializer.resolve(id, object, object.spec.init)
+  if (content instanceof Error || digestContent(content) !== current.init?.status?.digest) context.requeue(object, 0)
 }
 
 function mayUnload({ statusWriter }: ReconcileContext, { object, init }: Reconciliation): boolean {
@@ -40,5 +41,5 @@ function mayUnload({ statusWriter }: ReconcileContext, { object, init }: Reconci
   if (nodes === 'own' || nodes === 'mixed' || (status?.rules?.publishedServices?.length ?? 0) > 0) return false
   // The control plane measures the idle time of `spec.sleep`, so a restart would postpone the sleep for ever.
   if (maySleep(sleep) || isSyncStopped(status?.quarantine)) return false
-  return init?.conditions.every(([, value]) => value === 'True') ?? true
+  return init?.conditions.every(([, value, reason]) => value === 'True' || reason === 'Quarantined') ?? true
 }

@@ -89,7 +89,7 @@ export function resolveRules({ syncer }: ReconcileContext, { rules }: VirtualClu
 }
 
 export async function readAuthenticationText(
-  { references }: ReconcileContext,
+  { references, trials, tracker }: ReconcileContext,
   object: VirtualCluster,
 ): Promise<string | undefined> {
   const { spec, metadata } = object
@@ -106,5 +106,7 @@ export async function readAuthenticationText(
   } catch (error) {
     if (error instanceof ConfigReferenceError) throw new InvalidSpecError(`spec.authenticationFrom: ${error.message}`)
     throw error
+  } finally {
+    trials.beginStep(tracker.getStateId(getUid(object)))
   }
 }

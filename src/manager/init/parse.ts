@@ -1,0 +1,68 @@
+/** Parses the YAML of `spec.init`. These functions run in a job, and their results need no parsing. */
+import { decodeUserFile, isRecord } from '../../machinery/codec/user-file.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { InitError, type ManifestEntry } from './content.ts'
+import { CRD_KIND, describeObject, MAX_MASKED_LENGTH, type EncodedObject } from './tasks.ts'
+
+/** Other objects need these to exist. */
+const EARLY_KINDS: readonly unknown[] = ['Namespace', CRD_KIND, 'ServiceAccount']
+const API_VERSION = /^(?:[a-z0-9][-.a-z0-9]*\/)?[a-z][-a-z0-9]*$/
+/** Shorter words would hide most of a message, and are no secret. */
+const MIN_WORD_LENGTH = 4
+
+/** Yields the objects in the order in which they are applied. @throws InitError */
+export function* parseManifest(
+  { field, text, isSecret }: ManifestEntry,
+  maxBodyBytes: number,
+): Generator<EncodedObject> {
+  let documents: unknown[]
+  try {
+    documents = decodeUserFile(text)
+  } catch (error) {
+    throw new InitError(`${field} is not valid YAML${isSecret ? '' : `: ${(error as Error).message}`}`)
+  }
+  const invalid = documents.findIndex((document) => !isObject(document))
+  if (invalid >= 0) throw new InitError(`${field}: object ${invalid + 1} needs apiVersion, kind and metadata.name`)
+  const getRank = ({ kind }: KubeObject): number => (EARLY_KINDS.includes(kind) ? 0 : 1)
+  for (const object of (documents as KubeObject[]).toSorted((a, b) => getRank(a) - getRank(b))) {
+    const { apiVersion = '', kind = '', metadata } = object
+    const encoded = {
+      apiVersion,
+      kind,
+      name: metadata.name!,
+      namespace: metadata.namespace ?? '',
+      json: JSON.stringify(object),
+    }
+    if (Buffer.byteLength(encoded.json) > maxBodyBytes)
+      throw new InitError(
+        `${field}: ${describeObject(encoded)} is larger than the ${maxBodyBytes >> 20} MiB of a request body; make the object smaller`,
+      )
+    yield encoded
+  }
+}
+
+function isObject(document: unknown): boolean {
+  if (!isRecord(document) || !isRecord(document['metadata'])) return false
+  const { apiVersion, kind, metadata } = document
+  const texts = [apiVersion, kind, metadata['name'], metadata['namespace'] ?? '']
+  return texts.every((text) => typeof text === 'string') && API_VERSION.test(apiVersion as string)
+}
+
+/** Returns the words of a password and of YAML values, in plain text and in base64: one per line, the longest first. */
+export function listSecretWords(password: string, values: string): string {
+  const texts = new Set([password])
+  collectScalars(decodeUserFile(values), texts)
+  // Helm's output loses its line breaks, so each word is hidden by itself.
+  const words = [...texts].flatMap((text) => [...text.split(/\s+/), Buffer.from(text).toString('base64')])
+  return [...new Set(words)]
+    .filter(({ length }) => length >= MIN_WORD_LENGTH && length <= MAX_MASKED_LENGTH)
+    .sort((a, b) => b.length - a.length)
+    .join('\n')
+}
+
+function collectScalars(value: unknown, texts: Set<string>): void {
+  if (typeof value === 'object' && value !== null)
+    for (const inner of Object.values(value)) collectScalars(inner, texts)
+  else if ((typeof value === 'string' || typeof value === 'number') && String(value).length >= MIN_WORD_LENGTH)
+    texts.add(String(value))
+}
