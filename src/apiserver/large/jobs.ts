@@ -39,7 +39,7 @@ function catalogOf(edition: string | undefined): LiveCatalog {
       NonNullable<Definition['status']>['acceptedNames'],
     ]
     const definition: Definition = {
-      metadata: { uid },
+      metadata: { uid, name: `${spec.names.plural}.${spec.group}` },
       spec,
       ...(acceptedNames !== undefined && acceptedNames !== null && { status: { acceptedNames } }),
     }
