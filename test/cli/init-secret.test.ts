@@ -125,7 +125,7 @@ test('createOnHost warns a user who may not create or get Secrets, and keeps the
 })
 
 test('convert and a client dry run warn of the content that they print', async () => {
-  await using cli = new Tenantry()
+  using cli = new Tenantry()
   const file = join(directory, 'vcluster.yaml')
   const helm = [{ chart: { name: 'a', repo: 'https://charts.example' }, values: 'password: hunter2' }]
   const vcluster = { manifests: manifest('db').inline, helm }

@@ -18,14 +18,14 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
 }
 
 /** The non-empty documents of a file, with each `kind: List` replaced by its items. @throws DecodeError, DecodedSizeError */
-export function decodeUserFile(content: string | Uint8Array): unknown[] {
+export function decodeUserFile(content: string | Uint8Array, { allowsDuplicates = false } = {}): unknown[] {
   // Concatenated files have a byte-order mark at the start of each part.
   const text = (typeof content === 'string' ? content : decodeText(content)).replace(/^\ufeff/gm, '')
   if (text.includes('\0')) throw new DecodeError('it is binary, or UTF-16 without a byte-order mark; save it as UTF-8')
   const limitBytes = Math.max(MAX_DECODED_BYTES, MAX_FILE_EXPANSION * text.length)
   const documents = decodeAsJson(text, limitBytes) ?? decodeYamlDocuments(text, limitBytes)
   const [duplicate] = documents.flatMap(({ problems }) => problems)
-  if (duplicate !== undefined) throw new DecodeError(duplicate)
+  if (duplicate !== undefined && !allowsDuplicates) throw new DecodeError(duplicate)
   const objects = documents.flatMap(({ value }) => expandList(value))
   // The items of a typed list repeat its type.
   checkDecodedSize(objects, 'the file', limitBytes)

@@ -90,6 +90,7 @@ test("applyContent keeps the values from a Secret out of Helm's messages", async
   )
   assert.equal(failure, 'spec.init.charts[0]: release default/db: key: Invalid value: "*** ***", ***, *** and ***')
   assert.equal(messages.at(-1), failure)
+  assert.match(await apply('key: first\nkey: hunter2', 'bad hunter2'), /: bad \*\*\*$/)
   assert.equal(await apply('key: [hunter2', 'error near hunter2'), 'spec.init.charts[0].valuesFrom is not valid YAML')
 })
 

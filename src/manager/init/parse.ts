@@ -51,7 +51,8 @@ function isObject(document: unknown): boolean {
 /** Returns the words of a password and of YAML values, in plain text and in base64: one per line, the longest first. */
 export function listSecretWords(password: string, values: string): string {
   const texts = new Set([password])
-  collectScalars(decodeUserFile(values), texts)
+  // Helm uses the last value of a repeated key.
+  collectScalars(decodeUserFile(values, { allowsDuplicates: true }), texts)
   // Helm's output loses its line breaks, so each word is hidden by itself.
   const words = [...texts].flatMap((text) => [...text.split(/\s+/), Buffer.from(text).toString('base64')])
   return [...new Set(words)]
