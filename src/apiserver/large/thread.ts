@@ -4,6 +4,7 @@ import { ownFile } from '../../machinery/own-file.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
 import type { JobName, Jobs, Reply, Request } from './contract.ts'
+import { setFlagsFromString } from 'node:v8'
 
 export interface ThreadLimits {
   /** MiB of objects that the thread may hold. */
@@ -12,10 +13,18 @@ export interface ThreadLimits {
   readonly cpuMs: number
 }
 
-/** The largest bodies that the API server accepts take a fraction of each. */
-export const THREAD_LIMITS: ThreadLimits = { heapMiB: 320, cpuMs: 20_000 }
+/** The heap holds several copies of the largest object, and is most of what one request can add to the process. */
+export const THREAD_LIMITS: ThreadLimits = { heapMiB: 64, cpuMs: 20_000 }
+const YOUNG_HEAP_MIB = 6
 /** The CPU time is read this many times within its limit. */
 const CPU_CHECKS = 20
+
+/** The job was not the cause of its thread's end, and can run again. */
+class ThreadRestartError extends StatusError {
+  constructor() {
+    super(errors.tooManyRequests('the worker thread for large objects is restarting; try again', 1).status)
+  }
+}
 
 export class LargeThread {
   readonly #limits: ThreadLimits
@@ -32,15 +41,17 @@ export class LargeThread {
   constructor(limits: ThreadLimits, onEnd: () => void) {
     this.#limits = limits
     this.#onEnd = onEnd
+    // The heap flags of the process would override `resourceLimits`. V8 reads them only when it creates a heap.
+    setFlagsFromString('--max-old-space-size=0 --max-semi-space-size=0')
     this.#worker = new Worker(ownFile(import.meta.url, 'apiserver/large/worker'), {
       name: 'large objects',
       execArgv: [],
-      resourceLimits: { maxOldGenerationSizeMb: limits.heapMiB },
+      resourceLimits: { maxOldGenerationSizeMb: limits.heapMiB, maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
     })
     this.#worker.unref()
     this.#worker.on('message', (reply: Reply) => this.#receive(reply))
     this.#worker.on('error', (error: NodeJS.ErrnoException) =>
-      error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.#stop(`${limits.heapMiB} MiB of memory`) : this.#end(error),
+      error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.#stopForMemory() : this.#end(error),
     )
     this.#worker.on('exit', () => this.#end(new Error('the worker thread for large objects exited')))
   }
@@ -79,13 +90,19 @@ export class LargeThread {
     else if (cpuMs - this.#oldest.cpuMs > this.#limits.cpuMs) this.#stop(`${this.#limits.cpuMs / 1000} s of CPU time`)
   }
 
+  /** The caches of earlier jobs share the heap, so only the first job of a thread is known to be the cause. */
+  #stopForMemory(): void {
+    if (this.#owed.has(1)) this.#stop(`${this.#limits.heapMiB} MiB of memory`)
+    else this.#end(new ThreadRestartError())
+  }
+
   /** Ends the thread because it has exceeded a limit. The oldest job is taken as the cause, and the others may be retried. */
   #stop(limit: string): void {
     const [oldest] = this.#owed.values()
     oldest?.reject(
       errors.requestEntityTooLarge(`processing the object takes more than ${limit}; make it smaller or simpler`),
     )
-    this.#end(errors.tooManyRequests('the worker thread for large objects is restarting; try again', 1))
+    this.#end(new ThreadRestartError())
     void this.#worker.terminate()
   }
 
@@ -115,7 +132,11 @@ export function runOnWorker<N extends JobName>(
       })
       thread = created
     }
-    return thread.run(job, input)
+    // Jobs keep their order, and each new thread settles its first job, so the retries end.
+    return thread.run(job, input).catch((error: unknown) => {
+      if (error instanceof ThreadRestartError) return work()
+      throw error
+    })
   }
   return seat === undefined ? work() : seat.pack(work)
 }
