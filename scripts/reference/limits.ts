@@ -8,7 +8,7 @@ import { THREAD_LIMITS } from '../../src/apiserver/large/thread.ts'
 import { defaultLimits as transportLimits } from '../../src/apiserver/transport/limits.ts'
 import { MAX_EXPRESSION_CHARACTERS } from '../../src/machinery/kinds/admissionregistration/limits.ts'
 import { CRD_LIMITS } from '../../src/machinery/kinds/crd/limits.ts'
-import { MAX_DEFAULTED_CHARACTERS } from '../../src/machinery/schema/defaults.ts'
+import { MAX_DEFAULTED_BYTES } from '../../src/machinery/schema/defaults.ts'
 import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
 import { MAX_CONNECTIONS } from '../../src/client/port-forward/listen.ts'
 import { HISTORY_RETENTION_MS } from '../../src/cluster/runtime/runtime.ts'
@@ -35,6 +35,8 @@ import { MAX_PENDING_PODS } from '../../src/syncer/tenant/view.ts'
 import { CONTAINER_BYTES, MAX_DECODED_BYTES, SCALAR_BYTES } from '../../src/machinery/codec/decoded-size.ts'
 import { MAX_RESPONSE_BYTES } from '../../src/apiserver/response-size.ts'
 import { MAX_FILE_EXPANSION } from '../../src/machinery/codec/user-file.ts'
+import { MAX_WORK_STEPS } from '../../src/machinery/work-budget.ts'
+import { MAX_OPTIONS_BYTES } from '../../src/apiserver/http/body.ts'
 
 const number = (value: number): string => value.toLocaleString('en-US')
 const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
@@ -73,16 +75,25 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     `${number(BUDGET_SHARE * 100)} % of the manager's memory limit above ${mebibytes(MANAGER_BYTES)}`,
     '403 for writes that add data, except in small virtual clusters',
   ],
-  ['Request body size', mebibytes(MAX_BODY_BYTES), '413 Request Entity Too Large'],
+  [
+    'Request body size',
+    `${mebibytes(MAX_BODY_BYTES)}; ${MAX_OPTIONS_BYTES >> 10} KiB for DeleteOptions`,
+    '413 Request Entity Too Large',
+  ],
   [
     'Decoded size of any input: a request body, a webhook response, all documents of a file, or an object after patches, defaults and admission',
     `${mebibytes(MAX_DECODED_BYTES)}, counting the bytes of strings, ${SCALAR_BYTES} for each key and scalar, and ${CONTAINER_BYTES} for each object and list, with aliases expanded; for a long file, ${MAX_FILE_EXPANSION} times its length`,
     '413 Request Entity Too Large, or the file or the webhook call fails; a larger stored object cannot grow',
   ],
   [
-    'Size of a computed response, or of one item of a list or watch: tables, YAML, indented JSON and errors',
+    'Size of a computed response, or of one item of a list or watch: tables, discovery, YAML, indented JSON and errors',
     mebibytes(MAX_RESPONSE_BYTES),
     '413 Request Entity Too Large, after a write has taken effect; an error is shortened; a list that is already being sent is aborted, and the manager logs a warning',
+  ],
+  [
+    'Work of applying a schema, printer columns, a mutating policy or LimitRanges to one object',
+    `${number(MAX_WORK_STEPS)} steps, about half a second`,
+    '413 Request Entity Too Large',
   ],
   ['Queued requests', number(FAIR_SHARE_DEFAULTS.queue), '429 with `Retry-After`'],
   ['Time that a request is queued', `${number(FAIR_SHARE_DEFAULTS.maxWait / 1000)} s`, '429 with `Retry-After`'],
@@ -130,7 +141,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   ],
   [
     'Size of a CustomResourceDefinition, over all versions',
-    `${number(CRD_LIMITS.versions)} versions, ${number(CRD_LIMITS.rules)} CEL rules with ${number(CRD_LIMITS.ruleCharacters)} characters, ${number(CRD_LIMITS.pathCharacters)} characters in the paths of all fields, ${number(CRD_LIMITS.listMapKeys)} keys per list, patterns that compile in an estimated ${number(CRD_LIMITS.patternWeight / 1e6)} s`,
+    `${number(CRD_LIMITS.versions)} versions, ${number(CRD_LIMITS.rules)} CEL rules with ${number(CRD_LIMITS.ruleCharacters)} characters, ${number(CRD_LIMITS.pathCharacters)} characters in the paths of all fields, ${number(CRD_LIMITS.listMapKeys)} keys per list, ${CRD_LIMITS.names} short names and categories, patterns that compile in an estimated ${number(CRD_LIMITS.patternWeight / 1e6)} s`,
     'Rejected as invalid; a stored one can be updated but not grow',
   ],
   [
@@ -138,7 +149,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     `${number(MAX_EXPRESSION_CHARACTERS)} characters`,
     'Rejected as invalid; a stored one can be updated but not grow',
   ],
-  ['Defaults added to one custom resource', mebibytes(MAX_DEFAULTED_CHARACTERS), '413 Request Entity Too Large'],
+  [
+    'Decoded size of the defaults added to one custom resource',
+    mebibytes(MAX_DEFAULTED_BYTES),
+    '413 Request Entity Too Large',
+  ],
   ['Length of a `pattern` in a CustomResourceDefinition', `${number(MAX_LENGTH)} characters`, 'Rejected as invalid'],
   [
     'New pods waiting for the host scheduler',

@@ -11,8 +11,10 @@ export const MAX_RESPONSE_BYTES = 16 << 20
 
 /** 413 for a response past the bound. */
 export class ResponseSizeError extends StatusError {
-  constructor() {
-    const message = `the computed response exceeds the limit of ${MAX_RESPONSE_BYTES >> 20} MiB; read the object as JSON without a table or indentation, for example with "kubectl get -o json"`
+  constructor(
+    remedy = 'read the object as JSON without a table or indentation, for example with "kubectl get -o json"',
+  ) {
+    const message = `the computed response exceeds the limit of ${MAX_RESPONSE_BYTES >> 20} MiB; ${remedy}`
     super(errors.requestEntityTooLarge(message).status)
   }
 }

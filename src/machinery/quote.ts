@@ -1,14 +1,16 @@
 /** Quotes strings as Go does, for messages that clients display and match. */
 
 const PLAIN = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/
+const NOT_PLAIN = /[^\x20\x21\x23-\x5b\x5d-\x7e]/gu
+const PIECE = /.{1,4096}/gsu
 const PRINTABLE = /[\p{L}\p{M}\p{N}\p{P}\p{S}]/u
 
 /** Go's `%q`: unprintable characters are escaped as in a Go literal, such as `\x01` and `\u00a0`. */
 export function goQuote(text: string): string {
   if (PLAIN.test(text)) return `"${text}"`
-  let out = '"'
-  for (const c of text) out += c === '"' ? '\\"' : goEscape(c)
-  return `${out}"`
+  // Appending to a string would take 32 bytes for each character.
+  const pieces = text.match(PIECE)!.map((piece) => piece.replace(NOT_PLAIN, (c) => (c === '"' ? '\\"' : goEscape(c))))
+  return `"${pieces.join('')}"`
 }
 
 /** Escapes one code point for a quoted string. A quote character is left unchanged. */

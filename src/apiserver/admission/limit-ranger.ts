@@ -6,6 +6,7 @@ import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'
 import { podLimits, podRequests, quantities } from '../../machinery/pod-resources.ts'
 import { aggregate, admissionDenied } from './errors.ts'
+import { WorkBudget } from '../../machinery/work-budget.ts'
 
 type Amounts = Record<string, string>
 
@@ -24,6 +25,7 @@ interface Container {
 }
 
 const ANNOTATION = 'kubernetes.io/limit-ranger'
+const MAX_PROBLEMS = 100
 const NONE: Quantities = new Map()
 
 /** @param more limits of an object in any namespace, regardless of its LimitRanges */
@@ -56,11 +58,32 @@ const isEnding = ({ old }: AdmissionRequest): boolean => old?.metadata.deletionT
 
 /** The limits of each LimitRange of the namespace, then the cluster-wide limits. */
 function limitsOf(
-  { state, namespace }: AdmissionRequest,
+  { state, namespace, object }: AdmissionRequest,
   everywhere: readonly Limit[] | undefined,
 ): (readonly Limit[])[] {
   const own = state.list('', 'limitranges', namespace).map((range) => (range['spec']?.limits ?? []) as Limit[])
-  return everywhere === undefined ? own : [...own, everywhere]
+  const all = everywhere === undefined ? own : [...own, everywhere]
+  if (all.length > 0) checkWork(object, all.flat())
+  return all
+}
+
+/** The work of defaulting or checking one amount of one container. */
+const AMOUNT_STEPS = 200
+const countAmounts = (...maps: (Amounts | undefined)[]): number =>
+  maps.reduce((sum, map) => sum + Object.keys(map ?? {}).length, 0)
+
+/** Every limit applies to every container. @throws StatusError 413 */
+function checkWork({ spec }: KubeObject, limits: readonly Limit[]): void {
+  const containers: Container[] = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
+  const own = containers.reduce(
+    (sum, { resources }) => sum + 1 + countAmounts(resources?.requests, resources?.limits),
+    0,
+  )
+  const budget = new WorkBudget('applying the LimitRanges to the pod')
+  for (const limit of limits) {
+    const amounts = countAmounts(limit.min, limit.max, limit.default, limit.defaultRequest, limit.maxLimitRequestRatio)
+    budget.charge(AMOUNT_STEPS * (own + amounts * containers.length))
+  }
 }
 
 function setDefaults(pod: KubeObject, limits: readonly Limit[]): void {
@@ -142,7 +165,7 @@ function each(
 ): void {
   for (const [name, text] of Object.entries(bounds ?? {})) {
     const why = problem(name, parseQuantity(text) ?? quantityOf(0))
-    if (why !== undefined && !out.includes(why)) out.push(why)
+    if (why !== undefined && out.length < MAX_PROBLEMS && !out.includes(why)) out.push(why)
   }
 }
 

@@ -10,6 +10,7 @@ import { compareLevels, policyOf, standardText, type Standard } from '../../mach
 import type { PodRequest } from '../metrics/admission.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { aggregate, admissionDenied } from './errors.ts'
+import { addWarning } from '../add-warning.ts'
 
 /** The path of the pod template in each resource. */
 const TEMPLATES: ReadonlyMap<string, (object: KubeObject) => KubeObject['template']> = new Map([
@@ -117,15 +118,11 @@ function noteViolations(request: AdmissionRequest, audit: Standard, pod: KubeObj
 function warnAbout(request: AdmissionRequest, warn: Standard, pod: KubeObject): void {
   const violations = evaluate(warn, pod)
   evaluated(request, 'warn', warn, violations.length === 0)
-  if (violations.length > 0) addWarning(request, wouldViolate(warn, violations))
+  if (violations.length > 0) addWarning(request.call.warnings, wouldViolate(warn, violations))
 }
 
 function wouldViolate(standard: Standard, violations: ReturnType<typeof evaluate>): string {
   return `would violate PodSecurity ${JSON.stringify(standardText(standard))}: ${violationText(violations)}`
-}
-
-function addWarning({ call: { warnings } }: AdmissionRequest, text: string): void {
-  if (warnings !== undefined && !warnings.includes(text)) warnings.push(text)
 }
 
 /** Whether images or containers changed. The rest of a running pod has been checked before. */
@@ -153,7 +150,7 @@ function validateNamespace(request: AdmissionRequest): void {
   const was = before.policy.enforce
   const looser = enforce.minor === was.minor && compareLevels(enforce.level, was.level) <= 0
   if (enforce.level === 'privileged' || looser) return
-  for (const text of podWarnings(request, enforce)) addWarning(request, text)
+  for (const text of podWarnings(request, enforce)) addWarning(request.call.warnings, text)
 }
 
 /** The violations of the namespace's pods. Pods with identical violations are reported together. */

@@ -12,6 +12,8 @@ const STEP = 50_000
 const PART = 20
 /** Parts that are joined in one step. */
 const MANY = 1000
+/** The missing permissions are listed up to this length. A rule stands for the product of its lists. */
+const MAX_MISSING_CHARACTERS = 1 << 20
 
 /**
  * Returns the permissions of `wanted` that no single rule of `held` covers, broken down to one verb, resource and name
@@ -25,24 +27,30 @@ export function* missingPermissions(
 ): Steps<PolicyRule[]> {
   const missing: PolicyRule[] = []
   const stars = held.filter(({ verbs, resourceNames }) => verbs.includes('*') && (resourceNames ?? none).length === 0)
+  // Comparing with a rule takes longer if the rule has long lists.
+  const pairs = held.reduce((sum, rule) => sum + 1 + (Object.values(rule).flat().length >> 4), 0)
   let budget = limit
   let work = 0
+  let missingCharacters = 0
   for (const rule of wanted) {
     work += stars.length
     // One owner rule that covers the rule as a whole covers each part.
     if (stars.some((owner) => coversWhole(owner, rule))) continue
     for (const part of breakdown(rule)) {
-      budget -= held.length + 1
+      budget -= pairs + 1
       if (budget < 0) {
         missing.push(part)
         return missing
       }
-      work += held.length + PART
+      work += pairs + PART
       if (work > STEP) {
         work = 0
         yield undefined
       }
-      if (!held.some((owner) => covers(owner, part))) missing.push(part)
+      if (held.some((owner) => covers(owner, part))) continue
+      missing.push(part)
+      missingCharacters += JSON.stringify(part).length
+      if (missingCharacters > MAX_MISSING_CHARACTERS) return missing
     }
   }
   return missing

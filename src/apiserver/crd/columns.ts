@@ -6,6 +6,7 @@ import { ageOf } from '../../machinery/duration.ts'
 import type { TableDefinition } from '../../machinery/table/contract.ts'
 import type { CustomResource } from '../contract.ts'
 import { MAX_RESPONSE_BYTES, ResponseSizeError } from '../response-size.ts'
+import { WorkBudget } from '../../machinery/work-budget.ts'
 
 const NAME = {
   name: 'Name',
@@ -49,9 +50,10 @@ function makeTable(custom: CustomResource): TableDefinition {
       })),
     ],
     cells: (object: KubeObject, now: number) => {
+      const budget = new WorkBudget('applying the printer columns to the object')
       let characters = 0
       const cells = columns.map(({ type, path }) => {
-        const [value] = path(object)
+        const [value] = path(object, budget)
         const result = value === undefined ? null : cell(type, value, now)
         // A cell that shows a list or an object is a new string, so the row cannot wait for the check of the response.
         if (typeof result === 'string') characters += typeof value === 'string' ? value.length : result.length

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
 import { compareVersions, compileSchema } from '../../machinery/schema/index.ts'
 import type { CompiledSchema } from '../../machinery/schema/index.ts'
-import { MAX_DEFAULTED_CHARACTERS } from '../../machinery/schema/defaults.ts'
+import { MAX_DEFAULTED_BYTES } from '../../machinery/schema/defaults.ts'
 import { errors } from '../../machinery/status.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { ResourceInfo, SubresourceInfo } from '../../machinery/types/table.ts'
@@ -272,7 +272,7 @@ class CustomVersion implements CustomResource {
 
   defaults(object: KubeObject, keepNulls = false): void {
     if (this.#schema.defaults(object, keepNulls)) return
-    const limit = `${MAX_DEFAULTED_CHARACTERS >> 20} MiB`
+    const limit = `${MAX_DEFAULTED_BYTES >> 20} MiB`
     throw errors.requestEntityTooLarge(
       `the defaults of the CustomResourceDefinition add more than ${limit} to this object; use fewer items or smaller defaults`,
     )

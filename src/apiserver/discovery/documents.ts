@@ -5,6 +5,7 @@ import type { SubresourceInfo } from '../../machinery/types/table.ts'
 import type { ServedResource } from '../contract.ts'
 import { groupsOf } from './groups.ts'
 import type { ServedGroup, ServedVersion } from './groups.ts'
+import { MAX_RESPONSE_BYTES, ResponseSizeError, limitResponse } from '../response-size.ts'
 
 /** A body with its hash in quotes. */
 export interface ETaggedDocument {
@@ -13,7 +14,9 @@ export interface ETaggedDocument {
 }
 
 export function withETag(document: object | string): ETaggedDocument {
-  const body = Buffer.from(`${typeof document === 'string' ? document : JSON.stringify(document)}\n`)
+  const body = Buffer.from(
+    `${typeof document === 'string' ? document : JSON.stringify(limitResponse(document, 'json'))}\n`,
+  )
   return { body, etag: `"${createHash('sha256').update(body).digest('hex').toUpperCase()}"` }
 }
 
@@ -86,10 +89,17 @@ function resourceText(resource: ServedResource): string {
 }
 
 function aggregated(groups: readonly ServedGroup[]): string {
+  let bytes = 0
+  const render = (resource: ServedResource): string => {
+    const text = resourceText(resource)
+    bytes += text.length
+    if (bytes > MAX_RESPONSE_BYTES) throw new ResponseSizeError('remove CustomResourceDefinitions or their versions')
+    return text
+  }
   const items = groups.map(({ group, versions }) => {
     const listed = versions.map(
       ({ version, resources }) =>
-        `{"version":${JSON.stringify(version)},"resources":[${resources.map(resourceText).join(',')}],"freshness":"Current"}`,
+        `{"version":${JSON.stringify(version)},"resources":[${resources.map(render).join(',')}],"freshness":"Current"}`,
     )
     const metadata = JSON.stringify(group === '' ? {} : { name: group })
     return `{"metadata":${metadata},"versions":[${listed.join(',')}]}`

@@ -26,7 +26,7 @@ function judge(
     const what = of === undefined ? '' : `${of.kind} in version "${of.version}" cannot be handled as a ${of.kind}: `
     throw errors.badRequest(`${what}strict decoding error: ${problems.join(', ')}`)
   }
-  reply.warnings.push(...problems)
+  for (const problem of problems) reply.warn(problem)
 }
 
 /** Body size in bytes from which a request yields to other tenants between its steps. */
@@ -168,6 +168,9 @@ export function decodePatch(bytes: Buffer, type: PatchType): Decoded {
   }
 }
 
+/** DeleteOptions have a few short fields, and are decoded on the event loop. */
+export const MAX_OPTIONS_BYTES = 64 * 1024
+
 /**
  * Decodes the DeleteOptions in a body, or returns undefined for an empty body. Clients send the options in the group
  * version of the object, even for a custom resource.
@@ -179,7 +182,7 @@ export async function optionsBody(
   catalog: Pick<Catalog, 'hasGroupVersion'>,
   limit: number,
 ): Promise<Record<string, unknown> | undefined> {
-  const bytes = await reply.exchange.body(limit)
+  const bytes = await reply.exchange.body(Math.min(limit, MAX_OPTIONS_BYTES))
   reply.received = bytes.length
   if (bytes.length === 0) return undefined
   const type = typeTable.kind('', 'v1', 'DeleteOptions')

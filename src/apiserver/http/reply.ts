@@ -23,6 +23,7 @@ import { protobufOf } from './protobuf.ts'
 import { slowClients } from './slow-clients.ts'
 import { warningHeader } from './warnings.ts'
 import { limitResponse, ResponseSizeError, MAX_RESPONSE_BYTES } from '../response-size.ts'
+import { addWarning } from '../add-warning.ts'
 
 const NEWLINE = Buffer.from('\n')
 const gzipAsync = promisify(gzip)
@@ -100,7 +101,7 @@ export class Reply {
   }
 
   warn(text: string): void {
-    if (!this.warnings.includes(text)) this.warnings.push(text)
+    addWarning(this.warnings, text)
   }
 
   /** Attaches the request's audit record, if the policy selected one. */

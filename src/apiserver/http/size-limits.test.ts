@@ -72,3 +72,62 @@ test('indentation past the response size gets 413, and compact JSON is still ser
     assert.equal((await send('GET', path)).status, 200)
   }
 })
+
+test('a schema or a printer column whose work multiplies with the object gets 413', async () => {
+  const items = { type: 'object', allOf: times(1500, () => ({ maxProperties: 1 })) }
+  const schema = { openAPIV3Schema: { type: 'object', properties: { spec: { type: 'array', items } } } }
+  const additionalPrinterColumns = times(500, (n) => ({ name: `c${n}`, type: 'string', jsonPath: '..a' }))
+  const validating = await startWithNote([], { schema })
+  const patch = { spec: times(1500, () => ({})) }
+  assertTooLarge(await validating.send('PATCH', `${NOTES}/n`, patch, typed('merge-patch+json')), /its schema exceeds/)
+  const printing = await startWithNote(
+    times(3000, () => 0),
+    { additionalPrinterColumns },
+  )
+  assertTooLarge(await printing.send('GET', NOTES, undefined, TABLE), /printer columns .* exceeds/)
+})
+
+test('a mutating policy cannot repeat a value past the decoded size', async () => {
+  const { send } = await startWithNote('x'.repeat(1000))
+  const policies = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolic'
+  const expression = `[JSONPatch{op: "add", path: "/spec", value: [object.spec]${'.map(x, dyn([x, x]))'.repeat(15)}}]`
+  const resourceRules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['notes'] }]
+  const mutations = [{ patchType: 'JSONPatch', jsonPatch: { expression } }]
+  const metadata = { name: 'p' }
+  await send('POST', `${policies}ies`, {
+    metadata,
+    spec: { matchConstraints: { resourceRules }, reinvocationPolicy: 'Never', mutations },
+  })
+  await send('POST', `${policies}ybindings`, { metadata, spec: { policyName: 'p' } })
+  assertTooLarge(
+    await send('PATCH', `${NOTES}/n`, {}, typed('merge-patch+json')),
+    /the result of the expression exceeds/,
+  )
+})
+
+test('a CRD of the size that etcd allows, without descriptions, can be applied twice and read as YAML', async () => {
+  const { send } = await testServer()
+  const nest = (count, schema) => ({
+    type: 'object',
+    properties: Object.fromEntries(times(count, (n) => [`someField${n}`, schema])),
+  })
+  const schema = { openAPIV3Schema: nest(45, nest(10, nest(10, nest(10, { type: 'string' })))) }
+  const path = `${DEFINITIONS}/notes.example.com`
+  for (const served of [false, true]) {
+    const body = JSON.stringify({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'notes.example.com' },
+      spec: {
+        group: 'example.com',
+        scope: 'Cluster',
+        names: { kind: 'Note', plural: 'notes' },
+        versions: [{ name: 'v1', served, storage: true, schema }],
+      },
+    })
+    assert.ok(body.length > 1.5 * 2 ** 20)
+    const { status, text } = await send('PATCH', `${path}?fieldManager=m`, body, typed('apply-patch+yaml'))
+    assert.ok(status < 300, text.slice(0, 300))
+  }
+  assert.equal((await send('GET', path, undefined, { accept: 'application/yaml' })).status, 200)
+})

@@ -11,6 +11,7 @@ import type { LiveCatalog } from './catalog.ts'
 import type { EventExpiry } from './delete/event-expiry.ts'
 import type { ServiceAllocator } from './services/allocator.ts'
 import { prefixOf } from './key.ts'
+import { addWarning } from '../add-warning.ts'
 
 export interface Core {
   readonly range: Range
@@ -88,7 +89,7 @@ export function withMessage({ status }: StatusError, message: string): StatusErr
 
 /** Adds a message for the Warning header, unless it is a duplicate. */
 export function warn(call: Call, text: string): void {
-  if (call.warnings !== undefined && !call.warnings.includes(text)) call.warnings.push(text)
+  addWarning(call.warnings, text)
 }
 
 /** Stored size in bytes from which work on an object yields to other tenants between steps. */

@@ -57,8 +57,9 @@ export function isMirrored(endpoints: Endpoints): boolean {
 export function mirrorChanges(endpoints: Endpoints | undefined, existing: readonly MirrorSlice[]): MirrorChanges {
   const changes: MirrorChanges = { create: [], update: [], delete: [] }
   const left = new Set(existing)
+  const byKey = Map.groupBy(existing, keyOf)
   for (const wanted of endpoints === undefined ? [] : slicesOf(endpoints)) {
-    const alike = [...left].find((slice) => keyOf(slice) === keyOf(wanted))
+    const alike = byKey.get(keyOf(wanted))?.[0]
     if (alike === undefined) {
       changes.create.push(wanted)
       continue
@@ -93,13 +94,18 @@ function slicesOf(endpoints: Endpoints): MirrorSlice[] {
       ...addresses.map((address) => [address, true] as const),
       ...notReadyAddresses.map((address) => [address, false] as const),
     ]
+    const byVersion = new Map<number, MirrorSlice>()
     for (const [address, ready] of all.slice(0, MOST)) {
       const version = isIP(address.ip)
       if (version === 0) continue
-      const empty = newSlice(endpoints, `IPv${version}`, ports)
-      const key = keyOf(empty)
-      const slice = out.get(key) ?? empty
-      out.set(key, slice)
+      let slice = byVersion.get(version)
+      if (slice === undefined) {
+        const empty = newSlice(endpoints, `IPv${version}`, ports)
+        const key = keyOf(empty)
+        slice = out.get(key) ?? empty
+        out.set(key, slice)
+        byVersion.set(version, slice)
+      }
       if (slice.endpoints!.length < MOST) slice.endpoints!.push(endpointOf(address, ready))
     }
   }

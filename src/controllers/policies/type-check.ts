@@ -6,7 +6,7 @@ import { compileInSteps } from '../../machinery/cel/compile.ts'
 import type { CelType } from '../../machinery/cel/contract.ts'
 import type { Variable } from '../../machinery/policy/composition.ts'
 import type { Steps } from '../../machinery/schema/steps.ts'
-import { VARIABLES, declarations } from '../../machinery/policy/environment.ts'
+import { type Scope, declarations } from '../../machinery/policy/environment.ts'
 import { composedType } from '../../machinery/policy/expression.ts'
 
 /** A kind with the type of its objects. */
@@ -44,16 +44,25 @@ export interface ResourceVersion {
 
 /** Maximum number of kinds per rule. */
 const MOST_KINDS = 10
+/** Maximum number of resources that are looked up for one policy. A rule names the product of its lists. */
+const MAX_RESOURCES = 10_000
 
 /** The resources that a policy's rules name, sorted. Wildcards and subresources are omitted. */
 export function namedResources({ matchConstraints }: CheckedSpec): readonly (readonly ResourceVersion[])[] {
   const plain = (list: readonly string[] = []): string[] =>
     list.some((one) => one.includes('*')) ? [] : list.toSorted()
+  let count = 0
   return (matchConstraints?.resourceRules ?? []).map(({ apiGroups, apiVersions, resources = [] }) => {
     const named = resources.filter((one) => !/[*/]/.test(one)).toSorted()
-    return plain(apiGroups).flatMap((group) =>
-      plain(apiVersions).flatMap((version) => named.map((resource) => ({ group, version, resource }))),
-    )
+    const versions = named.length === 0 ? [] : plain(apiVersions)
+    const found: ResourceVersion[] = []
+    for (const group of plain(apiGroups))
+      for (const version of versions)
+        for (const resource of named) {
+          if (++count > MAX_RESOURCES) return found
+          found.push({ group, version, resource })
+        }
+    return found
   })
 }
 
@@ -83,14 +92,14 @@ export function* checkTypes(
   kinds: readonly KnownKind[],
   params: CelType | undefined,
 ): Steps<readonly ExpressionWarning[]> {
-  const environments: (readonly [KnownKind, ReadonlyMap<string, CelType>])[] = []
+  const environments: (readonly [KnownKind, Scope])[] = []
   for (const kind of kinds) environments.push([kind, yield* environmentOf(spec, kind.type, params)])
   const out: ExpressionWarning[] = []
   const check = function* (text: string, fieldRef: string): Steps<void> {
     const warnings: string[] = []
-    for (const [kind, variables] of environments) {
+    for (const [kind, scope] of environments) {
       yield undefined
-      const compiled = yield* compileInSteps(text, { profile: 'admission', variables })
+      const compiled = yield* compileInSteps(text, { profile: 'admission', variables: declare(scope, text) })
       if (!compiled.ok) warnings.push(`${titleOf(kind)}: ${compiled.issues}\n`)
     }
     if (warnings.length > 0) out.push({ fieldRef, warning: warnings.join('\n') })
@@ -109,7 +118,7 @@ function* environmentOf(
   { paramKind, variables = [] }: CheckedSpec,
   object: CelType,
   params: CelType | undefined,
-): Steps<ReadonlyMap<string, CelType>> {
+): Steps<Scope> {
   const composed = new Map<string, CelType>()
   const scope = {
     params: (paramKind?.kind ?? '') !== '',
@@ -118,15 +127,18 @@ function* environmentOf(
     composed,
     ...(params === undefined ? {} : { paramsType: params }),
   }
-  const out = new Map(declarations(scope))
-  // Upstream's checker does not know this one.
-  out.delete('authorizer.requestResource')
   for (const { name, expression } of variables) {
     yield undefined
-    const compiled = yield* compileInSteps(expression, { profile: 'admission', variables: out })
+    const compiled = yield* compileInSteps(expression, { profile: 'admission', variables: declare(scope, expression) })
     const type: CelType = compiled.ok ? composedType(compiled.program.type) : { kind: 'dyn' }
     composed.set(name, type)
-    out.set(`${VARIABLES}${name}`, type)
   }
+  return scope
+}
+
+function declare(scope: Scope, expression: string): ReadonlyMap<string, CelType> {
+  const out = new Map(declarations(scope, expression))
+  // Upstream's checker does not know this one.
+  out.delete('authorizer.requestResource')
   return out
 }

@@ -33,6 +33,8 @@ import { Failure } from './values.ts'
 
 /** Upstream's limit of one evaluation. */
 const PER_CALL = 1_000_000
+/** The work of all evaluations under one budget: about half a second. */
+const MAX_BUDGET_WORK = 50_000_000
 const AUTHORIZER = 'kubernetes.authorization.Authorizer'
 const NO_LIMITS: ReadonlyMap<string, CelType> = new Map()
 const LIMIT_TEXT = 'operation cancelled: actual cost limit exceeded'
@@ -101,6 +103,7 @@ class Program implements CelProgram {
   }
 
   evaluate(values: CelValues, budget: CelBudget): CelResult {
+    if ((budget.work ?? 0) > MAX_BUDGET_WORK) return { ok: false, error: LIMIT_TEXT, kind: 'budget', cost: 0 }
     const perCall = budget.perCall ?? PER_CALL
     const left = Math.max(budget.left, 0)
     const slots: unknown[] = []
@@ -114,6 +117,8 @@ class Program implements CelProgram {
       const cost = Math.min(c.cost, left)
       budget.left -= cost
       return { ok: false, error: LIMIT_TEXT, kind: c.cost > perCall || left >= perCall ? 'cost' : 'budget', cost }
+    } finally {
+      budget.work = (budget.work ?? 0) + c.work
     }
     budget.left -= c.cost
     return value instanceof Failure

@@ -107,6 +107,8 @@ export interface CelBudget {
   left: number
   /** Limit of one evaluation. @default 1 000 000 */
   readonly perCall?: number
+  /** The work of all evaluations so far that upstream's cost does not count: see context.ts. @default 0 */
+  work?: number
 }
 
 export type CelResult =

@@ -53,18 +53,26 @@ class Container extends Opaque {
   }
 }
 
+/** The results of variables stay in memory, at up to 16 bytes for each unit of work. */
+const MAX_VARIABLES_WORK = 3_000_000
+
 /** Adds `variables` to the values. Call it once per group of expressions, because evaluated variables are cached. */
 export function withVariables({ variables }: Composed, values: Values): Values {
   if (variables.size === 0) return values
   const results = new Map<string, CelResult>()
+  let work = 0
   const compute = (qualifiedName: string, budget: CelBudget): CelResult | undefined => {
     const known = results.get(qualifiedName)
     if (known !== undefined) return { ...known, cost: 0 }
     const expression = variables.get(qualifiedName)
     if (expression === undefined) return undefined
+    if (work > MAX_VARIABLES_WORK)
+      return { ok: false, kind: 'budget', cost: 0, error: 'the variables of the policy exceed their cost limit' }
+    const workBefore = budget.work ?? 0
     // Through `dyn(variables)`, a variable can refer to itself.
     results.set(qualifiedName, { ok: false, kind: 'runtime', cost: 0, error: `${qualifiedName} refers to itself` })
     const result = read(qualifiedName.slice(VARIABLES.length), expression, out, budget)
+    work += (budget.work ?? 0) - workBefore
     results.set(qualifiedName, result)
     return result
   }

@@ -20,8 +20,8 @@ export interface Scope {
 /** The name prefix of composed variables. */
 export const VARIABLES = 'variables.'
 
-/** The declared variables of a scope. */
-export function declarations(scope: Scope): ReadonlyMap<string, CelType> {
+/** The declared variables of a scope. Only the composed variables that the expression names are declared. */
+export function declarations(scope: Scope, expression: string): ReadonlyMap<string, CelType> {
   const { composed } = scope
   const out = new Map<string, CelType>([
     ['object', scope.object ?? DYN],
@@ -36,7 +36,10 @@ export function declarations(scope: Scope): ReadonlyMap<string, CelType> {
   }
   if (composed !== undefined) {
     out.set('variables', { kind: 'object', name: 'kubernetes.variables', field: (name) => composed.get(name) })
-    for (const [name, type] of composed) out.set(`${VARIABLES}${name}`, type)
+    for (const [name] of expression.matchAll(/\w+/g)) {
+      const type = composed.get(name)
+      if (type !== undefined) out.set(`${VARIABLES}${name}`, type)
+    }
   }
   return out
 }

@@ -26,7 +26,7 @@ const EXPECTED: Readonly<Record<ResultRule, readonly string[]>> = {
 export function* compileExpression(text: string, scope: Scope, rule: ResultRule): Steps<Expression> {
   const patches = rule === 'apply configuration' || rule === 'json patch'
   const profile = patches ? 'mutation' : 'admission'
-  const compiled = yield* compileInSteps(text, { profile, variables: declarations(scope) })
+  const compiled = yield* compileInSteps(text, { profile, variables: declarations(scope, text) })
   if (!compiled.ok) {
     const what = compiled.stage === 'program' ? 'program instantiation failed' : 'compilation failed'
     return { ok: false, why: `${what}: ${compiled.issues}` }

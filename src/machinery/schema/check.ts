@@ -17,6 +17,10 @@ import { Report } from './report.ts'
  */
 export type Check = (value: unknown, old: unknown, path: string, errors: Report) => void
 
+/** The work of checking one value against one schema, and of trying one alternative. */
+const VALUE_STEPS = 4
+const ALTERNATIVE_STEPS = 16
+
 const body = (path: string, text: string): string => (path === '' ? ` in body ${text}` : `${path} in body ${text}`)
 const trim = (path: string): string => (path.startsWith('.') ? path.slice(1) : path)
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
@@ -83,6 +87,7 @@ function stringCheck(schema: SchemaProps): Part {
   if (minLength === undefined && maxLength === undefined && !patterned && formatted === undefined) return undefined
   return (value, old, path, errors) => {
     const text = value as string
+    errors.budget.charge(text.length >> 2)
     const field = trim(path)
     if (maxLength !== undefined && text.length > maxLength && countRunes(text) > maxLength) {
       errors.push(tooLong(field, maxLength))
@@ -169,7 +174,9 @@ function enumCheck(schema: SchemaProps): Part {
   const scalars = new Set(values.filter((v) => typeof v !== 'object'))
   const objects = values.filter((v) => typeof v === 'object')
   const formatted = values.map((v) => (typeof v === 'string' ? v : JSON.stringify(v)))
+  const steps = JSON.stringify(objects).length >> 2
   return (value, _old, path, errors) => {
+    errors.budget.charge(steps + (isObject(value) ? objects.length * Object.keys(value).length : 0))
     // Upstream never matches null against an enum, even if the enum lists null.
     if (value !== null && (scalars.has(value) || objects.some((v) => equalJson(v, value)))) return
     errors.push(notSupported(trim(path), value, formatted))
@@ -211,15 +218,18 @@ function objectCheck(schema: SchemaProps, root: boolean, use: Use): Part {
   const closed = additionalProperties === false
   return (value, old, path, errors) => {
     const data = value as Data
+    errors.budget.charge(checked.length + wanted.length)
     const before = isObject(old) ? old : undefined
     if (minProperties !== undefined || maxProperties !== undefined) {
       const count = Object.keys(data).length
+      errors.budget.charge(count * VALUE_STEPS)
       if (minProperties !== undefined && count < minProperties)
         errors.push(invalid(trim(path), count, body(path, `should have at least ${minProperties} properties`)))
       if (maxProperties !== undefined && count > maxProperties) errors.push(tooMany(trim(path), count, maxProperties))
     }
     if (closed || additional !== undefined) {
       for (const name of Object.keys(data)) {
+        if (errors.full) break
         if (known.has(name)) continue
         if (closed) errors.push(invalid(trim(path), '', `${path}.${name} in body is a forbidden property`))
         else additional!(data[name], before === undefined ? undefined : own(before, name), `${path}.${name}`, errors)
@@ -243,9 +253,11 @@ function junctionCheck(schema: SchemaProps, use: Use): Part {
   const not = schema.not === undefined ? undefined : (compileCheck(schema.not, use) ?? pass)
   if (anyOf.length + oneOf.length + allOf.length === 0 && not === undefined) return undefined
   return (value, _old, path, errors) => {
+    errors.budget.charge(path.length >> 4)
     const place = JSON.stringify(path)
     const results = (checks: readonly Check[]) => {
       return checks.map((check) => {
+        errors.budget.charge(ALTERNATIVE_STEPS)
         const found = new Report(errors)
         check(value, undefined, path, found)
         return found.list
@@ -256,21 +268,21 @@ function junctionCheck(schema: SchemaProps, use: Use): Part {
       if (found.every((f) => f.length > 0))
         errors.push(
           placeless(`${place} must validate at least one schema (anyOf)`),
-          ...best(schema.anyOf!, value, found),
+          ...best(schema.anyOf!, value, found, errors),
         )
     }
     if (oneOf.length > 0) {
       const found = results(oneOf)
       const valid = found.filter((f) => f.length === 0).length
       const text = `${place} must validate one and only one schema (oneOf).`
-      if (valid === 0) errors.push(placeless(`${text} Found none valid`), ...best(schema.oneOf!, value, found))
+      if (valid === 0) errors.push(placeless(`${text} Found none valid`), ...best(schema.oneOf!, value, found, errors))
       else if (valid > 1) errors.push(placeless(`${text} Found ${valid} valid alternatives`))
     }
     if (allOf.length > 0) {
       const found = results(allOf)
       const valid = found.filter((f) => f.length === 0).length
       if (valid < allOf.length) {
-        errors.push(...found.flat())
+        for (const list of found) errors.push(...list)
         const none = valid === 0 ? '. None validated' : ''
         errors.push(placeless(`${place} must validate all the schemas (allOf)${none}`))
       }
@@ -281,8 +293,13 @@ function junctionCheck(schema: SchemaProps, use: Use): Part {
 }
 
 /** Returns the errors of the alternative that best explains why none matches. */
-function best(alternatives: readonly SchemaProps[], value: unknown, found: readonly FieldError[][]): FieldError[] {
-  return found[bestOf(alternatives, value)]!
+function best(
+  alternatives: readonly SchemaProps[],
+  value: unknown,
+  found: readonly FieldError[][],
+  { budget }: Report,
+): FieldError[] {
+  return found[bestOf(alternatives, value, budget)]!
 }
 
 const pass: Check = () => undefined
@@ -312,6 +329,7 @@ export function compileCheck(schema: SchemaProps, use: Use, root = false): Check
     enumeration?.(value, old, path, errors)
   }
   return (value, old, path, errors) => {
+    errors.budget.charge(VALUE_STEPS)
     const { list } = errors
     const before = list.length
     check(value, old, path, errors)

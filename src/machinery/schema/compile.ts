@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { FieldError, FieldErrorType } from '../field.ts'
 import { child, invalid } from '../field.ts'
 import { compileCheck } from './check.ts'
-import { compileDefaults, MAX_DEFAULTED_CHARACTERS } from './defaults.ts'
+import { compileDefaults, MAX_DEFAULTED_BYTES } from './defaults.ts'
 import { compileEmbedded } from './embedded.ts'
 import { own } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
@@ -12,6 +12,7 @@ import { Report } from './report.ts'
 import { checkRules, ruleTree } from './rules.ts'
 import type { Steps } from './steps.ts'
 import { compileUnique, uniqueErrors } from './uniqueness.ts'
+import { WorkBudget } from '../work-budget.ts'
 
 /** The schema operations of one custom resource version. Objects passed in are private copies. */
 export interface CompiledSchema {
@@ -19,7 +20,7 @@ export interface CompiledSchema {
   prune(object: Data): void
   /**
    * Fills in defaults, in place; nulls that the schema does not allow go, unless they are kept for validation. Returns false
-   * if only some were added, because all would exceed MAX_DEFAULTED_CHARACTERS.
+   * if only some were added, because all would exceed MAX_DEFAULTED_BYTES.
    */
   defaults(object: Data, keepNulls?: boolean): boolean
   /**
@@ -110,9 +111,13 @@ function compile(schema: SchemaProps): CompiledSchema {
       pruneMetadata(object, '', undefined)
     },
     defaults(object, keepNulls = false) {
-      const run = { keepNulls, charactersLeft: MAX_DEFAULTED_CHARACTERS }
+      const run = {
+        keepNulls,
+        budget: new WorkBudget('defaulting the object by its schema'),
+        bytesLeft: MAX_DEFAULTED_BYTES,
+      }
       defaults()?.(object, run)
-      return run.charactersLeft >= 0
+      return run.bytesLeft >= 0
     },
     *validate(object, options = {}) {
       const { old, part, more, metadata = [], ratcheted } = options

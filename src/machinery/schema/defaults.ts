@@ -1,15 +1,18 @@
 /** Defaulting by a structural schema. */
 import { copyJson, isObject, own, setOwn } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
+import type { WorkBudget } from '../work-budget.ts'
+import { SCALAR_BYTES, measureJson } from '../codec/decoded-size.ts'
 
-/** The characters of JSON that defaults may add to one object. Nested defaults multiply, so a small schema can add gigabytes. */
-export const MAX_DEFAULTED_CHARACTERS = 4 << 20
+/** The decoded size that defaults may add to one object. Nested defaults multiply, so a small schema can add gigabytes. */
+export const MAX_DEFAULTED_BYTES = 4 << 20
 
 /** The state of defaulting one object. */
 export interface Defaulting {
   readonly keepNulls: boolean
+  readonly budget: WorkBudget
   /** Negative once a default did not fit. No further defaults are added then. */
-  charactersLeft: number
+  bytesLeft: number
 }
 
 /** Fills in defaults in place. */
@@ -19,8 +22,8 @@ interface Property {
   readonly name: string
   /** Absent: no default of its own. */
   readonly value?: unknown
-  /** The length of the default as a JSON member. */
-  readonly characters: number
+  /** The decoded size of the default with its key. */
+  readonly bytes: number
   readonly nullable: boolean
   readonly inner: Default | undefined
 }
@@ -30,13 +33,13 @@ const META = new Set(['apiVersion', 'kind', 'metadata'])
 function property(name: string, schema: SchemaProps): Property {
   const inner = compileDefaults(schema, false)
   const nullable = schema.nullable === true
-  if (schema.default === undefined) return { name, nullable, inner, characters: 0 }
-  const characters = name.length + JSON.stringify(schema.default).length + '"":,'.length
-  return { name, nullable, inner, characters, value: schema.default }
+  if (schema.default === undefined) return { name, nullable, inner, bytes: 0 }
+  const bytes = SCALAR_BYTES + name.length + measureJson(JSON.stringify(schema.default))
+  return { name, nullable, inner, bytes, value: schema.default }
 }
 
 /** Charges for a default and returns whether it fits. */
-const fits = (p: Property, run: Defaulting): boolean => (run.charactersLeft -= p.characters) >= 0
+const fits = (p: Property, run: Defaulting): boolean => (run.bytesLeft -= p.bytes) >= 0
 
 /**
  * The defaulter of a schema, undefined when it never has anything to do. A null that is not nullable is replaced by the
@@ -55,6 +58,8 @@ export function compileDefaults(schema: SchemaProps, root: boolean): Default | u
     if (Array.isArray(value)) {
       if (items !== undefined) defaultItems(items, value, run)
     } else if (isObject(value)) {
+      if (run.bytesLeft < 0) return
+      run.budget.charge(properties.length)
       for (const p of properties) defaultProperty(p, value, run)
       if (additional === undefined) return
       for (const name of Object.keys(value)) {

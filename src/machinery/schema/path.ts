@@ -3,15 +3,20 @@
  * `[-1]`, `[1:3]`, `[*]`, `..name`, and filters such as `[?(@.type=="Ready")]`.
  */
 import { isObject, own } from './props.ts'
+import { WorkBudget } from '../work-budget.ts'
 
 /** Yields what a step finds in one value. */
-type Step = (value: unknown) => unknown[]
+type Step = (value: unknown, budget: WorkBudget) => unknown[]
 
-/** A compiled path: everything it finds, in order. */
-export type Path = (value: unknown) => unknown[]
+/** A compiled path: everything it finds, in order. @throws StatusError 413 past the budget */
+export type Path = (value: unknown, budget?: WorkBudget) => unknown[]
 
 /** Maximum number of results that pass from one step to the next. */
 const MAX_RESULTS = 10_000
+/** The work of visiting one value. */
+const VALUE_STEPS = 8
+/** Parsing takes more than linear time. */
+const MAX_FILTER_LENGTH = 1024
 
 /** The string is not a supported JSONPath. */
 export class PathError extends Error {
@@ -57,11 +62,11 @@ export function compilePath(text: string): Path {
       if (field !== '') steps.push(field === '*' ? wildcard : member(field))
     }
   }
-  return (value) => {
+  return (value, budget = new WorkBudget('applying the JSONPath to the object')) => {
+    budget.charge(1)
     let found = [value]
     for (const step of steps) {
-      found = found.flatMap(step)
-      if (found.length > MAX_RESULTS) found.length = MAX_RESULTS
+      found = applyStep(step, found, budget)
       if (found.length === 0) return found
     }
     return found
@@ -121,16 +126,29 @@ const member =
 
 const wildcard: Step = (value) => (Array.isArray(value) ? value : isObject(value) ? Object.values(value) : [])
 
-function* below(value: unknown): Generator {
-  yield value
-  for (const inner of wildcard(value)) yield* below(inner)
+/** Returns a value and everything in it, depth first. */
+function listBelow(value: unknown, budget: WorkBudget, found: unknown[] = []): unknown[] {
+  budget.charge(VALUE_STEPS)
+  found.push(value)
+  if (typeof value === 'object') for (const inner of wildcard(value, budget)) listBelow(inner, budget, found)
+  return found
 }
 
-const recurseAll: Step = (value) => [...below(value)].slice(1, MAX_RESULTS)
-const recurse =
-  (name: string): Step =>
-  (value) =>
-    [...below(value)].flatMap(member(name)).slice(0, MAX_RESULTS)
+const recurseAll: Step = (value, budget) => listBelow(value, budget).slice(1, MAX_RESULTS)
+function recurse(name: string): Step {
+  const step = member(name)
+  return (value, budget) => applyStep(step, listBelow(value, budget), budget)
+}
+
+function applyStep(step: Step, values: readonly unknown[], budget: WorkBudget): unknown[] {
+  const found: unknown[] = []
+  for (const value of values) {
+    const results = step(value, budget)
+    budget.charge(VALUE_STEPS * (1 + results.length))
+    for (const result of results) if (found.push(result) === MAX_RESULTS) return found
+  }
+  return found
+}
 
 type Scalar = string | number
 
@@ -152,19 +170,20 @@ const COMPARISONS: Readonly<Record<string, (a: unknown, b: unknown) => boolean>>
 }
 
 function filtered(expression: string, fail: (why: string) => never): Step {
+  if (expression.length > MAX_FILTER_LENGTH) return fail(`a filter has more than ${MAX_FILTER_LENGTH} characters`)
   const found = /^\s*(@[^=!<>]*?)\s*(?:(==|!=|<=|>=|<|>)\s*(.+?)\s*)?$/s.exec(expression)
   if (found === null) return fail(`unrecognized filter ${expression}`)
   const left = compilePath(found[1]!)
   const compare = found[2] === undefined ? undefined : COMPARISONS[found[2]]!
   if (compare === undefined) {
-    return (value) => (Array.isArray(value) ? value.filter((item) => left(item).length > 0) : [])
+    return (value, budget) => (Array.isArray(value) ? value.filter((item) => left(item, budget).length > 0) : [])
   }
   const right = operand(found[3]!)
-  return (value) => {
+  return (value, budget) => {
     if (!Array.isArray(value)) return []
     return value.filter((item) => {
-      const a = left(item)
-      const b = right(item)
+      const a = left(item, budget)
+      const b = right(item, budget)
       return a.length > 0 && b.length > 0 && compare(a[0], b[0])
     })
   }

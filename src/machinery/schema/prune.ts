@@ -9,6 +9,14 @@ const META = new Set(['apiVersion', 'kind', 'metadata'])
 const NO_NAMES: ReadonlySet<string> = new Set()
 const child = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
 
+/** The most unknown fields that are reported, and the length of each path. Many paths can share one long key. */
+const MAX_UNKNOWN = 1000
+const MAX_PATH_LENGTH = 4096
+
+function addUnknown(unknown: string[], path: string): void {
+  if (unknown.length === 0 || (unknown.length < MAX_UNKNOWN && path.length <= MAX_PATH_LENGTH)) unknown.push(path)
+}
+
 /**
  * The pruner of a schema, undefined when it never has anything to do. Without a schema everything is unknown.
  *
@@ -67,7 +75,7 @@ function pruneObject(inner: Inner, value: Data, path: string, unknown: string[] 
       }
     } else if (!inner.preserve) {
       if (unknown === undefined) delete value[name]
-      else unknown.push(child(path, name))
+      else addUnknown(unknown, child(path, name))
     }
   }
 }
@@ -79,7 +87,7 @@ function pruneAll(value: unknown, path: string, unknown: string[] | undefined): 
   } else if (isObject(value)) {
     for (const name of Object.keys(value)) {
       if (unknown === undefined) delete value[name]
-      else unknown.push(child(path, name))
+      else addUnknown(unknown, child(path, name))
     }
   }
 }
@@ -113,6 +121,6 @@ export function pruneMetadata(object: Data, path: string, unknown: string[] | un
   for (const name of Object.keys(metadata)) {
     if (METADATA.has(name)) continue
     if (unknown === undefined) delete metadata[name]
-    else unknown.push(child(child(path, 'metadata'), name))
+    else addUnknown(unknown, child(child(path, 'metadata'), name))
   }
 }

@@ -3,11 +3,14 @@ import type { RE2JS } from 're2js'
 import { MAX_ERROR_CHARACTERS, type FieldError } from '../field.ts'
 import { exceedsWorkLimit, workOf } from './pattern.ts'
 import type { Steps } from './steps.ts'
+import { WorkBudget } from '../work-budget.ts'
 
 /** Maximum reported errors: a body of a few megabytes can have a million errors. */
 const MAX_ERRORS = 1000
 /** Pattern work (see pattern.ts) that runs in one step: ten milliseconds at worst. */
 const AT_ONCE = 120_000
+
+const ERROR_STEPS = 64
 
 interface Match {
   readonly pattern: RE2JS
@@ -19,6 +22,8 @@ export class Report {
   readonly list: FieldError[] = []
   /** Caches which values are unchanged, for ratcheting. */
   readonly same = new Map<object, boolean>()
+  /** Shared with the reports of alternatives. */
+  readonly budget: WorkBudget
   readonly #work: { done: number }
   /** Whether this is the report of an alternative, whose result is needed immediately. */
   readonly #inner: boolean
@@ -29,11 +34,14 @@ export class Report {
   /** @param of the report of the whole, for alternatives below it */
   constructor(of?: Report) {
     this.#work = of === undefined ? { done: 0 } : of.#work
+    this.budget = of?.budget ?? new WorkBudget('validating the object against its schema')
     this.#inner = of !== undefined
   }
 
   push(...errors: FieldError[]): void {
     for (const error of errors) {
+      // Alternatives and ratcheting discard errors, so the size of the list does not bound them.
+      if (this.#inner || !this.full) this.budget.charge(ERROR_STEPS + error.message.length)
       if (this.full) return
       const characters = this.#characters + error.field.length + error.message.length
       ;(this.#totals ??= [])[this.list.length] = characters

@@ -98,6 +98,9 @@ export function* checkRules(tree: RuleTree, options: RuleOptions): Steps<void> {
   yield* run.visit(tree, path, value, old ?? undefined, place)
 }
 
+/** The work of evaluating a rule, even one that has no cost in CEL. */
+const RULE_STEPS = 16
+
 const OUT_OF_BUDGET = 'validation failed due to running out of cost budget, no further validation rules will be run'
 
 class Run {
@@ -112,7 +115,7 @@ class Run {
   }
 
   *visit(tree: RuleTree, path: string, value: unknown, old: unknown, place: Place): Steps<void> {
-    if (value === null || value === undefined) return
+    if (value === null || value === undefined || this.#report.full) return
     if (tree.rules.length > 0) yield* this.#own(tree, path, value, old, place)
     if (Array.isArray(value)) {
       if (tree.items === undefined) return
@@ -135,6 +138,7 @@ class Run {
         }
       }
       for (const [name, inner] of tree.properties) {
+        this.#report.budget.charge(1)
         if (this.#over) return
         if (!Object.hasOwn(value, name)) continue
         yield* this.visit(inner, child(path, name), value[name], member(name), memberOf(place, name))
@@ -153,6 +157,7 @@ class Run {
     }
     for (const i of tree.rules.keys()) {
       yield undefined
+      this.#report.budget.charge(RULE_STEPS)
       const rule = tree.compiled?.[i] ?? (yield* compiledAt(tree, i))
       const { program, source } = rule
       if (rule.error !== undefined) {

@@ -15,6 +15,7 @@ import { formatPath, isMap, listAtPath, updateAtPath, type Location, type Update
 import { appliesToKind, type PatchRule } from '../policy/patches/rule.ts'
 import { findTypeError } from '../policy/patches/value-type.ts'
 import type { Descriptor, TenantView } from '../types.ts'
+import { DecodeBudget, DecodedSizeError } from '../../machinery/codec/decoded-size.ts'
 
 export type PatchScope = Pick<TenantView, 'rules' | 'tenant'>
 type PatchedKind = Pick<Descriptor, 'kind' | 'resource' | 'explanation'>
@@ -177,6 +178,7 @@ function updateStrings(value: unknown, location: Location, wanted: ReadonlySet<u
 /** The evaluations for one object in one direction, which share a cost budget. */
 class PatchRun {
   readonly #budget: CelBudget = { left: MAX_PATCH_COST }
+  readonly #size = new DecodeBudget('its results')
   readonly #variables: Readonly<Record<string, unknown>>
   readonly #steps: PatchStep[] | undefined
   readonly #secretField: string | undefined
@@ -213,7 +215,7 @@ class PatchRun {
         if (typeof patch === 'string') throw new PatchError(`its ${patch}`)
         object = apply(object, patch)
       } catch (error) {
-        if (!(error instanceof PatchError)) throw error
+        if (!(error instanceof PatchError || error instanceof DecodedSizeError)) throw error
         if (this.#step !== undefined) this.#step.error = error.message
         // The cause can quote a value of the host that the patch is meant to hide.
         const advice =
@@ -242,7 +244,7 @@ class PatchRun {
         throw new PatchError(
           `${formatPath(location)}: ${location[0] === this.#secretField ? 'the expression has no result' : result.error}`,
         )
-      const json = toJson(result.value)
+      const json = toJson(result.value, this.#size)
       if (json === undefined) throw new PatchError(`the result for ${formatPath(location)} has no JSON form`)
       const next = json ?? undefined
       if (equalJson(next, value)) return value

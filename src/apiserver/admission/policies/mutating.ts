@@ -11,6 +11,7 @@ import type { CompiledMutating } from './compiled.ts'
 import { replaceObject } from './object.ts'
 import type { Pause } from './time-slicing.ts'
 import { applyConfiguration, applyOperations } from './patch.ts'
+import { WorkBudget } from '../../../machinery/work-budget.ts'
 
 export interface MutationResult {
   readonly changed: boolean
@@ -30,17 +31,19 @@ export function* mutateOne(
 ): Generator<Pause, MutationResult> {
   const failed: string[] = []
   let changed = false
+  const work = new WorkBudget('applying the mutating policy to the object')
   for (const mutation of policy.mutations) {
     yield view.ready(matched)
     const { object } = view.in(matched)
     if (object === null) continue
+    chargeValues(object, work)
     const values = withVariables(policy.composed, buildActivation(view, matched, params, false))
     try {
-      const value = valueOf(mutation, values)
+      const value = valueOf(mutation, values, work)
       const mutated =
         mutation.type === 'JSONPatch'
-          ? applyOperations(object, operationsOf(value))
-          : applyConfiguration(object, configurationOf(value), matched, view.subresource)
+          ? applyOperations(object, chargeValues(operationsOf(value), work))
+          : applyConfiguration(object, chargeValues(configurationOf(value), work), matched, view.subresource)
       checkVersion(view, matched)
       if (mutated !== object && (yield* replaceObject(view, matched, mutated))) changed = true
     } catch (error) {
@@ -52,6 +55,15 @@ export function* mutateOne(
   return { changed, failed }
 }
 
+/** Each mutation copies, decodes and compares every value of the object. */
+const VALUE_STEPS = 16
+
+function chargeValues<T>(value: T, work: WorkBudget): T {
+  work.charge(VALUE_STEPS + (typeof value === 'string' ? value.length >> 4 : 0))
+  if (typeof value === 'object' && value !== null) for (const item of Object.values(value)) chargeValues(item, work)
+  return value
+}
+
 /** Upstream cannot convert a built-in object back if the policy matched another version than the request's. */
 function checkVersion({ requested }: RequestView, matched: ServedResource): void {
   if (matched === requested || matched.custom !== undefined) return
@@ -60,9 +72,11 @@ function checkVersion({ requested }: RequestView, matched: ServedResource): void
 }
 
 /** @throws MutationError when the expression does not compile or fails */
-function valueOf(mutation: Checked, values: Readonly<Record<string, unknown>>): unknown {
+function valueOf(mutation: Checked, values: Readonly<Record<string, unknown>>, work: WorkBudget): unknown {
   if (!mutation.expression.ok) throw new MutationError(mutation.expression.why)
-  const outcome = evaluate(mutation, values, { left: BINDING_BUDGET })
+  const budget = { left: BINDING_BUDGET, work: 0 }
+  const outcome = evaluate(mutation, values, budget)
+  work.charge(BINDING_BUDGET - budget.left + budget.work)
   if (!outcome.ok) throw new MutationError(outcome.error)
   return outcome.value
 }

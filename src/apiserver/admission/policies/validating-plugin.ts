@@ -17,6 +17,7 @@ import type { BindingSpec, ValidatingSpec } from './spec.ts'
 import { specOf } from './spec.ts'
 import type { Denial } from './validating.ts'
 import { validateOne } from './validating.ts'
+import { addWarning } from '../../add-warning.ts'
 
 const CODES: ReadonlyMap<string, number> = new Map([
   ['Forbidden', 403],
@@ -102,7 +103,7 @@ class Dispatch {
       else if (action === 'Warn') {
         const { warnings } = this.#request.call
         const text = `Validation failed for ValidatingAdmissionPolicy '${policy}' with binding '${binding}': ${message}`
-        if (warnings !== undefined && !warnings.includes(text)) warnings.push(text)
+        addWarning(warnings, text)
       } else if (action === 'Audit') {
         this.#audit.failure({ message, policy, binding, expressionIndex: index, validationActions: actions })
       }

@@ -10,6 +10,7 @@ import { StatusError } from '../../../machinery/status.ts'
 import { WebhookCallError, denial, dryRunUnsupported } from './failure.ts'
 import type { Hook } from './hook.ts'
 import { encodeAdmissionReview } from './review.ts'
+import { addWarning } from '../../add-warning.ts'
 
 export interface WebhookCallerOptions {
   readonly dialer: Dialer
@@ -42,7 +43,7 @@ export class WebhookCaller {
     const verdict = await this.#verdict(hook, view, matched, { uid: this.#options.uuid(), version, mutating })
     for (const [key, value] of verdict.annotations) call.audit?.annotate(`${hook.name}/${key}`, value)
     for (const text of verdict.warnings) {
-      if (call.warnings !== undefined && !call.warnings.includes(text)) call.warnings.push(text)
+      addWarning(call.warnings, text)
     }
     if (!verdict.allowed) throw denial(hook.name, verdict.status)
     return verdict

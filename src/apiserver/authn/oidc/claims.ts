@@ -10,6 +10,7 @@ import {
   type CheckedAuthentication,
   type JwtAuthenticator,
 } from './config.ts'
+import { DecodedSizeError } from '../../../machinery/codec/decoded-size.ts'
 
 type Claims = Readonly<Record<string, unknown>>
 
@@ -28,7 +29,7 @@ export function userOfClaims(
   try {
     return { user: new Mapping(jwt, programs, claims).user() }
   } catch (error) {
-    if (error instanceof ClaimsError) return { problem: `oidc: ${error.message}` }
+    if (error instanceof ClaimsError || error instanceof DecodedSizeError) return { problem: `oidc: ${error.message}` }
     throw error
   }
 }

@@ -1,6 +1,6 @@
 /** The steps that create and update share: defaults, validation, generation, warnings. */
 import type { Call, CustomResource, ServedResource } from '../../contract.ts'
-import type { FieldError } from '../../../machinery/field.ts'
+import { limitErrorText, type FieldError } from '../../../machinery/field.ts'
 import { withKnownDefaults } from '../../../machinery/codec/spec-cache.ts'
 import { finalizerWarnings, validateMetadata } from '../../../machinery/kinds/index.ts'
 import type { KindRules } from '../../../machinery/kinds/contract.ts'
@@ -130,7 +130,7 @@ export function throwIfInvalid(served: ServedResource, name: string, list: reado
   if (list.length === 0) return
   if (served.info.group === VERBOSE) throw errors.invalid(groupKind(served), name, list)
   const seen = new Set<string>()
-  const once = list.filter(({ type, field, message }) => {
+  const once = limitErrorText(list).filter(({ type, field, message }) => {
     const text = `${type} ${field} ${message}`
     return !seen.has(text) && seen.add(text)
   })
@@ -143,9 +143,19 @@ export function dedupeOwners(call: Call, object: KubeObject, afterAdmission = fa
   if (owners === undefined || owners.length < 2) return
   const kept: typeof owners = []
   const twice: string[] = []
+  const seen = new Set<string>()
   for (const owner of owners) {
-    if (kept.some((other) => equalJson(other, owner))) twice.push(owner.uid)
+    const text = JSON.stringify([
+      owner.apiVersion,
+      owner.kind,
+      owner.name,
+      owner.uid,
+      owner.controller,
+      owner.blockOwnerDeletion,
+    ])
+    if (seen.has(text)) twice.push(owner.uid)
     else kept.push(owner)
+    seen.add(text)
   }
   if (twice.length === 0) return
   object.metadata.ownerReferences = kept

@@ -11,6 +11,8 @@ import { CelMap, Failure, List, Opaque, ValueMap } from '../values.ts'
 export class ObjectValue extends Opaque {
   readonly type: string
   readonly fields: ReadonlyMap<string, unknown>
+  /** Cached, because nested objects can refer to this one an exponential number of times. */
+  #map: ValueMap | undefined
   constructor(type: string, fields: ReadonlyMap<string, unknown>) {
     super()
     this.type = type
@@ -22,7 +24,8 @@ export class ObjectValue extends Opaque {
   }
   /** A value read from an object is a plain map. */
   toMap(): ValueMap {
-    const map = new ValueMap()
+    if (this.#map !== undefined) return this.#map
+    const map = (this.#map = new ValueMap())
     for (const name of this.fields.keys()) map.set(name, this.field(name))
     return map
   }

@@ -20,9 +20,7 @@ import {
   Uint,
   isInt,
 } from '../values.ts'
-
-/** JavaScript's own limit is half a billion, far more than any expression needs. */
-const MAX_STRING = 1 << 26
+import { MAX_DECODED_BYTES } from '../../codec/decoded-size.ts'
 
 const NO_SUCH_OVERLOAD = new Failure('no such overload')
 
@@ -72,7 +70,7 @@ export function add(c: Context, a: unknown, b: unknown): unknown {
     if (typeof b !== 'string') return NO_SUCH_OVERLOAD
     const length = a.length + b.length
     if (length > 64) c.labour(length >> 4)
-    return length > MAX_STRING ? new Failure('string too long') : a + b
+    return length > MAX_DECODED_BYTES ? new Failure('string too long') : a + b
   }
   if (a instanceof List) return b instanceof List ? addLists(c, a, b) : NO_SUCH_OVERLOAD
   if (a instanceof Double) return b instanceof Double ? new Double(a.value + b.value) : NO_SUCH_OVERLOAD
@@ -86,7 +84,7 @@ export function add(c: Context, a: unknown, b: unknown): unknown {
     if (!(b instanceof Bytes)) return NO_SUCH_OVERLOAD
     const length = a.value.length + b.value.length
     c.labour(length >> 4)
-    return length > MAX_STRING ? new Failure('bytes too long') : new Bytes(Buffer.concat([a.value, b.value]))
+    return length > MAX_DECODED_BYTES ? new Failure('bytes too long') : new Bytes(Buffer.concat([a.value, b.value]))
   }
   return reject('_+_', a)
 }

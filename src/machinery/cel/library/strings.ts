@@ -7,9 +7,7 @@ import { isFlat } from '../strings.ts'
 import type { Int } from '../values.ts'
 import { ArrayList, Failure, List } from '../values.ts'
 import { format } from './format-string.ts'
-
-/** The maximum length of a JavaScript string. Longer concatenations are rejected earlier. */
-const MAX_STRING = 1 << 26
+import { MAX_DECODED_BYTES } from '../../codec/decoded-size.ts'
 
 function outOfRange(index: Int): Failure {
   return new Failure(`index out of range: ${index}`)
@@ -90,7 +88,7 @@ function replace(c: Context, text: string, old: string, by: string, count: Int =
   const cost = () => {
     c.labour(8 + (by.length >> 5))
     length += by.length
-    return length > MAX_STRING
+    return length > MAX_DECODED_BYTES
   }
   let { length } = text
   let done = 0
@@ -149,7 +147,7 @@ function join(c: Context, list: List, separator = ''): unknown {
     if (typeof item !== 'string') return new Failure(`join: invalid input: ${goValue(item)}`)
     c.labour(5 + ((item.length + separator.length) >> 4))
     length += item.length + separator.length
-    if (length > MAX_STRING) return new Failure('string too long')
+    if (length > MAX_DECODED_BYTES) return new Failure('string too long')
     pieces.push(item)
   }
   return pieces.join(separator)

@@ -19,6 +19,8 @@ export const CRD_LIMITS = {
   pathCharacters: 16_777_216,
   /** Each error about a key quotes all keys of its list. */
   listMapKeys: 64,
+  /** Discovery repeats the short names and categories for each version. */
+  names: 128,
 } as const
 
 type Measures = Record<keyof typeof CRD_LIMITS, number>
@@ -34,6 +36,7 @@ const MESSAGES: Readonly<Record<keyof Measures, (found: number, limit: number) =
   pathCharacters: (found, limit) =>
     `the paths of all fields in all versions have ${found} characters, and the limit is ${limit}; use shorter names or less nesting`,
   listMapKeys: (found, limit) => `x-kubernetes-list-map-keys has ${found} keys, and the limit is ${limit}; remove keys`,
+  names: (found, limit) => `${found} short names and categories exceed the limit of ${limit}; remove some`,
 }
 
 /** Returns an error for each limit that a CRD exceeds. A stored CRD that exceeds a limit may be updated, but not grow. */
@@ -43,7 +46,9 @@ export function findExceededLimits(crd: Json, old: Json): FieldError[] {
   const before = exceeded.length === 0 || old === undefined ? undefined : measure(old)
   return exceeded
     .filter((name) => found[name] > (before?.[name] ?? 0))
-    .map((name) => forbidden('spec.versions', MESSAGES[name](found[name], CRD_LIMITS[name])))
+    .map((name) =>
+      forbidden(name === 'names' ? 'spec.names' : 'spec.versions', MESSAGES[name](found[name], CRD_LIMITS[name])),
+    )
 }
 
 const NAMED_SUBSCHEMAS = ['properties', 'definitions', 'dependencies']
@@ -58,6 +63,7 @@ function measure(crd: Json): Measures {
     patternWeight: 0,
     pathCharacters: 0,
     listMapKeys: 0,
+    names: listOf(crd.spec?.names?.shortNames).length + listOf(crd.spec?.names?.categories).length,
   }
   const patterns = new Set<string>()
   const pending = versions.map((version): [schema: Json, pathLength: number] => [version.schema?.openAPIV3Schema, 0])

@@ -55,7 +55,7 @@ function translateFieldPath(path: string, pod: Pod, view: TenantView, needed: St
   const { labels, annotations } = pod.metadata
   if (path === 'metadata.labels' || path === 'metadata.annotations') {
     const key = `${DOMAIN}/all-${path.slice('metadata.'.length)}`
-    needed[key] = formatMap(path === 'metadata.labels' ? labels : annotations)
+    needed[key] ??= formatMap(path === 'metadata.labels' ? labels : annotations)
     return `metadata.annotations['${key}']`
   }
   const [, section, key] = SINGLE_KEY_PATH.exec(path) ?? []

@@ -9,6 +9,8 @@ interface Variable {
 
 /** Maximum characters of Service variables per container. More would make the pod too large for the host. */
 const MAX_SERVICE_VARIABLE_CHARS = 65_536
+/** The same for all containers together. No host stores a pod of this size. */
+const MAX_POD_VARIABLE_CHARS = 1 << 20
 
 /**
  * Adds variables for the tenant's API server and Services. In placement `namespaces` the host's kubelet injects the
@@ -23,21 +25,26 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
     linked && view.tenant.placement.mode === 'namespaces' && view.tenant.serviceCidr === undefined
   const variables = buildApiVariables(view.tenant.api)
   const left: string[] = []
-  let remainingChars = MAX_SERVICE_VARIABLE_CHARS
+  // Ephemeral containers do not count, because adding one must not change the other containers.
+  const count = (spec.initContainers?.length ?? 0) + (spec.containers?.length ?? 0)
+  let remainingChars = Math.min(MAX_SERVICE_VARIABLE_CHARS, MAX_POD_VARIABLE_CHARS / count)
   for (const service of linked ? view.linkedServices(namespace) : []) {
     const more = buildServiceVariables(service)
     remainingChars -= more.reduce((sum, { name, value }) => sum + name.length + value.length, 0)
     if (remainingChars < 0) left.push(service.name)
     else variables.push(...more)
   }
+  const sources = new Map<string, ReadonlySet<string>>()
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
     for (const container of list ?? []) {
       const own = new Set<string>((container.env ?? []).map(({ name }) => name))
       for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
-        const keys = configMapRef
-          ? view.keysOf('ConfigMap', namespace, configMapRef.name!)
-          : view.keysOf('Secret', namespace, secretRef?.name ?? '')
-        for (const key of keys) own.add(`${prefix}${key}`)
+        const kind = configMapRef ? 'ConfigMap' : 'Secret'
+        const source = (configMapRef ?? secretRef)?.name ?? ''
+        const keys = sources.get(`${kind}/${source}`) ?? new Set(view.keysOf(kind, namespace, source))
+        sources.set(`${kind}/${source}`, keys)
+        for (const { name } of variables)
+          if (name.startsWith(prefix) && keys.has(name.slice(prefix.length))) own.add(name)
       }
       container.env = [...variables.filter(({ name }) => !own.has(name)), ...(container.env ?? [])]
     }
