@@ -13,6 +13,7 @@ import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ENGINE_KEY } from '../../apiserver/authn/engine.ts'
 import type { Clock } from '../../client/clock.ts'
+import { preferForOomKill } from '../../cluster/jobs/process-memory.ts'
 import { ownFile } from '../../machinery/own-file.ts'
 import type { Grant } from '../memory/grant.ts'
 
@@ -137,5 +138,7 @@ export function startProcess(compiled: string, ahead: boolean): StartedProcess {
   }
   const args = [...SMALL_NODE_FLAGS, main, ...(ahead ? ['--ahead'] : [])]
   // The IPC channel closes however this process exits, and the child then exits too.
-  return { child: spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit', 'ipc'], env }), key }
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit', 'ipc'], env })
+  if (child.pid !== undefined) preferForOomKill(child.pid)
+  return { child, key }
 }

@@ -59,7 +59,7 @@ test('MemoryBudget makes a cluster wait that does not fit, and wakes it when it 
 
 test('MemoryBudget admits no more dedicated control planes than there is memory for', () => {
   const { budget } = createBudget()
-  for (let i = 0; i < 24; i++) budget.admit(cluster(`c${i}`), 'dedicated', usage(0))
+  for (let i = 0; i < 9; i++) budget.admit(cluster(`c${i}`), 'dedicated', usage(0))
   assert.throws(() => budget.admit(cluster('more'), 'dedicated', usage(0)), /another dedicated control plane/)
 })
 

@@ -9,8 +9,14 @@
 const MIB = 1 << 20
 /** What the manager needs without any tenant: the program, its threads and the host's caches. */
 export const MANAGER_BYTES = 192 * MIB
-/** The private memory of an idle dedicated control plane. */
-const PROCESS_BYTES = 32 * MIB
+/** The private memory of an idle dedicated control plane, and of the spare process. */
+const IDLE_PROCESS_BYTES = 32 * MIB
+/** What each dedicated control plane may use for requests and caches, however full the manager is. */
+const MIN_WORKING_BYTES = 24 * MIB
+/** What use adds outside the measured heap: compiled code, and the thread for large objects. */
+const WARM_BYTES = 24 * MIB
+/** The size that a dedicated control plane may reach without data. */
+export const PROCESS_BYTES = IDLE_PROCESS_BYTES + MIN_WORKING_BYTES + WARM_BYTES
 /** Any virtual cluster may hold this much. A new one holds less. */
 const MIN_CLUSTER_BYTES = 256 << 10
 
@@ -43,9 +49,9 @@ export function computeLoadableBytes(usableBytes: number, othersBytes: number): 
   return Math.max(usableBytes * LOAD_SHARE - othersBytes, computeSmallBytes(usableBytes, othersBytes))
 }
 
-/** Whether the data of all clusters still fits after another dedicated control plane has reduced the usable memory. */
+/** Whether all data and the spare still fit after another dedicated control plane has reduced the usable memory. */
 export function hasRoomForProcess(usableBytes: number, totalBytes: number): boolean {
-  return totalBytes + PROCESS_BYTES <= usableBytes * RESERVE_SHARE
+  return totalBytes + IDLE_PROCESS_BYTES <= usableBytes * RESERVE_SHARE
 }
 
 /** The heap of a process that holds nothing yet. It is part of MANAGER_BYTES and PROCESS_BYTES. */
@@ -64,7 +70,10 @@ export interface Totals {
 
 /** Returns the memory that each dedicated control plane may use for requests and caches, in addition to its data. */
 export function computeWorkingBytes({ usableBytes, totalBytes, processes }: Totals): number {
-  return BASE_HEAP_BYTES.dedicated + Math.max(24 * MIB, (usableBytes * RESERVE_SHARE - totalBytes) / (processes + 1))
+  return (
+    BASE_HEAP_BYTES.dedicated +
+    Math.max(MIN_WORKING_BYTES, (usableBytes * RESERVE_SHARE - totalBytes) / (processes + 1))
+  )
 }
 
 /** Returns the heap and buffers above which the manager's own process is short of memory. */
@@ -72,7 +81,7 @@ export function computeThresholdBytes(totals: Totals): number {
   const { usableBytes, processes, dedicatedBytes } = totals
   // A control plane with little data does not fill its working memory.
   const workingBytes = Math.min(
-    processes * (computeWorkingBytes(totals) - BASE_HEAP_BYTES.dedicated),
+    processes * (computeWorkingBytes(totals) - BASE_HEAP_BYTES.dedicated - MIN_WORKING_BYTES),
     4 * dedicatedBytes,
   )
   return (
