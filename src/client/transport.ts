@@ -43,7 +43,7 @@ export interface Call {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   /** The absolute path, with the query string. */
   readonly path: string
-  /** A Uint8Array is protobuf. */
+  /** A Uint8Array is protobuf, unless `contentType` says otherwise. */
   readonly body?: string | Uint8Array
   /** @default 'application/json' */
   readonly contentType?: string

@@ -52,12 +52,20 @@ describe('spec.init', () => {
     ['the size of a request', [formatMap('a', 350)], /ConfigMap a is larger than the 3 MiB/],
     ['the decoded size', [formatMap('a', 5000)], /exceeds the limit of 8 MiB/],
     ['the depth of a request', [`{"a": ${'['.repeat(20_000)}${']'.repeat(20_000)}}`], /depth|deep/i],
-    ['the size of all manifests', ['a', 'b', 'c', 'd', 'e'].map((one) => formatMaps(one, 6)), /more than 24 MiB/],
+    ['the size of all manifests', ['a', 'b', 'c'].map((one) => formatMaps(one, 6)), /more than 12 MiB/],
   ])
     it(`fails beyond ${limit}`, async () => {
       await setInit({ manifests: texts.map((inline) => ({ inline })) })
       await waitForMessage(message)
     })
+
+  it('fails beyond the size of the referenced objects', async () => {
+    const names = Array.from({ length: 9 }, (_, i) => `large${i}`)
+    const data = { a: '', other: 'x'.repeat(1e6) }
+    for (const name of names) await host.client.create(resources.configmaps, { metadata: { name }, data }, at)
+    await setInit({ manifests: names.map((name) => ({ configMapKeyRef: { name, key: 'a' } })) })
+    await waitForMessage(/ConfigMaps and Secrets with more than 8 MiB/)
+  })
 
   it('ends a download when the cluster is quarantined, and resumes when that is lifted', async (t) => {
     const repository = createServer()

@@ -51,8 +51,8 @@ interface Run {
 }
 
 export const APPLIED: InitProgress = { reason: 'Applied', message: 'spec.init is applied' }
-/** For the ConfigMaps and Secrets of one spec. Sixteen full Secrets have 22 MiB. */
-export const MAX_REFERENCED_BYTES = 24 << 20
+/** For the ConfigMaps and Secrets of one spec. Their texts, the encoded manifests and a job must fit into 128 MiB. */
+export const MAX_REFERENCED_BYTES = 8 << 20
 const FIELD = 'spec.init'
 const REFUSAL_RETRY_MS = 60_000
 const FIRST_RETRY_MS = 2000

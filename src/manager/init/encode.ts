@@ -6,8 +6,8 @@ import { InitError, type ManifestEntry } from './content.ts'
 import type { Target } from './manifests.ts'
 import { buildJob, type EncodedObject } from './tasks.ts'
 
-/** For all manifests of a virtual cluster. Without aliases, they have at most 16 MiB. */
-export const MAX_ENCODED_BYTES = 24 << 20
+/** For all manifests of a virtual cluster. It exceeds what a spec can hold and refer to without aliases. */
+export const MAX_ENCODED_BYTES = 12 << 20
 /** What an EncodedObject takes besides its text. */
 const OBJECT_BYTES = 256
 /** Manifests share a process up to this many characters. */
@@ -24,7 +24,7 @@ export async function encodeManifests(
   const onItem = (object: EncodedObject | null): void => {
     if (object === null) return void encoded.set(all[encoded.size]!, objects.splice(0))
     const bytes = Object.values(object).reduce(
-      (sum: number, text: string) => sum + Buffer.byteLength(text),
+      (sum: number, text: string | Buffer) => sum + Buffer.byteLength(text),
       OBJECT_BYTES,
     )
     totalBytes += bytes

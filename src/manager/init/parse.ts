@@ -31,9 +31,9 @@ export function* parseManifest(
       kind,
       name: metadata.name!,
       namespace: metadata.namespace ?? '',
-      json: JSON.stringify(object),
+      json: Buffer.from(JSON.stringify(object)),
     }
-    if (Buffer.byteLength(encoded.json) > maxBodyBytes)
+    if (encoded.json.length > maxBodyBytes)
       throw new InitError(
         `${field}: ${describeObject(encoded)} is larger than the ${maxBodyBytes >> 20} MiB of a request body; make the object smaller`,
       )

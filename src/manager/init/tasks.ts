@@ -23,7 +23,7 @@ export interface EncodedObject {
   readonly kind: string
   readonly namespace: string
   readonly name: string
-  readonly json: string
+  readonly json: Buffer
 }
 
 export const CRD_KIND = 'CustomResourceDefinition'
