@@ -188,6 +188,7 @@ export class Manager {
     this.#transfers = new Transfers({
       host: this.#host,
       dir: options.incoming,
+      trials: this.trials,
       markers: replica && new RestoreMarkers(replica.registry, options.place ?? randomUUID()),
       uploads: replica && new SharedUploads(options.store),
       ...(options.pod !== undefined && { pod: options.pod }),

@@ -1,4 +1,4 @@
-/** A manager and its child processes in a real cgroup, with default settings. */
+/** The memory of a manager together with its jobs and its dedicated control planes. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -90,4 +90,14 @@ test('the largest repository index is read within 128 MiB', { skip }, async (t) 
   await waitForReason(host, 'a', 'InitFailed', 'Ready')
   assert.match((await readCondition(host, 'a', 'Ready')).message, /c7\.tgz responded with status 404/)
   assertGrowth(128 * MIB)
+})
+
+test("the objects that a job returns count in the manager's budget", async () => {
+  await using host = await ManagedHost.start()
+  await using _ = await host.manager('data', { memoryLimitBytes: 32 * MIB })
+  const inline = formatNote(`[&a ${'x'.repeat(10_000)}${', *a'.repeat(200)}]`)
+  await host.create('a', { spec: { init: { manifests: [{ inline: `${inline}\n---\n${inline}` }] } } })
+  await waitForReason(host, 'a', 'InitFailed', 'Ready')
+  const { message } = await readCondition(host, 'a', 'Ready')
+  assert.match(message, /spec\.init in the namespace tenantry exceeded the manager's memory budget/)
 })

@@ -39,10 +39,10 @@ describe('spec.init', () => {
 
   const setInit = (init) =>
     host.client.patch(resources.virtualclusters, 'a', { type: 'merge', body: { spec: { init } } }, at)
-  const waitForMessage = (message, on = host) =>
+  const waitForMessage = (message) =>
     eventually(
       'the condition has the cause',
-      async () => (assert.match((await readCondition(on, 'a', 'Initialized')).message, message), true),
+      async () => (assert.match((await readCondition(host, 'a', 'Initialized')).message, message), true),
     )
 
   for (const [limit, texts, message] of [
@@ -77,13 +77,6 @@ describe('spec.init', () => {
     repository.on('request', (_, again) => again.end(Buffer.alloc(33 << 20)))
     await liftQuarantine(host, 'a')
     await waitForMessage(/a\.tgz is larger than 32 MiB/)
-  })
-
-  it("fails beyond the manager's budget", async () => {
-    await using small = await ManagedHost.start()
-    await using _ = await small.manager('data', { memoryLimitBytes: 32 << 20 })
-    await small.create('a', { spec: { init: { manifests: [{ inline: formatMaps('a', 4) }] } } })
-    await waitForMessage(/spec\.init in the namespace tenantry exceeded the manager's memory budget/, small)
   })
 
   it('does not read a response that is larger than any object', async (t) => {

@@ -1,10 +1,12 @@
 /** A spec that crashes the manager in a reconcile step earns strikes until the quarantine ends the crash loop. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
-import { at } from '../support/managers.ts'
-import { FaultyManager, hasExited, waitForReason } from '../support/quarantine.ts'
+import { at, ManagedHost } from '../support/managers.ts'
+import { FaultyManager, hasExited, liftQuarantine, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
+import { Tenantry } from '../support/tenantry.ts'
 
 const TEXT = '{apiVersion: apiserver.config.k8s.io/v1, kind: AuthenticationConfiguration} # fault.test/digest'
 const reference = { configMapKeyRef: { name: 'input', key: 'a' } }
@@ -31,3 +33,36 @@ for (const [spec, exits, reason] of [
       Array(exits).fill('Reconcile'),
     )
   })
+
+test('a quarantine stops restores, and backups too at its last level, until it is lifted', async () => {
+  await using host = await ManagedHost.start()
+  await using _ = await host.manager('data')
+  using cli = new Tenantry()
+  writeFileSync(host.path('kubeconfig'), host.kubeconfig)
+  const expect = async (words, rejection) => {
+    const { code, stderr } = await cli.run(`${words} --kubeconfig ${host.path('kubeconfig')}`)
+    assert.equal(code, rejection ? 1 : 0, stderr)
+    if (rejection) assert.match(stderr, rejection)
+  }
+  const patch = (body, more) =>
+    host.client.patch(resources.virtualclusters, 'a', { type: 'merge', body }, { ...at, ...more })
+  const restore = `restore ${host.path('first')}`
+  await host.create('a')
+  await host.phase('a', 'Running')
+  await stopSyncByQuarantine(host, 'a')
+  await waitForReason(host, 'a', 'SyncStopped')
+  await expect(`backup a -o ${host.path('first')}`)
+  await expect(restore, /allows no restore/)
+
+  const strike = { time: new Date().toISOString(), cause: 'Crash', work: 'Reconcile' }
+  await patch({ status: { quarantine: { strikes: { c: strike } } } }, { subresource: 'status' })
+  await waitForReason(host, 'a', 'Quarantined', 'Ready')
+  await expect(`backup a -o ${host.path('second')}`, /allows no backup/)
+  await patch({ spec: { paused: true } })
+  await host.phase('a', 'Paused')
+
+  await liftQuarantine(host, 'a')
+  await patch({ spec: { paused: false } })
+  await host.phase('a', 'Running')
+  await expect(restore)
+})

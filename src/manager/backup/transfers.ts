@@ -31,7 +31,9 @@ import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import { OWN_FIELDS_ANNOTATION } from '../api/effective-spec.ts'
 import { BackupServer, sha256Hex, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
-import type { StateId } from '../api/ids.ts'
+import { getUid, type StateId } from '../api/ids.ts'
+import { getQuarantineLevel } from '../api/quarantine.ts'
+import type { Trials } from '../quarantine/trials.ts'
 
 export interface TransfersOptions extends BackupServerOptions {
   readonly host: Client
@@ -40,6 +42,7 @@ export interface TransfersOptions extends BackupServerOptions {
   readonly dir: string
   now(): number
   readonly engine: Engine
+  readonly trials: Trials
   /** The running control plane of a state. */
   plane(id: StateId): ControlPlane | undefined
   /** @default this is the only manager of its store */
@@ -150,7 +153,7 @@ export class Transfers {
     const transfer: ExpectedTransfer = {
       verb: request.verb,
       of: keyOf(object),
-      authorize: (hash) => this.#authorize(object, state, hash),
+      authorize: (hash) => this.#authorize(object, state, hash).then(() => this.#begin(object, state.id, request.verb)),
       download: () => this.#download(object, state),
       upload: (file, newVolumes) => this.#upload(object, state, file, newVolumes),
     }
@@ -163,6 +166,7 @@ export class Transfers {
 
   /** Writes a backup to a temporary file, which the caller must delete, and returns its path. It loads no cluster. */
   async spoolBackup(object: VirtualCluster, id: StateId, { transform, signal }: SpoolOptions): Promise<string> {
+    this.#begin(object, id, 'backup')
     const place = this.#pendingRestores.createUploadPath()
     const scanned = await this.#options.engine.scanBackup(id, this.#describe(object, id))
     const file = scanned ?? (await this.#download(object, { id, state: 'kept' }))
@@ -180,6 +184,19 @@ export class Transfers {
       bytes.destroy()
       this.#spooling.delete(keyOf(object))
     }
+  }
+
+  /** Attributes a transfer to its cluster, so that it can earn a strike. @throws TransferError if a quarantine forbids it */
+  #begin(object: VirtualCluster, id: StateId, verb: ExpectedTransfer['verb']): void {
+    const { trials } = this.#options
+    // A strike may be newer than the request.
+    const level = trials.blamed.get(getUid(object))?.level ?? getQuarantineLevel(object.status?.quarantine)
+    if (level === 'stopped' || (level !== 'none' && verb === 'restore'))
+      throw new TransferError(
+        409,
+        `the quarantine of the virtual cluster allows no ${verb}; see its condition Quarantined`,
+      )
+    trials.beginStep(id)
   }
 
   async #authorize(object: VirtualCluster, { state }: IdentifiedState, hash = ''): Promise<void> {

@@ -5,7 +5,7 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { queryString, resourcePath } from '../../client/path.ts'
 import { retryTransient } from '../../client/retry.ts'
 import type { Call, Wire } from '../../client/transport.ts'
-import { parseJson } from '../../machinery/codec/json.ts'
+import { decodeJson } from '../../machinery/codec/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { InitError, type ManifestEntry } from './content.ts'
@@ -75,7 +75,7 @@ async function findResource(
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const path = `${group === '' ? '/api' : '/apis'}/${apiVersion}`
   const text = await ignoreNotFound(client.raw('GET', path, undefined, signal))
-  const list = parseJson(text ?? '{}') as { resources?: { name: string; kind: string; namespaced: boolean }[] }
+  const list = decodeJson(text ?? '{}').value as { resources?: { name: string; kind: string; namespaced: boolean }[] }
   const found = list.resources?.find((one) => one.kind === kind && !one.name.includes('/'))
   return found && { group, version, resource: found.name, kind: found.kind, namespaced: found.namespaced }
 }
