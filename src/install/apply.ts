@@ -5,6 +5,7 @@ import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
+import { removeVariables } from '../manager/escalation/host-variables.ts'
 import { isEscalationPolicy, INSTALLED_KINDS, getInstalledKind, formatObjectRef, type InstalledKind } from './kinds.ts'
 import { OWN_LABELS } from './options.ts'
 
@@ -57,6 +58,7 @@ export async function applyAll(
     const before = there[index]
     const patch = { type: 'apply', body: object, force: force || isWrittenByManagers(object) } as const
     const query = { ...getNamespaceQuery(object), dryRun, fieldManager: FIELD_MANAGER }
+    if (isEscalationPolicy(object)) await removeVariables(client, before, object, query)
     const now = await client.patch(resource, object.metadata.name!, patch, query)
     onDone?.(now, before === undefined ? 'created' : isSame(before, now) ? 'unchanged' : 'changed')
     out.push(now)

@@ -3,22 +3,14 @@ import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { controlPlaneCrds, infrastructureCrds } from '../manager/cluster-api/crds.ts'
 import { formatCelLiteral } from '../manager/escalation/defaults.ts'
-import {
-  BINDING_SPEC,
-  BINDINGS,
-  buildPolicySpec,
-  POLICIES,
-  POLICY_API_VERSION,
-  POLICY_MINOR_VERSION,
-  POLICY_NAME,
-} from '../manager/escalation/policy.ts'
-import { FORK_BINDING_SPEC, FORK_POLICY_NAME, FORK_POLICY_SPEC } from '../manager/escalation/fork-policy.ts'
+import { POLICY_MINOR_VERSION } from '../manager/escalation/policy.ts'
 import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
 import { virtualClusterClassCrd } from '../manager/api/class-crd.ts'
 import { virtualClusterCrd } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
 import { controlPlaneNetworkPolicy, controlPlaneTemplate } from './control-plane.ts'
 import { DNS_NAME, dnsAdmissionPolicy, dnsDisruptionBudget, dnsNetworkPolicy, dnsObjects } from './dns.ts'
+import { escalationPolicy } from './escalation-policy.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
 import { grafanaDashboard, prometheusRule } from './monitoring.ts'
 import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-agent.ts'
@@ -40,7 +32,6 @@ import {
   evaluate,
   given,
   item,
-  managerDefaults,
   namespace,
   not,
   serves,
@@ -83,22 +74,6 @@ const classCrd = when(given('crd.install'), {
   ...(virtualClusterClassCrd as unknown as Members),
   metadata: metadata(virtualClusterClassCrd.metadata.name!, {}, KEEP_ANNOTATIONS),
 })
-
-const escalationPolicy = (
-  [
-    [POLICIES, POLICY_NAME, buildPolicySpec(managerDefaults)],
-    [BINDINGS, POLICY_NAME, BINDING_SPEC],
-    [POLICIES, FORK_POLICY_NAME, FORK_POLICY_SPEC],
-    [BINDINGS, FORK_POLICY_NAME, FORK_BINDING_SPEC],
-  ] as const
-).map(([{ kind }, name, spec]) =>
-  when(all(given('crd.install'), given('escalationPolicy.enabled'), since(POLICY_MINOR_VERSION)), {
-    apiVersion: POLICY_API_VERSION,
-    kind,
-    metadata: metadata(name),
-    spec: spec as Members,
-  }),
-)
 
 /** Whether Cluster API is installed, or is being installed together with Tenantry. */
 const hasClusterApi = serves(`${CLUSTER_API.group}/${CLUSTER_API.version}`)

@@ -95,4 +95,19 @@ test('an installation has the policy from Kubernetes 1.30 on, also with clusterc
     'control-plane-tenantry/v1.0.0/control-plane-components.yaml'
   ]!
   assert.match(components, /^kind: ValidatingAdmissionPolicyBinding$/m)
+  assert.doesNotMatch(components, /^ {2}variables:/m)
+})
+
+test('no policy of an installation has spec.variables, also where the version of the host is unknown', () => {
+  for (const minor of [30, 33, undefined]) {
+    const objects = renderObjects(resolveOptions({}), {
+      namespace: 'tenantry',
+      version: '1.0.0',
+      serves: () => true,
+      minor,
+    })
+    const policies = objects.filter(({ kind }) => kind.endsWith('AdmissionPolicy'))
+    assert.equal(policies.length, 3)
+    assert.doesNotMatch(JSON.stringify(policies), /variables/)
+  }
 })

@@ -9,6 +9,7 @@ import { applyAll } from '../../src/install/apply.ts'
 import { isEscalationPolicy } from '../../src/install/kinds.ts'
 import { renderObjects } from '../../src/install/objects.ts'
 import { resolveOptions } from '../../src/install/values.ts'
+import { SPEC_FIELDS } from '../../src/manager/api/effective-spec.ts'
 import { kinds } from '../../src/manager/cluster-api/contract.ts'
 import { inspectPolicy } from '../../src/manager/escalation/host.ts'
 import { asAccount } from '../support/account.ts'
@@ -121,6 +122,18 @@ const CREATIONS: readonly (readonly [args: readonly string[], cases: readonly Ca
   [['--isolation=/data/defaults.yaml'], [[{}], [{ isolation: { profile: 'shared' } }, 'isolation']]],
 ]
 
+/** Returns the smallest value of a schema for each of its references to a key of a Secret or ConfigMap. */
+function listKeyReferences(schema, name: string): object[] {
+  if (schema.items !== undefined) return listKeyReferences(schema.items, name).map((item) => [item])
+  const required = Object.fromEntries((schema.required ?? []).map((field) => [field, 'a']))
+  return Object.entries(schema.properties ?? {}).flatMap(([field, inner]) =>
+    (field.endsWith('KeyRef') ? [{ name, key: 'a' }] : listKeyReferences(inner, name)).map((value) => ({
+      ...required,
+      [field]: value,
+    })),
+  )
+}
+
 const programs = findControlPlane()
 const real = (dir: string) => () => startControlPlane({ programs: dir, controllers: false })
 const HOSTS = [
@@ -136,6 +149,7 @@ for (const [server, start, skip] of HOSTS)
     let user: HttpsClient
     let kubeconfig: string
     let generation = 0
+    let installed: string | undefined
 
     const connect = (text: string) => parts.adopt(new HttpsClient(parseKubeconfig(text)), (client) => client.close())
     const create = (client: HttpsClient, spec: object, name = 'a', where = dry) =>
@@ -168,6 +182,8 @@ for (const [server, start, skip] of HOSTS)
 
     /** Each installation has a larger store limit, by which the test sees that the server has loaded its policy. */
     async function install(extraArgs: readonly string[]): Promise<void> {
+      if (installed === extraArgs.join()) return
+      installed = extraArgs.join()
       const storeLimit = `${256 + generation++}Mi`
       const objects = renderObjects(resolveOptions({ extraArgs, storeLimit }), {
         ...at,
@@ -258,6 +274,19 @@ for (const [server, start, skip] of HOSTS)
       await denied(edit('charts', { spec: { init: { charts: [{ ...chart, repo: 'https://b.example' }] } } }), 'init')
     })
 
+    test('every key reference in the schema needs permission to get its object, unless it is unchanged', async () => {
+      const rule = { apiGroups: [''], resources: ['secrets', 'configmaps'], resourceNames: ['own'], verbs: ['get'] }
+      const client = await addUser('key-reader', [rule])
+      const [own, other] = ['own', 'other'].map((name) => listKeyReferences({ properties: SPEC_FIELDS }, name))
+      assert.ok(other.some((spec) => 'authenticationFrom' in spec))
+      for (const spec of own) await create(client, spec)
+      for (const spec of other) await denied(create(client, spec), Object.keys(spec)[0])
+      const from = (key: string) => ({ authenticationFrom: { secretKeyRef: { name: 'other', key } } })
+      await create(admin, from('a'), 'oidc', { ...at, dryRun: false })
+      await edit('oidc', { spec: { paused: true } })
+      await denied(edit('oidc', { spec: from('b') }), 'authenticationFrom')
+    })
+
     test('kubeconfigSecrets has labels or a server only where the user may create Secrets', async () => {
       const client = await addUser('writer', [{ apiGroups: [''], resources: ['secrets'], verbs: ['create'] }])
       const entry = { name: 'a', namespace: 'argocd', format: 'argocd' }
@@ -289,6 +318,23 @@ for (const [server, start, skip] of HOSTS)
       )
       await create(user, to('{name}.{namespace}', 'flux-system'))
       await create(user, to('any', '{namespace}'))
+
+      const argo = (name: string) => ({ kubeconfigSecrets: [{ name, namespace: 'flux-system', format: 'argocd' }] })
+      for (const name of ['{name}', '{name}.{namespace}', 'cluster-{name}.{namespace}']) await create(user, argo(name))
+      for (const name of ['victim.other', '{name}.{namespace}.other', 'victim-kubeconfig'])
+        await denied(create(user, argo(name)), 'kubeconfigSecrets')
+      await denied(create(user, argo('{name}'), 'victim.other'), 'kubeconfigSecrets')
+
+      // The clusters of this template can have any name.
+      const template = (virtualCluster: object) =>
+        user.create(
+          kinds.controlPlaneTemplates,
+          { metadata: { name: at.namespace }, spec: { template: { spec: { virtualCluster } } } },
+          dry,
+        )
+      for (const spec of [to('{name}.{namespace}', 'flux-system'), argo('{name}.{namespace}')]) await template(spec)
+      for (const spec of [to('victim.other', '{name}'), to('{name}.{name}', 'flux-system'), argo('{name}')])
+        await denied(template(spec), 'kubeconfigSecrets')
     })
 
     test('a user may send backups only to an https bucket, with Secrets that the user may get', async () => {

@@ -1,4 +1,4 @@
-/** An update of the escalation policy must not crash a kube-apiserver that is evaluating it (kubernetes#135757). */
+/** An update of the escalation policy must not crash a kube-apiserver that is evaluating another policy (kubernetes#135757). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -14,17 +14,30 @@ import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { otherControlPlanes, skipWithout } from '../support/kubernetes.ts'
 
-/** With typed reads of variables, kube-apiserver 1.31.4 crashed after about 15 updates. */
-const UPDATES = 60
+const UPDATES = 15
 const USERS = 3
 const at = { namespace: 'default' }
 const programs = otherControlPlanes()[0]?.[1]
+
+const LIMITS = Array.from({ length: 20 }, (_, i) => `limit${i}`)
+const READS = Array.from({ length: 100 }, (_, i) => `variables.${LIMITS[i % LIMITS.length]}`).join(', ')
+/** It reads variables 4,000 times, so that a few requests stand for the traffic of a large host. */
+const OTHER_POLICY = {
+  matchConstraints: {
+    resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
+  },
+  variables: LIMITS.map((name) => ({ name, expression: '1' })),
+  validations: [
+    { expression: "object.metadata.name != 'user'" },
+    ...Array.from({ length: 40 }, () => ({ expression: `true || size([${READS}]) > 0` })),
+  ],
+}
 
 const render = (storeLimit: string) =>
   renderObjects(resolveOptions({ storeLimit }), { ...at, version: '1.0.0', serves: () => true })
 
 test(
-  'an older kube-apiserver survives updates of the escalation policy while users create VirtualClusters',
+  'an older kube-apiserver survives updates of the escalation policy while requests read the variables of another policy',
   { skip: skipWithout(programs, 'an older Kubernetes') },
   async () => {
     await using parts = new AsyncDisposableStack()
@@ -49,13 +62,20 @@ test(
       )
     await eventually('the role is in force', () => isAdmitted({}))
 
+    await admin.create(resources.validatingadmissionpolicies, { metadata, spec: OTHER_POLICY })
+    const binding = { policyName: metadata.name, validationActions: ['Deny'] }
+    await admin.create(resources.validatingadmissionpolicybindings, { metadata, spec: binding })
+    const readVariables = () =>
+      assert.rejects(admin.create(resources.configmaps, { metadata }, { ...at, dryRun: true }), /denied request/)
+    await eventually('the other policy is in force', () => readVariables().then(() => true))
+
     for (let update = 0; update < UPDATES; update++) {
       const storeLimit = `${256 + update}Mi`
       await applyAll(admin, render(storeLimit).filter(isEscalationPolicy), [], {})
       // Each user sends requests until the server has compiled this version, which admits a larger store.
       await Promise.all(
         Array.from({ length: USERS }, async () => {
-          while (!(await isAdmitted({ storeLimit })) || (await isAdmitted({ storeLimit: '1Ti' })));
+          while (!(await isAdmitted({ storeLimit })) || (await isAdmitted({ storeLimit: '1Ti' }))) await readVariables()
         }),
       )
     }

@@ -1101,6 +1101,7 @@ spec:
                             enum:
                               - ControlPlane
                               - Sync
+                              - Reconcile
                             description: What ran for the virtual cluster.
                     suspicion:
                       type: object

@@ -14,11 +14,7 @@ export interface Validation {
 export const ESCALATE_HINT =
   'ask a cluster administrator for the verb "escalate" on virtualclusters.tenantry.dev in this namespace'
 
-/**
- * How every expression reads a variable. Up to 1.35, kube-apiserver keeps the types of the variables of all policies in one
- * map without a lock. It reads that map each time it evaluates `variables.name`, and crashes if it is compiling any policy
- * at that moment (kubernetes#135757). A read through `dyn()` does not use the map.
- */
+/** How every expression reads a variable, so that it has the same type as after inline-variables.ts has bound it. */
 export const VARIABLES_UNTYPED = 'dyn(variables)'
 
 /** Returns the form of an expression that a policy stores. The expression must not contain text of users. */

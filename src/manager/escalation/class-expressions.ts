@@ -21,6 +21,11 @@ export interface ClassTable {
   readonly defaultClasses: readonly ClassEntry[]
 }
 
+export const EMPTY_TABLE: ClassTable = { valid: [], defaultClasses: [] }
+
+export const sortByName = (classes: ClassTable['valid']): ClassTable['valid'] =>
+  classes.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+
 const quote = (text: string): string => JSON.stringify(text)
 const listOf = (texts: readonly string[]): string => `[${texts.map((text) => `'${text}'`).join(', ')}]`
 
@@ -35,8 +40,8 @@ const formatSelector = ({ requirements }: LabelSelector): string =>
   requirements.map(formatRequirement).join(' && ') || 'true'
 
 /** Each class is a variable of its own, because the length of an expression is limited. */
-export function buildTableVariables({ valid, defaultClasses }: ClassTable): NamedExpression[] {
-  const sorted = valid.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+function buildTableVariables({ valid, defaultClasses }: ClassTable): NamedExpression[] {
+  const sorted = sortByName(valid)
   const entries = sorted.map(
     ({ name, selector }, i) => `${quote(name)}: [dyn(${formatSelector(selector)}), ${VARIABLES_UNTYPED}.class${i}]`,
   )
@@ -49,24 +54,23 @@ export function buildTableVariables({ valid, defaultClasses }: ClassTable): Name
   ]
 }
 
-export const EMPTY_TABLE_VARIABLES = buildTableVariables({ valid: [], defaultClasses: [] })
-
 const CLASS = 'variables.defaultSpec'
 const inherit = (own: string, standard: string, key: string): string => `${own}.?${key}.or(${standard}.?${key})`
 
 /** `rules` has no fixed keys, so {@link compareRules} merges it. */
-function mergeClass(own: string): string {
-  const entries = Object.entries(SPEC_FIELDS).map(([field, { properties }]) => {
+function mergeClass(specs: string, fields: readonly string[] | undefined): string {
+  const merged = Object.entries(SPEC_FIELDS).filter(([field]) => fields?.includes(field) ?? true)
+  const entries = merged.map(([field, { properties }]) => {
     if (properties === undefined || !SECTIONS.includes(field)) return `?'${field}': ${inherit('o', 'c', field)}`
     const keys = Object.keys(properties).map((key) => `?'${key}': ${inherit(`o.${field}`, `c.${field}`, key)}`)
     return `?'${field}': has(o.${field}) && has(c.${field})
       ? optional.of(dyn({${keys.join(', ')}})) : ${inherit('o', 'c', field)}`
   })
-  // Kubernetes has no cel.bind(), so map() gives the two specs their short names.
-  return `size(${CLASS}) == 0 ? ${own} : [${own}].map(o, [${CLASS}].map(c, dyn({${entries.join(', ')}}))[0])[0]`
+  // Kubernetes has no cel.bind(), so map() gives the class its short name.
+  return `[${CLASS}].map(c, ${specs}.map(o, size(c) == 0 ? o : dyn({${entries.join(', ')}})))[0]`
 }
 
-const IS_CLUSTER = `request.kind.kind == 'VirtualCluster'`
+export const IS_CLUSTER = `request.kind.kind == 'VirtualCluster'`
 const IS_KNOWN = 'variables.newClassName in variables.classes'
 const IS_ALLOWED = `${IS_KNOWN} && variables.classes[variables.newClassName][0]`
 const IS_SAME_CLASS = 'variables.newClassName == variables.oldClassName'
@@ -78,13 +82,16 @@ const IS_SAME_CLASS = 'variables.newClassName == variables.oldClassName'
 const isClassUncertain = (own: string): string =>
   `!(${IS_CLUSTER}) && variables.impliedClass != '' && !has(variables.${own}.className)`
 
-/** They follow the variables `newControlPlane` and `oldControlPlane`, and define `defaultSpec`, `oldSpec` and `newSpec`. */
-export const CLASS_VARIABLES: readonly NamedExpression[] = [
+/**
+ * They follow the variables `newControlPlane` and `oldControlPlane`, and define `defaultSpec`, `oldSpec` and `newSpec`.
+ * @param fields the only fields of these specs that are read @default all
+ */
+export const buildClassVariables = (table: ClassTable, fields?: readonly string[]): NamedExpression[] => [
   named(
     'namespaceLabels',
     `dyn(namespaceObject) == null ? dyn({}) : dyn(namespaceObject).metadata.?labels.orValue({})`,
   ),
-  ...EMPTY_TABLE_VARIABLES,
+  ...buildTableVariables(table),
   named('newOwn', 'dyn(variables.newControlPlane.?virtualCluster.orValue({}))'),
   named('oldOwn', 'dyn(variables.oldControlPlane.?virtualCluster.orValue({}))'),
   // A VirtualCluster gets the default class before it gets a status.
@@ -103,8 +110,9 @@ export const CLASS_VARIABLES: readonly NamedExpression[] = [
     'keptOwn',
     `${IS_SAME_CLASS} && !(${isClassUncertain('oldOwn')} && has(variables.newOwn.className)) ? variables.oldOwn : dyn({})`,
   ),
-  named('oldSpec', mergeClass('variables.keptOwn')),
-  named('newSpec', mergeClass('variables.newOwn')),
+  named('mergedSpecs', mergeClass('[variables.keptOwn, variables.newOwn]', fields)),
+  named('oldSpec', 'variables.mergedSpecs[0]'),
+  named('newSpec', 'variables.mergedSpecs[1]'),
 ]
 
 /** Returns an expression that is true if two specs have the same host rules under the class. */
@@ -182,7 +190,8 @@ export const CLASS_VALIDATIONS: readonly Validation[] = [
   // The manager checks the class itself. Only the fields that would override it cannot be admitted unseen.
   denyClass(
     `variables.newClassName == '' || ${IS_ALLOWED}
-    || [variables.newSpec, variables.oldSpec].all(s, s.all(k, k in ${listOf(FREE_FIELDS)} || ${isUnchanged('k')}))`,
+    || [variables.newOwn, variables.keptOwn].all(s, s.all(k,
+      k in ${listOf(FREE_FIELDS)} || variables.newOwn[?k] == variables.keptOwn[?k]))`,
     'newClassName',
     `className: the spec cannot be compared with the class CLASS, which does not exist, is not ready or does not select this namespace. Try again when the class is ready, or ${ESCALATE_HINT}`,
   ),

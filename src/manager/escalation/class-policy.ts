@@ -11,11 +11,15 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { NamedExpression } from './cel.ts'
-import { buildTableVariables, EMPTY_TABLE_VARIABLES, type ClassTable } from './class-expressions.ts'
-import { BINDINGS, CLASS_POLICY_NAME, POLICIES, POLICY_API_VERSION, POLICY_NAME } from './policy.ts'
+import type { NamedExpression, Validation } from './cel.ts'
+import { EMPTY_TABLE, type ClassTable } from './class-expressions.ts'
+import { buildVariables, VALIDATIONS } from './expressions.ts'
+import { hasVariables, toleratesVariables } from './host-variables.ts'
+import { buildInlineValidations, fitInlineValidations } from './inline-policy.ts'
+import { BINDINGS, CLASS_POLICY_NAME, findDefaults, POLICIES, POLICY_API_VERSION, POLICY_NAME } from './policy.ts'
 
 const FIELD_MANAGER = 'tenantry-classes'
+const UPGRADE_HINT = 'run "tenantry install" or upgrade the Helm release'
 const SUSPENSION: NamedExpression = { name: `replaced-by-${CLASS_POLICY_NAME}`, expression: 'false' }
 
 /** Returns the spec of the installed policy as its installer wrote it. */
@@ -27,10 +31,18 @@ export function getInstalledSpec({ spec }: KubeObject): KubeObject['spec'] {
 const isSuspended = (policy: KubeObject | undefined): boolean =>
   policy?.['spec'].matchConditions?.some(({ name }: NamedExpression) => name === SUSPENSION.name) === true
 
+interface Copy {
+  readonly spec: object
+  /** The names of the classes that do not fit. */
+  readonly omitted: readonly string[]
+}
+
 export class ClassPolicy {
   readonly #host: Client
   readonly #onChange: () => void
   #watching: AbortController | undefined
+  /** Each new virtual cluster of a class causes an update, which rarely changes the copy. */
+  #built: { readonly key: string; readonly copy: Copy } | undefined
 
   /** `onChange` is called when a policy or binding changes while classes exist. */
   constructor(host: Client, onChange: () => void) {
@@ -38,37 +50,63 @@ export class ClassPolicy {
     this.#onChange = onChange
   }
 
-  /** Does nothing on a host without the escalation policy. @param table undefined if no class exists */
-  async update(table: ClassTable | undefined): Promise<void> {
-    if (table === undefined) return this.#remove()
-    const [policy, binding] = await Promise.all([this.#find(POLICIES, POLICY_NAME), this.#find(BINDINGS, POLICY_NAME)])
-    if (policy === undefined || binding === undefined) return this.#remove()
+  /**
+   * Does nothing on a host without the escalation policy.
+   * @param table undefined if no class exists
+   * @returns the names of the classes that are too large for the policy
+   */
+  async update(table: ClassTable | undefined): Promise<readonly string[]> {
+    const policy = await this.#find(POLICIES, POLICY_NAME).catch((error: unknown) => {
+      // A manager that may not read the policy has never copied it.
+      if (table !== undefined || !isReason(error, 'Forbidden')) throw error
+      return undefined
+    })
+    if (policy === undefined || (table === undefined && !isSuspended(policy))) {
+      if (this.#watching !== undefined) await this.#deleteCopy()
+      return []
+    }
+    const [binding, mayUseVariables] = await Promise.all([
+      this.#find(BINDINGS, POLICY_NAME),
+      toleratesVariables(this.#host),
+    ])
+    // Any write makes the host compile the variables of an earlier release again.
+    const isWritable = mayUseVariables || !hasVariables(policy)
+    if (binding === undefined || (table === undefined && isWritable)) {
+      if (isSuspended(policy) && isWritable) await this.#resume(policy)
+      // While the original stays suspended, a new binding has to bring the copy up to date.
+      if (isSuspended(policy) && !isWritable) this.#watching ??= this.#watch()
+      else await this.#deleteCopy()
+      return []
+    }
     this.#watching ??= this.#watch()
-    const spec = getInstalledSpec(policy)
-    const variables = fillTable(spec.variables ?? [], table)
+    const key = JSON.stringify([getInstalledSpec(policy), table, mayUseVariables])
+    if (this.#built?.key !== key) this.#built = { key, copy: buildCopy(policy, table ?? EMPTY_TABLE, mayUseVariables) }
+    const { spec, omitted } = this.#built.copy
     // In this order, one of the two policies is in force at any time.
     await this.#writeCopy(BINDINGS, policy, { ...binding['spec'], policyName: CLASS_POLICY_NAME })
-    await this.#writeCopy(POLICIES, policy, { ...spec, variables })
-    if (!isSuspended(policy)) await this.#apply(POLICIES, { name: POLICY_NAME }, { matchConditions: [SUSPENSION] })
+    await this.#writeCopy(POLICIES, policy, spec)
+    if (isSuspended(policy)) return omitted
+    if (!isWritable)
+      throw new Error(
+        `${POLICY_NAME} has spec.variables, so a change could crash this host's API server; ${UPGRADE_HINT}`,
+      )
+    await this.#apply(POLICIES, { name: POLICY_NAME }, { matchConditions: [SUSPENSION] })
+    return omitted
   }
 
   close(): void {
     this.#watching?.abort()
     this.#watching = undefined
+    this.#built = undefined
   }
 
-  async #remove(): Promise<void> {
-    const policy = await this.#find(POLICIES, POLICY_NAME).catch((error: unknown) => {
-      // A manager that may not read the policy has never copied it.
-      if (!isReason(error, 'Forbidden')) throw error
-      return undefined
-    })
-    if (!isSuspended(policy) && this.#watching === undefined) return
-    if (isSuspended(policy)) {
-      const { matchConditions } = getInstalledSpec(policy!)
-      const body = { metadata: { resourceVersion: policy!.metadata.resourceVersion }, spec: { matchConditions } }
-      await this.#host.patch(POLICIES, POLICY_NAME, { type: 'merge', body }, { fieldManager: FIELD_MANAGER })
-    }
+  async #resume(policy: KubeObject): Promise<void> {
+    const { matchConditions } = getInstalledSpec(policy)
+    const body = { metadata: { resourceVersion: policy.metadata.resourceVersion }, spec: { matchConditions } }
+    await this.#host.patch(POLICIES, POLICY_NAME, { type: 'merge', body }, { fieldManager: FIELD_MANAGER })
+  }
+
+  async #deleteCopy(): Promise<void> {
     for (const resource of [POLICIES, BINDINGS]) await ignoreNotFound(this.#host.delete(resource, CLASS_POLICY_NAME))
     this.close()
   }
@@ -111,8 +149,21 @@ export class ClassPolicy {
   }
 }
 
-function fillTable(variables: readonly NamedExpression[], table: ClassTable): NamedExpression[] {
-  const start = variables.findIndex(({ name }) => name === EMPTY_TABLE_VARIABLES[0]!.name)
-  if (start < 0) throw new Error(`${POLICY_NAME} is from a version without classes; run "tenantry install"`)
-  return variables.toSpliced(start, EMPTY_TABLE_VARIABLES.length, ...buildTableVariables(table))
+function buildCopy(policy: KubeObject, table: ClassTable, mayUseVariables: boolean): Copy {
+  const defaults = findDefaults(policy)
+  if (defaults === undefined) throw new Error(`${POLICY_NAME} does not contain the manager's defaults; ${UPGRADE_HINT}`)
+  const { variables: _, validations: installed = [], ...rest } = getInstalledSpec(policy)
+  // The checks that an administrator or a later release has added stay in force. Those with variables are of an earlier release.
+  const own = new Set(buildInlineValidations(defaults).map(({ expression }) => expression))
+  const added = (installed as readonly Validation[]).filter(
+    ({ expression, messageExpression = '' }) =>
+      !own.has(expression) && !(hasVariables(policy) && /\bvariables\b/.test(`${expression} ${messageExpression}`)),
+  )
+  if (mayUseVariables)
+    return {
+      spec: { ...rest, variables: buildVariables(defaults, table), validations: [...VALIDATIONS, ...added] },
+      omitted: [],
+    }
+  const { validations, omitted } = fitInlineValidations(defaults, table)
+  return { spec: { ...rest, validations: [...validations, ...added] }, omitted }
 }

@@ -1,8 +1,9 @@
 /**
  * The part of the escalation policy for fields that make the manager read or write Secrets and ConfigMaps for a user. It
- * checks only the list entries that neither the stored object nor the class has.
+ * checks only the references that neither the stored object nor the class has.
  */
 import { deny, ESCALATE_HINT, named, type NamedExpression, type Validation } from './cel.ts'
+import { IS_CLUSTER } from './class-expressions.ts'
 
 const listNew = (path: string): string =>
   `variables.newSpec.?${path}.orValue([]).filter(e,
@@ -11,9 +12,15 @@ const listNew = (path: string): string =>
 const listReferenced = (field: string): string =>
   `variables.newTextSources.filter(s, has(s.${field})).map(s, string(s.${field}.name))`
 
+/** The name of a Cluster API object is not that of its VirtualCluster, so `{name}` stays and stands for any text. */
 const expand = (text: string): string =>
-  `string(${text}).replace('{name}', string(object.metadata.name)).replace('{namespace}', request.namespace)`
+  `string(${text}).replace('{name}', ${IS_CLUSTER} ? string(object.metadata.name) : '{name}').replace('{namespace}', request.namespace)`
 const SECRET_NAMESPACE = expand("e[?'namespace'].orValue(request.namespace)")
+
+/** Argo CD finds its Secrets by label, so they may have any name except those of other clusters' kubeconfigs. */
+const HAS_OWN_NAME = `[${expand('e.name')}].all(n, e.?format.orValue('') == 'argocd'
+  ? n.endsWith('.' + request.namespace) || !n.matches('[.{]|-kubeconfig$')
+  : n in [string(object.metadata.name) + '.' + request.namespace, '{name}.' + request.namespace])`
 
 /** They follow the variables of the class. */
 export const CONTENT_VARIABLES: readonly NamedExpression[] = [
@@ -24,8 +31,7 @@ export const CONTENT_VARIABLES: readonly NamedExpression[] = [
   named(
     'newSecretNamespaces',
     `${listNew('kubeconfigSecrets')}.filter(e, has(e.labels) || has(e.annotations) || has(e.server) || has(e.context)
-      || e.?format.orValue('') != 'argocd' && ${SECRET_NAMESPACE} != request.namespace
-        && ${expand('e.name')} != ${expand("'{name}.{namespace}'")})
+      || ${SECRET_NAMESPACE} != request.namespace && !${HAS_OWN_NAME})
       .map(e, ${SECRET_NAMESPACE})`,
   ),
   named('newConfigMapNames', listReferenced('configMapKeyRef')),
@@ -38,17 +44,30 @@ export const CONTENT_VARIABLES: readonly NamedExpression[] = [
 /** An expression has the budget for few authorizer calls, so several different values need the permission for all. */
 const selectOnly = (list: string): string => `(${list}.all(x, x == ${list}[0]) ? ${list}[0] : '')`
 
+const mayGet = (resource: string, name: string): string =>
+  `authorizer.group('').resource('${resource}').namespace(request.namespace).name(${name}).check('get').allowed()`
+
 function checkReading(list: string, resource: string, kind: string): Validation {
   return deny(
-    `size(${list}) == 0
-    || authorizer.group('').resource('${resource}').namespace(request.namespace).name(${selectOnly(list)}).check('get').allowed()`,
+    `size(${list}) == 0 || ${mayGet(resource, selectOnly(list))}`,
     `init needs permission to get the ${kind} that it refers to, or all ${resource} in this namespace if it refers to several. Remove the reference, or ${ESCALATE_HINT}`,
+  )
+}
+
+function checkAuthenticationSource(field: string, resource: string, kind: string): Validation {
+  const read = (side: string): string => `variables.${side}Spec.?authenticationFrom.?${field}`
+  return deny(
+    `!${read('new')}.hasValue() || ${read('new')} == ${read('old')} || ${read('new')} == ${read('default')}
+    || ${mayGet(resource, `string(${read('new')}.value().name)`)}`,
+    `authenticationFrom needs permission to get the ${kind} that it refers to. Use authentication instead, or ${ESCALATE_HINT}`,
   )
 }
 
 export const CONTENT_VALIDATIONS: readonly Validation[] = [
   checkReading('variables.newSecretNames', 'secrets', 'Secret'),
   checkReading('variables.newConfigMapNames', 'configmaps', 'ConfigMap'),
+  checkAuthenticationSource('secretKeyRef', 'secrets', 'Secret'),
+  checkAuthenticationSource('configMapKeyRef', 'configmaps', 'ConfigMap'),
   deny(
     `size(variables.newSecretNamespaces) == 0
     || authorizer.group('').resource('secrets').namespace(${selectOnly('variables.newSecretNamespaces')}).check('create').allowed()`,

@@ -1,28 +1,35 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { controlPlaneCrds } from '../cluster-api/crds.ts'
+import { controlPlaneCrds, infrastructureCrds } from '../cluster-api/crds.ts'
 import { virtualClusterCrd } from '../api/crd.ts'
-import { parseLabelSelector } from '../../machinery/selector/labels.ts'
-import { buildTableVariables } from './class-expressions.ts'
 import { describesDefaults, formatCelLiteral } from './defaults.ts'
-import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
+import { MATCH_CONDITIONS } from './expressions.ts'
 import { FORK_POLICY_SPEC } from './fork-policy.ts'
-import { buildPolicySpec } from './policy.ts'
+import { buildInlineValidations } from './inline-policy.ts'
 
-/** Fields that can grant more than the defaults. test/install/escalation.test.ts has cases for each. */
+/** Expands `a.{b,c}` to `a.b` and `a.c`. */
+function expand(pattern: string): string[] {
+  const match = /\{(.*?)\}/.exec(pattern)
+  return match === null ? [pattern] : match[1]!.split(',').flatMap((one) => expand(pattern.replace(match[0], one)))
+}
+
+/** Fields that a policy checks, alone or with their parent. test/install/escalation.test.ts and the fork tests have the cases. */
 const CHECKED = `
-  className weight storeLimit controlPlaneResources nodeView serviceAccountIssuer rules host.kubeconfigSecret
-  isolation.profile isolation.podSecurity isolation.runtimeClass isolation.runtimeClasses isolation.nodeSelector
-  init.manifests init.charts kubeconfigSecrets
-  isolation.tolerations isolation.quota isolation.limits
-  isolation.networkPolicy.enabled isolation.networkPolicy.ingress isolation.networkPolicy.egress
-  isolation.networkPolicy.publicEgress.enabled isolation.networkPolicy.publicEgress.cidr
-  isolation.networkPolicy.publicEgress.except
-  backup.storage backup.retention backup.encryption
-  expose.loadBalancer expose.nodePort expose.ingress expose.gateway`
+  className weight storeLimit controlPlaneResources.{requests,limits} nodeView serviceAccountIssuer rules
+  host.kubeconfigSecret from.{name,namespace,volumes}
+  isolation.{profile,podSecurity,runtimeClass,runtimeClasses,nodeSelector,tolerations,quota}
+  isolation.limits.{type,min,max,maxLimitRequestRatio}
+  isolation.networkPolicy.{enabled,ingress,egress} isolation.networkPolicy.publicEgress.{enabled,cidr,except}
+  {authenticationFrom,init.manifests,init.charts.valuesFrom}.{configMapKeyRef,secretKeyRef}.{name,key}
+  init.charts.credentialsSecret kubeconfigSecrets.{name,namespace,format,labels,annotations,server,context}
+  backup.storage.{type,bucket,prefix,endpoint,region,caBundle} backup.storage.credentialsSecret.{name,namespace}
+  backup.retention.{count,maxAge} backup.encryption.recipients
+  expose.loadBalancer.{class,annotations,sourceRanges,host,port} expose.nodePort.{host,port}
+  expose.ingress.{host,class,annotations,port} expose.gateway.{host,name,namespace,section,port}`
   .trim()
   .split(/\s+/)
+  .flatMap(expand)
 
 /** Fields that grant nothing on the host, each with the reason. */
 const HARMLESS = {
@@ -30,61 +37,65 @@ const HARMLESS = {
   placement: 'the same pods are allowed in either placement',
   nodes: "joined nodes are the tenant's machines",
   serviceCIDR: "only the tenant's own pods route its addresses",
-  from: 'fork-policy.ts checks it, also for users who may escalate; a TenantryControlPlane does not have it',
-  sleep: 'it only stops the virtual cluster, and the value of a class is protected like its other defaults',
+  'sleep.{afterIdle,schedule,timeZone}':
+    'it only stops the virtual cluster, and the value of a class is protected like its other defaults',
   'backup.schedule': 'it only chooses when the manager writes to a storage that was checked',
   'backup.timeZone': 'the same',
   paused: 'it only stops the virtual cluster',
   authentication: "it admits users to the tenant's API server only",
-  authenticationFrom: "the same; the content of a Secret is never shown, and only the object's namespace is read",
-  audit: "it logs the tenant's requests only",
+  'audit.policy': "it logs the tenant's requests only",
   'isolation.services': 'the manager rejects "node" unless the administrator has enabled the node agent',
-  dns: "it answers the tenant's own pods, and the manager checks each name server against the egress rules",
+  'dns.{clusterDomain,forwarders,stubZones.zone,stubZones.servers,hosts.ip,hosts.hostnames}':
+    "it answers the tenant's own pods, and the manager checks each name server against the egress rules",
   credentialsVersion: 'it only revokes access',
   ttl: 'it only deletes the virtual cluster itself',
   'init.helmImage': 'the Job is a pod of the tenant',
   'expose.names': "the tenant's own CA signs the certificate",
   version: 'it is compared with the version of the manager',
-  controlPlaneEndpoint: 'the manager overwrites it',
+  'isolation.limits.{default,defaultRequest}': 'a pod may name any amounts between min and max',
+  'init.manifests.inline': 'it is applied inside the virtual cluster',
+  'init.charts.{name,namespace,archive,values,wait,timeout}': 'they describe a release inside the virtual cluster',
+  'init.charts.{chart,repo,version,insecure}':
+    'the egress rules limit the download, and a change checks credentialsSecret again',
+  'kubeconfigSecrets.key': 'the Secret belongs to the virtual cluster',
+  'template.metadata.{labels,annotations}': 'the Cluster API copies them to an object of the same user',
+  'controlPlaneEndpoint.{host,port}': 'the manager overwrites it',
 }
 
 interface Schema {
+  readonly items?: Schema
   readonly properties?: Readonly<Record<string, Schema>>
 }
 
 const specOf = (crd: KubeObject): Schema => crd['spec'].versions[0].schema.openAPIV3Schema.properties.spec
-const expressions = [...MATCH_CONDITIONS, ...VARIABLES, ...VALIDATIONS].map(({ expression }) => expression)
+const expressions = [...MATCH_CONDITIONS, ...buildInlineValidations('{}'), ...FORK_POLICY_SPEC.validations].map(
+  ({ expression }) => expression,
+)
 
-/** Stops at classified fields, and otherwise at fields without properties. */
+/** Lists every leaf, also in lists, so that a new reference cannot hide below a field that has a decision. */
 function listFields(schema: Schema, prefix = ''): string[] {
-  return Object.entries(schema.properties!).flatMap(([name, inner]) => {
-    const path = prefix + name
-    if (path === 'virtualCluster') return listFields(inner)
-    const isClassified = CHECKED.includes(path) || path in HARMLESS
-    return isClassified || inner.properties === undefined ? [path] : listFields(inner, `${path}.`)
+  return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
+    const [path, inner] = [prefix + name, field.items ?? field]
+    if (path === 'virtualCluster' || path === 'template.spec') return listFields(inner)
+    return inner.properties === undefined ? [path] : listFields(inner, `${path}.`)
   })
 }
 
-test('every field of VirtualCluster and TenantryControlPlane is classified for the escalation policy', () => {
-  const fields = new Set([virtualClusterCrd, controlPlaneCrds[0]!].flatMap((crd) => listFields(specOf(crd))))
+test('every field of VirtualCluster and of the Cluster API kinds is classified for the escalation policy', () => {
+  const crds = [virtualClusterCrd, ...controlPlaneCrds, ...infrastructureCrds]
+  const fields = new Set(crds.flatMap((crd) => listFields(specOf(crd))))
+  const harmless = Object.keys(HARMLESS).flatMap(expand)
   assert.deepEqual(
     [...fields].toSorted(),
-    [...CHECKED, ...Object.keys(HARMLESS)].toSorted(),
+    [...CHECKED, ...harmless].toSorted(),
     'check a new field in expressions.ts, or state in HARMLESS why it grants nothing',
   )
-  for (const field of CHECKED) assert.match(expressions.join(), new RegExp(`[.?]${field.split('.').at(-1)!}\\b`))
+  for (const field of harmless)
+    assert.doesNotMatch(field, /(Ref|From|Secret|ConfigMap)(Name)?\b/, `${field} is a reference, which needs a check`)
 })
 
 test('no expression contains text that Helm or clusterctl would substitute', () => {
   for (const expression of expressions) assert.doesNotMatch(expression, /\{\{|\$\{|\$\$|\\|\n/)
-})
-
-test('no policy reads a variable by its type, which can crash kube-apiserver before 1.36', () => {
-  const entry = { name: 'a', selector: parseLabelSelector('team in (a),!b'), defaults: {} }
-  const table = buildTableVariables({ valid: [entry], defaultClasses: [entry] })
-  const text = JSON.stringify([buildPolicySpec('{}'), FORK_POLICY_SPEC, table])
-  assert.match(text, /dyn\(variables\)\.class0/)
-  assert.doesNotMatch(text, /variables\./)
 })
 
 test('describesDefaults compares the meaning of a literal, not its spelling', () => {

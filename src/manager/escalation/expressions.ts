@@ -10,12 +10,14 @@ import { kinds } from '../api/cluster-api-kinds.ts'
 import { BACKUP_VALIDATIONS } from './backup-expressions.ts'
 import { deny, ESCALATE_HINT, named, type NamedExpression, type Validation } from './cel.ts'
 import {
+  buildClassVariables,
   CHANGES_CLASS_STATUS,
   CLASS_VALIDATIONS,
-  CLASS_VARIABLES,
   compareRules,
+  EMPTY_TABLE,
   IS_CLASS,
   REPLACED_FIELDS,
+  type ClassTable,
 } from './class-expressions.ts'
 import { CONTENT_VALIDATIONS, CONTENT_VARIABLES } from './content-expressions.ts'
 
@@ -162,12 +164,7 @@ const listFailures = (checks: readonly (readonly [field: string, check: string])
 const confinementFailures = (base: Side): string =>
   listFailures(Object.entries(CONFINEMENT).map(([field, check]) => [field, check(base)]))
 
-/** They follow the variable `defaults`. */
-export const VARIABLES: readonly NamedExpression[] = [
-  named('isolationDefaults', 'variables.defaults.?isolation.orValue({})'),
-  named('newControlPlane', controlPlaneOf('object')),
-  named('oldControlPlane', controlPlaneOf('oldObject')),
-  ...CLASS_VARIABLES,
+const COMPARISON_VARIABLES: readonly NamedExpression[] = [
   ...CONTENT_VARIABLES,
   ...SIDES.flatMap(resolveSpec),
   named('weakerThanDefault', confinementFailures('default')),
@@ -178,6 +175,20 @@ export const VARIABLES: readonly NamedExpression[] = [
       : (variables.newProfile == variables.oldProfile ? [] : ['isolation.profile']) + variables.weakerThanOld)
     + ${listFailures(Object.entries(AMOUNTS))} + ${REPLACED_FIELDS}`,
   ),
+]
+
+/** @param defaults the result of `formatCelLiteral` @param fields as for {@link buildClassVariables} */
+export const buildVariables = (
+  defaults: string,
+  table: ClassTable = EMPTY_TABLE,
+  fields?: readonly string[],
+): NamedExpression[] => [
+  { name: 'defaults', expression: defaults },
+  named('isolationDefaults', 'variables.defaults.?isolation.orValue({})'),
+  named('newControlPlane', controlPlaneOf('object')),
+  named('oldControlPlane', controlPlaneOf('oldObject')),
+  ...buildClassVariables(table, fields),
+  ...COMPARISON_VARIABLES,
 ]
 
 const may = (verb: string, group: string, resource: string, name = `''`): string =>

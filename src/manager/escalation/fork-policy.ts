@@ -8,6 +8,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isSuperset } from '../api/install-crd.ts'
 import { deny, named, type Validation } from './cel.ts'
+import { indexVariables, inlineValidation } from './inline-variables.ts'
 import { BINDINGS, POLICIES } from './policy.ts'
 
 export const FORK_POLICY_NAME = 'tenantry-fork'
@@ -24,7 +25,8 @@ function requirePermission(verb: string, group: string, resource: string, name: 
   )
 }
 
-export const FORK_POLICY_SPEC = {
+/** Earlier releases installed this form, and a policy can be upgraded later than its manager. */
+const SPEC_WITH_VARIABLES = {
   failurePolicy: 'Fail',
   matchConstraints: {
     resourceRules: [
@@ -52,6 +54,12 @@ export const FORK_POLICY_SPEC = {
   ],
 }
 
+const { variables, validations, ...matching } = SPEC_WITH_VARIABLES
+export const FORK_POLICY_SPEC = {
+  ...matching,
+  validations: validations.map((validation) => inlineValidation(validation, indexVariables(variables))),
+}
+
 export const FORK_POLICY_PARTS = [
   [POLICIES, FORK_POLICY_SPEC],
   [BINDINGS, FORK_BINDING_SPEC],
@@ -65,7 +73,9 @@ export async function explainUncheckedFork(host: Client, { metadata }: KubeObjec
   if (host.namespaces !== undefined) return `the manager is restricted to some namespaces, so ${unreadable}`
   try {
     const found = await Promise.all(FORK_POLICY_PARTS.map(([one]) => ignoreNotFound(host.get(one, FORK_POLICY_NAME))))
-    if (!FORK_POLICY_PARTS.every(([, spec], i) => isSuperset(found[i]?.['spec'], spec)))
+    const [policy, binding] = found
+    const isKnown = [FORK_POLICY_SPEC, SPEC_WITH_VARIABLES].some((spec) => isSuperset(policy?.['spec'], spec))
+    if (!isKnown || !isSuperset(binding?.['spec'], FORK_BINDING_SPEC))
       return `${title} or its binding is missing or changed. Run "tenantry install" with escalationPolicy.enabled on Kubernetes 1.30 or later, or ${alternative}`
     const isOlder = found.every((one) => one!.metadata.creationTimestamp! <= metadata.creationTimestamp!)
     return isOlder ? undefined : `${title} is newer than this object; delete and recreate the virtual cluster`

@@ -12,10 +12,12 @@ import type { IsolationDefaults } from '../isolation/profiles.ts'
 import { getInstalledSpec } from './class-policy.ts'
 import { describesDefaults, formatCelLiteral, type PolicyDefaults } from './defaults.ts'
 import { FORK_POLICY_NAME, FORK_POLICY_PARTS } from './fork-policy.ts'
+import { hasVariables, removeVariables, toleratesVariables } from './host-variables.ts'
 import {
   BINDING_SPEC,
   BINDINGS,
   buildPolicySpec,
+  findDefaults,
   POLICIES,
   POLICY_API_VERSION,
   POLICY_MINOR_VERSION,
@@ -42,10 +44,11 @@ export async function inspectPolicy(host: Client, defaults: PolicyDefaults): Pro
     if (!(await servesPolicies(host))) return 'unsupported'
     return found === undefined ? 'unreadable' : 'missing'
   }
-  const literal = (policy['spec'].variables?.[0]?.expression as string | undefined) ?? ''
+  if (hasVariables(policy) && !(await toleratesVariables(host))) return 'different'
+  const literal = findDefaults(policy) ?? ''
   const isCurrent =
     describesDefaults(literal, defaults) &&
-    isSuperset(getInstalledSpec(policy), buildPolicySpec(literal)) &&
+    isSuperset(getInstalledSpec(policy), buildPolicySpec(literal, hasVariables(policy) ? 'variables' : 'inline')) &&
     isSuperset(binding['spec'], BINDING_SPEC)
   return isCurrent ? 'current' : 'different'
 }
@@ -126,14 +129,20 @@ async function servesPolicies(host: Client): Promise<boolean> {
 async function writePolicy(host: Client, defaults: PolicyDefaults): Promise<boolean> {
   // The binding comes first: an installed manager may patch the policy for its classes, but must not replace it.
   if ((await applyPart(host, BINDINGS, POLICY_NAME, BINDING_SPEC)) === undefined) return false
-  return (await applyPart(host, POLICIES, POLICY_NAME, buildPolicySpec(formatCelLiteral(defaults)))) !== undefined
+  const spec = buildPolicySpec(formatCelLiteral(defaults), (await toleratesVariables(host)) ? 'variables' : 'inline')
+  return (await applyPart(host, POLICIES, POLICY_NAME, spec)) !== undefined
 }
 
 /** Resolves with undefined without permission. */
 function applyPart(host: Client, resource: Resource, name: string, spec: object): Promise<KubeObject | undefined> {
   const body = { apiVersion: POLICY_API_VERSION, kind: resource.kind, metadata: { name }, spec }
   const patch = { type: 'apply', body, force: true } as const
-  const send = () => unlessForbidden(host.patch(resource, name, patch, { fieldManager: 'tenantry-manager' }))
+  const query = { fieldManager: 'tenantry-manager' }
+  const write = async (): Promise<KubeObject> => {
+    if (resource === POLICIES) await removeVariables(host, await ignoreNotFound(host.get(resource, name)), body, query)
+    return host.patch(resource, name, patch, query)
+  }
+  const send = () => unlessForbidden(write())
   // Replicas that start together race to create the object.
   return send().catch((error: unknown) => (isReason(error, 'AlreadyExists') ? send() : Promise.reject(error)))
 }

@@ -6,8 +6,12 @@
  * administrators too, and users who may edit ConfigMaps could change it.
  */
 import { resources } from '../../client/resources.ts'
+import type { KubeObject } from '../../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../api/cluster-api-kinds.ts'
-import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
+import type { NamedExpression } from './cel.ts'
+import { buildVariables, MATCH_CONDITIONS, VALIDATIONS } from './expressions.ts'
+import { buildInlineValidations } from './inline-policy.ts'
+import { findInlinedVariable } from './inline-variables.ts'
 
 /** The name of the policy and of its binding. */
 export const POLICY_NAME = 'tenantry-escalation'
@@ -28,24 +32,39 @@ const ruleFor = (group: string, plurals: readonly string[]): object => ({
   resources: plurals,
 })
 
-/** @param defaults the result of `formatCelLiteral`, or a part of an installation's template that yields it */
-export function buildPolicySpec(defaults: string | object): object {
-  return {
-    failurePolicy: 'Fail',
-    matchConstraints: {
-      resourceRules: [
-        ruleFor('tenantry.dev', [
-          'virtualclusters',
-          'virtualclusters/status',
-          'virtualclusterclasses',
-          kinds.controlPlanes.resource,
-          kinds.controlPlaneTemplates.resource,
-        ]),
-        ruleFor(CLUSTER_API.group, ['clusterclasses']),
-      ],
-    },
-    matchConditions: MATCH_CONDITIONS,
-    variables: [{ name: 'defaults', expression: defaults }, ...VARIABLES],
-    validations: VALIDATIONS,
-  }
+/** The part of the spec that selects requests. */
+export const MATCH_SPEC = {
+  failurePolicy: 'Fail',
+  matchConstraints: {
+    resourceRules: [
+      ruleFor('tenantry.dev', [
+        'virtualclusters',
+        'virtualclusters/status',
+        'virtualclusterclasses',
+        kinds.controlPlanes.resource,
+        kinds.controlPlaneTemplates.resource,
+      ]),
+      ruleFor(CLUSTER_API.group, ['clusterclasses']),
+    ],
+  },
+  matchConditions: MATCH_CONDITIONS,
+}
+
+/**
+ * Both forms decide alike. The one with variables is smaller and compiles faster, but not every host tolerates it.
+ * @param defaults the result of `formatCelLiteral`
+ */
+export function buildPolicySpec(defaults: string, form: 'inline' | 'variables'): object {
+  return form === 'inline'
+    ? { ...MATCH_SPEC, validations: buildInlineValidations(defaults) }
+    : { ...MATCH_SPEC, variables: buildVariables(defaults), validations: VALIDATIONS }
+}
+
+/** Returns the literal of the defaults in a policy of either form. */
+export function findDefaults({ spec }: KubeObject): string | undefined {
+  const variables = (spec.variables ?? []) as readonly NamedExpression[]
+  return (
+    findInlinedVariable(spec.validations ?? [], 'defaults') ??
+    variables.find(({ name }) => name === 'defaults')?.expression
+  )
 }

@@ -35,6 +35,8 @@ type Readiness = readonly [reason: keyof typeof CLASS_REASONS, message: string]
 /** All classes are reconciled together, under this one key, because the policy holds all of them. */
 const KEY = 'classes'
 const MAX_LISTED_NAMES = 10
+const TOO_LARGE =
+  'the class does not fit into it on a host before Kubernetes 1.35, so users need the verb "escalate" to set further fields; move inline content of spec.defaults into ConfigMaps, or delete other classes'
 
 export class ClassController {
   readonly #options: ClassControllerOptions
@@ -92,14 +94,16 @@ export class ClassController {
   async #reconcile(classes: readonly VirtualClusterClass[]): Promise<void> {
     const clusters = classes.length === 0 ? [] : this.#options.virtualClusters.list()
     const policy = this.#policy.update(classes.length === 0 ? undefined : this.#buildTable(classes))
-    const policyError = policy.then(
-      () => undefined,
-      (error: Error) => error.message,
-    )
+    const findPolicyError = (name: string): Promise<string | undefined> =>
+      policy.then(
+        (omitted) => (omitted.includes(name) ? TOO_LARGE : undefined),
+        (error: Error) => error.message,
+      )
     const updates = classes.map(async (object) => {
       const users = clusters.filter((cluster) => listUsedClasses(cluster).includes(object.metadata.name!)).map(keyOf)
       await this.#setFinalizer(object, users.length > 0)
-      await this.#writeStatus(object, users.length, this.#describe(object, users, await policyError))
+      const policyError = await findPolicyError(object.metadata.name!)
+      await this.#writeStatus(object, users.length, this.#describe(object, users, policyError))
     })
     for (const result of await Promise.allSettled([policy, ...updates]))
       if (result.status === 'rejected') throw result.reason
