@@ -122,7 +122,11 @@ const reviews = {
 async function readUsername(connection: ConstructorParameters<typeof HttpsClient>[0]): Promise<string> {
   const client = new HttpsClient(connection)
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview', metadata: {} }
-  return (await client.create(reviews, review).finally(() => client.close()))['status'].userInfo.username
+  try {
+    return (await client.create(reviews, review))['status'].userInfo.username
+  } finally {
+    await client.close()
+  }
 }
 
 async function checkLifecycle(host: HttpsClient, then: NonNullable<Recording['lifecycle']>): Promise<void> {

@@ -10,7 +10,7 @@ const at = { namespace: 'default' }
 const inline = `{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {mode: fast}}
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: password}, stringData: {password: secret}}`
-const listNames = (clusters: library.VirtualCluster[]) => clusters.map(({ metadata }) => metadata.name).sort()
+const listNames = (clusters: library.VirtualCluster[]) => clusters.map(({ metadata }) => String(metadata.name)).sort()
 
 // Both entry points have the same functions. types.ts uses the types of the second.
 for (const tenantry of [library, inProcess as unknown as typeof library]) {
