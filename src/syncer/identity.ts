@@ -25,6 +25,8 @@ export const annotations = {
   form: `${DOMAIN}/form`,
   /** The tenant object's resourceVersion when it was synced. A stored state with a lower revision is out of date. */
   revision: `${DOMAIN}/revision`,
+  /** The most that the tenant object has counted in the quota, as `name=amount,…`: see work/host-quota.ts. */
+  quotaUsage: `${DOMAIN}/quota-usage`,
   /** Hash of the last applied configuration. */
   applied: `${DOMAIN}/applied`,
   /** Hashes of the parts that others may change too: see translate/last-applied.ts. */

@@ -163,6 +163,12 @@ export class Syncer {
     return this.#engine.sessions.get(uid)?.outdatedPods.size ?? 0
   }
 
+  /** Returns the number of objects of all tenants that wait for room in their quota. */
+  countHeldBack(): number {
+    const usages = this.#engine.sessions.values().flatMap(({ hostUsage }) => hostUsage?.values() ?? [])
+    return usages.reduce((sum, { heldBack }) => sum + heldBack.size, 0)
+  }
+
   /** Returns the entries of `hostServices` and `publishedServices` that are not in effect. Undefined until they are applied. */
   getSharedServiceProblems(uid: string): readonly MappingProblem[] | undefined {
     return this.#engine.lifecycle.sharedServices.getProblems(uid)

@@ -231,7 +231,7 @@ export interface Descriptor<T extends KubeObject = KubeObject> {
    * @param host the current host object, if there is one
    */
   toHost(object: T, view: TenantView, host?: T): Translation
-  /** Repeats the isolation checks that only the virtual cluster's admission makes, for an object that a patch has changed. */
+  /** Checks `isolation.limits`. Admission has not seen the result of a patch, and may have had other limits. */
   checkAdmission?(object: T, view: TenantView): string | undefined
   /**
    * Splits the mutable body into named parts, whose hashes show what the tenant has changed. By default the whole body

@@ -1,15 +1,14 @@
 /** Tracks a cluster's usage of its cluster-wide quota: one sum over all namespaces, exact at each write. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { charge, formatAmounts } from '../../machinery/quota/charge.ts'
-import { countedBy, evaluatorFor, MEASURED, type Evaluator } from '../../machinery/quota/usage.ts'
+import { countedBy, MEASURED } from '../../machinery/quota/usage.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { quantities, type Quantities } from '../../machinery/pod-resources.ts'
-import { compareQuantities, type Quantity } from '../../machinery/quantity.ts'
+import type { Quantities } from '../../machinery/pod-resources.ts'
 import type { Range } from '../../store/contract.ts'
 import type { AdmissionRequest } from '../admission/contract.ts'
 import { isApiResourceName, prefixOf } from '../registry/key.ts'
-import { runsOnOwnNodes } from '../mixed-nodes.ts'
 import { CLUSTER_QUOTA_NAME, type ClusterQuota, type Amounts } from './contract.ts'
+import { createEvaluator } from './evaluator.ts'
 import { addRetainedUsage, findRetainable } from './retained.ts'
 import { ANY_TIME, UsageCounter } from './usage-counter.ts'
 
@@ -55,7 +54,7 @@ export class QuotaLedger {
     const counted = names.flatMap((name) => countedBy(name) ?? []).filter(isApiResourceName)
     for (const { group, resource } of [...MEASURED, ...counted]) {
       const prefix = prefixOf(group, resource)
-      const evaluator = this.#evaluatorOf(group, resource)
+      const evaluator = createEvaluator(quota, { group, resource }, this.#mixed)
       const own = names.filter((name) => evaluator?.covers(name) === true)
       if (evaluator === undefined || own.length === 0 || this.#tallies.has(prefix)) continue
       const inFlight = open.get(prefix) ?? []
@@ -69,24 +68,6 @@ export class QuotaLedger {
         this.#unwatch.push(this.#range.watch(prefixOf(kind.group, kind.volumes), this.#range.revision, onChange))
     }
     this.#changed()
-  }
-
-  /** Pod overhead comes from the host's RuntimeClass, not from the cluster's own class of that name. */
-  #evaluatorOf(group: string, resource: string): Evaluator | undefined {
-    const evaluator = evaluatorFor(group, resource)
-    if (evaluator === undefined || group !== '' || resource !== 'pods') return evaluator
-    const { runtimeClass, overheads = {} } = this.#quota
-    const most = mostOf(Object.values(overheads))
-    return {
-      ...evaluator,
-      usage: (pod, now) => {
-        if (this.#mixed && runsOnOwnNodes(pod)) return NOTHING
-        const name = (pod['spec']?.runtimeClassName ?? runtimeClass) as string | undefined
-        const known = name !== undefined && Object.hasOwn(overheads, name)
-        const overhead = known ? overheads[name] : name && most
-        return evaluator.usage({ ...pod, spec: { ...pod['spec'], overhead } }, now)
-      },
-    }
   }
 
   /** Returns a promise while existing objects are still being counted. A write must await it before it is checked. */
@@ -135,16 +116,4 @@ export class QuotaLedger {
     this.#tallies.clear()
     for (const unwatch of this.#unwatch.splice(0)) unwatch()
   }
-}
-
-const NOTHING: Quantities = new Map()
-
-/** The maximum amount of each resource. */
-function mostOf(all: readonly Amounts[]): Amounts {
-  const most = new Map<string, Quantity>()
-  for (const [name, amount] of all.flatMap((amounts) => [...quantities(amounts)])) {
-    const known = most.get(name)
-    if (known === undefined || compareQuantities(amount, known) > 0) most.set(name, amount)
-  }
-  return formatAmounts(most)
 }

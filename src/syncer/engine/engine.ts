@@ -17,6 +17,7 @@ import type { Session, SessionEvents } from '../tenant/session.ts'
 import { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import type { Tenant } from '../types.ts'
 import type { Blocker } from '../work/blocker.ts'
+import { HostQuota } from '../work/host-quota.ts'
 import { Queues, type Direction, type Work } from '../work/queues.ts'
 import { PendingTracker, type Outcome } from '../work/tracker.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
@@ -90,7 +91,15 @@ export class Engine {
     this.ranges = new ServiceRanges(client, () => {
       for (const session of sessions.values()) queues.addServiceCidrs(session)
     })
+    const quota = new HostQuota({
+      host,
+      queues,
+      sessions,
+      getOverheads: () => this.hostContext.overheads,
+      isAuxiliary: (kind, object) => this.lifecycle.hooksOf(kind).auxiliary?.has(object) === true,
+    })
     const context: HookContext = {
+      quota,
       host,
       namespaces,
       queues,
@@ -118,7 +127,7 @@ export class Engine {
     }))
     this.purger = new Purger(host, hooksOf)
     const onChange = (object: KubeObject, gone: boolean): void => this.#onHostChange(object, gone)
-    const watch = (this.#watch = new HostWatch({ client, host, queues, sessions, hooksOf, onChange }))
+    const watch = (this.#watch = new HostWatch({ client, host, queues, quota, sessions, hooksOf, onChange }))
     const onError = logError('periodic resync failed')
     this.resync = new PeriodicResync({
       host,
@@ -133,6 +142,7 @@ export class Engine {
     this.#toHost = new ToHostReconciler({
       host,
       namespaces,
+      quota,
       hooksOf,
       recordWarning,
       resolveAddresses: ({ tenant }, addresses) => hostContext.resolveAddresses(tenant, addresses),
@@ -177,9 +187,13 @@ export class Engine {
 
   /** Starts or restarts the sync of a tenant. @param isNew false queues its existing objects at low priority */
   async add(tenant: Tenant, isNew: boolean): Promise<void> {
+    const hostUsage = this.sessions.get(tenant.uid)?.hostUsage
     this.remove(tenant.uid)
     const { queues } = this
     const session = this.hostContext.createSession(tenant)
+    // Writes of the previous session may still be in flight.
+    session.hostUsage = hostUsage
+    for (const { heldBack } of hostUsage?.values() ?? []) heldBack.clear()
     this.sessions.set(tenant.uid, session)
     queues.setWeight(tenant.uid, tenant.weight)
     this.lifecycle.serviceRequests.notifyStarted(tenant.uid)

@@ -9,6 +9,7 @@ import { annotations, identityOf } from '../identity.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
 import { isVisibleNodeChange } from '../from-host/nodes/mirrored-node.ts'
 import type { SyncedKind } from '../resources/registry.ts'
+import type { HostQuota } from '../work/host-quota.ts'
 import type { Queues } from '../work/queues.ts'
 import { hasSameBody } from '../tenant/changes.ts'
 import type { Session } from '../tenant/session.ts'
@@ -20,6 +21,7 @@ export interface HostWatchOptions {
   readonly client: Client
   readonly host: Host
   readonly queues: Queues
+  readonly quota: HostQuota
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
   readonly hooksOf: HooksOf
@@ -101,11 +103,12 @@ export class HostWatch {
   }
 
   #watch(kind: SyncedKind): void {
-    const { host, queues, sessions, onChange } = this.#options
+    const { host, queues, quota, sessions, onChange } = this.#options
     const hooks = this.#options.hooksOf(kind)
     const informer: Informer = host.informers[kind]
     this.#stops.push(
       informer.onEvent((event) => {
+        quota.observe(kind, event)
         if (event.type === 'delete') hooks.onHostDeleted?.(event.object)
         this.handleChange(kind, event.object, event.type === 'delete')
         hooks.afterHostEvent?.(event)

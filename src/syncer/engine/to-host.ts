@@ -15,6 +15,7 @@ import { keepHostAdditions } from '../resources/host-additions.ts'
 import { findOverwritten } from '../translate/merge/overwritten.ts'
 import type { HostNamespaces } from '../host/namespaces.ts'
 import { BlockedError, REPLACING } from '../work/blocker.ts'
+import type { HostQuota } from '../work/host-quota.ts'
 import type { Outcome } from '../work/tracker.ts'
 import { lacksRestriction } from '../resources/publishing/annotations.ts'
 import type { Session } from '../tenant/session.ts'
@@ -25,6 +26,7 @@ import { formatList, listAddresses, translateToHost, type TranslationResult } fr
 export interface ToHostOptions {
   readonly host: Host
   readonly namespaces: HostNamespaces
+  readonly quota: HostQuota
   readonly hooksOf: HooksOf
   readonly recordWarning: RecordWarning
   /** Resolves who owns the addresses to which an object routes traffic. */
@@ -52,6 +54,8 @@ export class ToHostReconciler {
     // An object that is missing from such a cache may still exist, so its host object must stay.
     if (!session.caches.isComplete(kind) && (await session.caches.mayHaveObjects(kind))) return undefined
     const hooks = this.#options.hooksOf(kind)
+    const { quota } = this.#options
+    quota.beginSync(session, kind, namespace, name)
     const intercepted = hooks.interceptSync?.(session, namespace, name)
     if (intercepted !== undefined) return intercepted
     const { tenant } = session
@@ -64,10 +68,20 @@ export class ToHostReconciler {
     // Read before the sync, so that an object that it creates under the fallback name is not deleted as misplaced.
     const misplaced = candidates.filter((candidate) => !hostNames.includes(candidate)).map(getCopy)
     let outcome: Outcome
+    let isOnHost = false
     for (const candidate of hostNames) {
-      const next = await this.#syncTarget({ session, kind, object: object!, hostName: candidate }, getCopy(candidate))
-      if (typeof outcome !== 'object') outcome = next
+      const target = { session, kind, object: object!, hostName: candidate }
+      const copy = getCopy(candidate)
+      try {
+        const next = await this.#syncTarget(target, copy)
+        if (typeof outcome !== 'object') outcome = next
+        isOnHost ||= copy !== undefined || next === 'created'
+      } catch (error) {
+        quota.releaseIfRejected(target, error)
+        throw error
+      }
     }
+    if (!isOnHost && !session.stopped) quota.release(session, kind, namespace, name)
     const isUnused = !wanted && object !== undefined && traitsOf(kind).isSyncedOnReference === true
     for (const host of misplaced) {
       if (host === undefined || (isUnused && (await session.caches.mayHaveUnknownUsers()))) continue
@@ -128,6 +142,10 @@ export class ToHostReconciler {
     if (hooks.prepareCreate !== undefined) await hooks.prepareCreate(session, namespace, desired, object)
     else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
     if (session.stopped) return undefined
+    const { quota } = this.#options
+    const held = quota.reserve(target, desired)
+    if (held !== undefined) return held
+    Object.assign(desired.metadata.annotations!, quota.buildRecord(target))
     try {
       await this.#writeOmittingRejected(target, desired, async (body) => {
         const created = await this.#host.create(
@@ -166,6 +184,7 @@ export class ToHostReconciler {
     // A foreign object has the readable name. Only the syncer generates the fallback name.
     if (name === usual && fallback !== usual && traitsOf(kind).isSyncedOnReference !== true)
       return this.#create({ ...target, hostName: fallback })
+    this.#options.quota.release(session, kind, tenantNamespace, object.metadata.name!)
     const message = `${kind} ${namespace}/${name} already exists on the host and does not belong to this object, so it is left unchanged; rename this object, or ask the host administrator to remove that one`
     throw new BlockedError({ reason: 'SyncError', message }, error)
   }
@@ -188,7 +207,16 @@ export class ToHostReconciler {
       return undefined
     }
     try {
-      await this.#write(target, descriptor, desired, host)
+      const { quota } = this.#options
+      let current = host
+      if (isApplied(desired, host)) quota.release(session, kind, object.metadata.namespace ?? '', object.metadata.name!)
+      else {
+        const held = quota.reserve(target, desired, host)
+        if (held !== undefined) return held
+        const record = quota.buildRecord(target, host)
+        if (record !== undefined) current = await this.#annotate(target, host, record)
+      }
+      await this.#write(target, descriptor, desired, current)
       return undefined
     } catch (error) {
       // The host rejects the new access control, so the open version of the route must not stay published.
@@ -207,6 +235,11 @@ export class ToHostReconciler {
           'status',
         )
     }
+  }
+
+  #annotate({ session, kind }: SyncTarget, host: KubeObject, added: Record<string, string>): Promise<KubeObject> {
+    const metadata = { uid: host.metadata.uid, annotations: added }
+    return this.#host.patch(this.#host.resource(kind, session.tenant.uid), host, 'merge', { metadata })
   }
 
   /** Writes all of the tenant's changes in one patch, apart from subresources. */

@@ -7,6 +7,7 @@ import type { DeleteQuery, InformerEvent } from '../../client/contract.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import type { Blocker } from '../work/blocker.ts'
 import type { Outcome, Pending } from '../work/tracker.ts'
+import type { HostQuota } from '../work/host-quota.ts'
 import type { Queues } from '../work/queues.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
 import type { Host } from '../host/host.ts'
@@ -159,6 +160,7 @@ export interface HookContext {
   readonly host: Host
   readonly namespaces: HostNamespaces
   readonly queues: Queues
+  readonly quota: HostQuota
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
   readonly recordWarning: (...args: Parameters<RecordWarning>) => Promise<void>

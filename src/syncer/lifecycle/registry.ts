@@ -47,7 +47,7 @@ export class Lifecycle {
     const { host, namespaces, queues, sessions, now, steady } = context
     const recordWarning: RecordWarning = (...warning) => void context.recordWarning(...warning)
     const legacyPods = new LegacyPods(context)
-    const writer = new ServiceWriter(host, legacyPods, namespaces, steady)
+    const writer = new ServiceWriter(context, legacyPods)
     this.#context = context
     this.#nodes = new NodeWriter(host)
     this.#retention = new Retention({ host, namespaces, queues, sessions, recordWarning })

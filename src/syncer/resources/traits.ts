@@ -38,6 +38,8 @@ export interface KindTraits<T extends KubeObject = KubeObject> {
   readonly needsOfferedClass?: true
   /** The cluster-scoped resource whose objects describe the data behind objects of the kind. */
   readonly contentResource?: Resource
+  /** Whether the syncer or the host may add to an object's quota usage, as with an injected container. */
+  readonly growsOnHost?: true
   /** Whether host objects are read without managed fields, which saves CPU. */
   readonly omitsManagedFields?: true
   /** Returns a smaller object for the cache of the host. */
@@ -128,6 +130,7 @@ const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
   Object.entries({
     Pod: {
       isRequiredOnHost: true,
+      growsOnHost: true,
       omitsManagedFields: true,
       hostIndexes: LEGACY_POD_INDEXES,
       filterTenantInformer: hidePodsOnPrivateNodes,

@@ -45,6 +45,9 @@ export function translateToHost(
   if ('absent' in translation)
     return { object: undefined, warnings: translation.absent === undefined ? [] : [translation.absent], absent: true }
   if ('rejected' in translation) return { object: undefined, warnings: [translation.rejected] }
+  const exceeded = host === undefined && patched === source ? descriptor.checkAdmission?.(source, view) : undefined
+  if (exceeded !== undefined)
+    return { object: undefined, warnings: [`the object is held back from the host: ${exceeded}`] }
   const { annotations } = translation
   const cleaned = dropForeignHostNames(view, patched)
   const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? [])]

@@ -8,6 +8,7 @@ import type { CertificateUse } from '../resources/projected/certificate-use.ts'
 import type { TokenUse } from '../resources/projected/token-use.ts'
 import type { TrustUse } from '../resources/projected/trust-use.ts'
 import { OutdatedPods } from '../resources/pod/outdated.ts'
+import type { HostUsage } from '../throttle/host-usage.ts'
 import { CachedTenantView, type HostSide } from './view.ts'
 
 /** The work that a session can queue. */
@@ -34,6 +35,8 @@ export class Session extends CachedTenantView {
   readonly certificates: CertificateRequests
   /** Queues work for the tenant. Undefined until its caches are filled and watched. */
   events: SessionEvents | undefined
+  /** The usage of each kind that the quota or the limits bound, from its first write on. */
+  hostUsage: Map<SyncedKind, HostUsage> | undefined
   /** False while the informers replay the existing objects. */
   isReplayDone = false
   /** Whether the initial sync is complete. */

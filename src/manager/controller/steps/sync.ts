@@ -37,13 +37,7 @@ export async function ensureSync(
   if (dns.has(dnsCluster)) await dns.ensure(dnsCluster)
   const dnsMoved = reportAddressChanges(context, current)
   const isStopped = isSyncStopped(context.statusWriter.getLatest(object).status?.quarantine)
-  // Only the API server enforces the quota's amounts. The syncer checks existing objects against the limits.
-  const syncFingerprint = JSON.stringify([
-    { ...isolation, quota: isolation.quota !== undefined },
-    rules === syncer.rules || rules,
-    isStopped,
-    domains,
-  ])
+  const syncFingerprint = JSON.stringify([isolation, rules === syncer.rules || rules, isStopped, domains])
 
   if (running?.syncFingerprint === syncFingerprint && !dnsMoved) {
     if (running.weight !== weight) syncer.setWeight(id, weight)

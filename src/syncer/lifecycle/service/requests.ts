@@ -81,7 +81,7 @@ export class ServiceRequests {
       return this.#locks.get(session)!.isWriting(keyOf(identity), identity.uid!)
     }
     const writing = queues.runRequest(session, () =>
-      old === undefined ? writer.create(session, service, pending) : writer.update(session, service, pending),
+      old === undefined ? writer.create(session, service, pending) : writer.update(session, service, old, pending),
     )
     const undo = (done: HostWrite): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
     try {

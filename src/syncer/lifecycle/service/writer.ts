@@ -18,6 +18,8 @@ import { diffRequestedSpec, collides } from '../../resources/service/service.ts'
 import { keepHostAdditions } from '../../resources/host-additions.ts'
 import { translateHostError } from '../../translate/host-errors.ts'
 import type { HostNamespaces } from '../../host/namespaces.ts'
+import type { HostQuota } from '../../work/host-quota.ts'
+import type { HookContext } from '../hooks.ts'
 import type { Session } from '../../tenant/session.ts'
 
 /** The result of one request on the host. */
@@ -31,6 +33,11 @@ export interface HostWrite {
   isCacheStale(): boolean
 }
 
+interface TranslatedService {
+  readonly object: KubeObject
+  readonly warnings: readonly string[]
+}
+
 /** Whether a request is in flight for the tenant's Service that a host Service belongs to. */
 export type HasPendingRequest = (host: KubeObject) => boolean
 
@@ -42,11 +49,13 @@ const NAMESPACE_TERMINATING_PATTERN = /because it is being terminated|namespaces
 
 export class ServiceWriter {
   readonly #host: Host
+  readonly #quota: HostQuota
   readonly #legacyPods: LegacyPods
   readonly #namespaces: HostNamespaces
   readonly #monotonicNow: () => number
 
-  constructor(host: Host, legacyPods: LegacyPods, namespaces: HostNamespaces, steady: () => number) {
+  constructor({ host, namespaces, quota, steady }: HookContext, legacyPods: LegacyPods) {
+    this.#quota = quota
     this.#host = host
     this.#namespaces = namespaces
     this.#legacyPods = legacyPods
@@ -67,8 +76,27 @@ export class ServiceWriter {
   }
 
   /** Applies an update to the host Service. @throws StatusError with the tenant's names */
-  async update(session: Session, service: KubeObject, pending: HasPendingRequest): Promise<HostWrite> {
-    const { object, warnings } = this.#translate(session, service)
+  async update(session: Session, service: KubeObject, old: KubeObject, pending: HasPendingRequest): Promise<HostWrite> {
+    const { namespace = '', name = '' } = service.metadata
+    const translated = this.#translate(session, service)
+    // Admission charges only the growth of an update, but the stored Service may be held back from the host.
+    const current = this.#host.find('Service', session.tenant, namespace, name)
+    const blocker = this.#quota.reserve({ session, kind: 'Service', object: service }, translated.object, current, old)
+    if (blocker !== undefined) throw errors.forbidden({ group: '', resource: 'services' }, name, blocker.message)
+    try {
+      return await this.#update(session, service, translated, pending)
+    } catch (error) {
+      this.#quota.release(session, 'Service', namespace, name)
+      throw error
+    }
+  }
+
+  async #update(
+    session: Session,
+    service: KubeObject,
+    { object, warnings }: TranslatedService,
+    pending: HasPendingRequest,
+  ): Promise<HostWrite> {
     let before: KubeObject | undefined
     const now = await this.#writeWithRetry(session, service, object, pending, async () => {
       before = await this.#getHostService(object, service)
@@ -143,10 +171,7 @@ export class ServiceWriter {
     }
   }
 
-  #translate(
-    session: Session,
-    service: KubeObject,
-  ): { readonly object: KubeObject; readonly warnings: readonly string[] } {
+  #translate(session: Session, service: KubeObject): TranslatedService {
     const { namespace, name, uid } = service.metadata as { namespace: string; name: string; uid: string }
     const cached = this.#host.find('Service', session.tenant, namespace, name)
     const host = cached && identityOf(cached)!.uid === uid ? cached : undefined

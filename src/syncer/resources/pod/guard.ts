@@ -23,24 +23,30 @@ export interface PodRules extends Pick<ClusterQuota, 'overheads'> {
   readonly rules: HostRules
 }
 
-/**
- * Creates the admission check for a virtual cluster's API server. It rejects pods that can never run, and warns about
- * pods that will stay Pending.
- */
-export function createPodGuard({ isolation, rules, overheads }: PodRules): PodGuard {
-  const standard: Standard = { level: isolation.podSecurity, minor: Infinity }
-  const within = getEffectiveRules(rules, isolation)
+export function buildClusterQuota({ isolation, rules, overheads }: PodRules): ClusterQuota {
   const { quota, limits, runtimeClass } = isolation
+  const within = getEffectiveRules(rules, isolation)
   // The labels of the classes are unknown here, so with a selector every overhead is charged.
   const names = within.classSelectors.runtimeClasses === undefined ? within.runtimeClasses : ['*']
   const offered = Object.entries(overheads ?? {}).filter(([name]) => matches(names, name))
   return {
-    quota: {
-      ...(quota !== undefined && { quota }),
-      ...(limits !== undefined && { limits }),
-      ...(runtimeClass !== undefined && { runtimeClass }),
-      ...(overheads !== undefined && { overheads: Object.fromEntries(offered) }),
-    },
+    ...(quota !== undefined && { quota }),
+    ...(limits !== undefined && { limits }),
+    ...(runtimeClass !== undefined && { runtimeClass }),
+    ...(overheads !== undefined && { overheads: Object.fromEntries(offered) }),
+  }
+}
+
+/**
+ * Creates the admission check for a virtual cluster's API server. It rejects pods that can never run, and warns about
+ * pods that will stay Pending.
+ */
+export function createPodGuard(podRules: PodRules): PodGuard {
+  const { isolation, rules } = podRules
+  const standard: Standard = { level: isolation.podSecurity, minor: Infinity }
+  const within = getEffectiveRules(rules, isolation)
+  return {
+    quota: buildClusterQuota(podRules),
     findRejection(object) {
       const pod = object as Pod
       const violations = evaluate(standard, pod)
