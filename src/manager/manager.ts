@@ -1,5 +1,6 @@
 /** The manager runs a virtual cluster for each VirtualCluster on the host. This file starts, connects and stops its parts. */
 import { randomUUID } from 'node:crypto'
+import { dirname } from 'node:path'
 import type { ManagerOptions } from './options.ts'
 import { startSingletons } from './singletons.ts'
 import type { Client, Informer } from '../client/contract.ts'
@@ -46,6 +47,8 @@ import { KeyspaceEntries } from './state/registry-entries.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
 import { createBackupScheduler } from './controller/scheduled-backups.ts'
 import { SharedUploads } from './backup/shared-uploads.ts'
+import { CopyAdmission } from './backup/copy-admission.ts'
+import { measureFreeBytes } from './backup/free-space.ts'
 import { Transfers } from './backup/transfers.ts'
 import { StatusWriter } from './controller/status-writer.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
@@ -89,6 +92,7 @@ export class Manager {
   #stopRunningSingletons: (() => Promise<void>) | undefined
   readonly syncer: Syncer
   readonly trials: Trials
+  readonly copies: CopyAdmission
   /** Set by `start`. */
   backups: BackupScheduler | undefined
   #informer: Informer<VirtualCluster> | undefined
@@ -185,6 +189,15 @@ export class Manager {
         isSyncIdle: (id) => this.syncer.isIdle(id),
         enqueue: (owner) => this.enqueue(owner),
       })
+    const isStoreOnVolume = !options.volatile && options.installation === undefined
+    this.copies = new CopyAdmission({
+      store: options.store,
+      budget: options.budget,
+      hasPods: options.hasControlPlanePods === true,
+      signal: this.#stopping.signal,
+      measureFreeBytes: async () => (isStoreOnVolume ? measureFreeBytes(dirname(options.incoming)) : Infinity),
+      steady,
+    })
     this.#transfers = new Transfers({
       host: this.#host,
       dir: options.incoming,
@@ -195,7 +208,7 @@ export class Manager {
       now,
       log: options.log,
       engine: options.engine,
-      budget: options.budget,
+      copies: this.copies,
       plane: (id) => this.#reconciler?.tracker.running.get(id)?.plane,
       enqueue: (object) => this.#enqueueByUid(getUid(object)),
     })
@@ -380,6 +393,7 @@ export class Manager {
       kubeconfigs: new KubeconfigExports({ host, signal: this.#stopping.signal, enqueue: (one) => this.enqueue(one) }),
       classes: this.#classes,
       trials: this.trials,
+      copies: this.copies,
       store: this.#options.store,
       budget: this.#options.budget,
       sleeping: this.#sleeping,

@@ -1,7 +1,9 @@
 /** The manager's own metrics: how long the syncer's work waits, and how much data virtual clusters store. */
 import type { Registry } from '../apiserver/metrics/registry.ts'
+import type { Syncer } from '../syncer/syncer.ts'
 import type { Tenant } from '../syncer/types.ts'
 import type { Direction } from '../syncer/work/queues.ts'
+import type { CopyAdmission } from './backup/copy-admission.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
 const WAIT_BUCKETS_SECONDS = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60]
@@ -27,6 +29,24 @@ export function syncerMetrics(registry: Registry): SyncerMetrics {
       for (const direction of DIRECTIONS) waits.delete([label(tenant), direction])
     },
   }
+}
+
+/** Registers the metrics of data that is kept out of a virtual cluster or off the host. */
+export function registerAdmissionMetrics(
+  registry: Registry,
+  getManager: () => { readonly syncer: Syncer; readonly copies: CopyAdmission },
+): void {
+  registry.gauge(
+    {
+      name: 'tenantry_syncer_held_back_objects',
+      help: 'Objects that wait for room in the quota of their virtual cluster.',
+    },
+    () => getManager().syncer.countHeldBack(),
+  )
+  registry.counter(
+    { name: 'tenantry_copies_rejected_total', help: 'Attempts to fork or restore whose data did not pass its check.' },
+    () => getManager().copies.rejectedCount,
+  )
 }
 
 /** Registers the gauges of stored data. They are read from the budget at each scrape. */

@@ -37,6 +37,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly volatile: boolean
   /** Whether idle dedicated control planes stop until they are needed. @default false */
   readonly unloadsDedicated?: boolean
+  /** Whether dedicated control planes run in pods. @default false */
+  readonly hasControlPlanePods?: boolean
   /** Directory of the audit logs of virtual clusters. */
   readonly auditDir: string
   /** Directory of the scheduled backups with the storage type `volume`. @default such backups fail */

@@ -29,7 +29,7 @@ import type { ManagerOptions } from './options.ts'
 import { createBudget } from './memory/setup.ts'
 import { Unloader } from './memory/unloader.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
-import { budgetMetrics, syncerMetrics } from './metrics.ts'
+import { budgetMetrics, registerAdmissionMetrics, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
 import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
@@ -183,6 +183,7 @@ export function createManager({
       kubeletMetrics: kubelets.forCluster(stateId),
     })
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
+  registerAdmissionMetrics(runtime.registry, () => manager)
   budgetMetrics(runtime.registry, () => budget)
   if (typeof store !== 'string') registerReplicaMetrics(runtime.registry, () => manager.replica!)
   registerJobMetrics(runtime.registry)
@@ -280,6 +281,7 @@ export function createManager({
     incoming: join(dataDir, 'incoming'),
     ...(pod !== undefined && { pod }),
     volatile: store === 'memory',
+    hasControlPlanePods: controlPlanePodsNamespace !== undefined,
     unloadsDedicated: store !== 'memory' && !keepsDedicated,
     backupDir,
     auditDir,

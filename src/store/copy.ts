@@ -39,7 +39,7 @@ export async function copyRange(source: Backend, target: Backend, id: string): P
 }
 
 /** Yields at least one page. */
-async function* readPages(backend: Backend, opened: Opened): AsyncGenerator<readonly Row[]> {
+export async function* readPages(backend: Backend, opened: Opened): AsyncGenerator<readonly Row[]> {
   let after: Uint8Array = new Uint8Array()
   for (let page: Page = opened; ; page = await backend.page(opened.number, after)) {
     const rows = [...readRows(Buffer.from(page.rows))]

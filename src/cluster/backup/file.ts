@@ -3,7 +3,14 @@
  */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip, createGzip } from 'node:zlib'
-import { corruptBackupError, truncatedBackupError, notBackupError, BackupParser, type BackupRecord } from './format.ts'
+import {
+  corruptBackupError,
+  truncatedBackupError,
+  notBackupError,
+  peekKey,
+  BackupParser,
+  type BackupRecord,
+} from './format.ts'
 
 /** Takes half the time of gzip's default level, and the output is 5% larger. */
 const GZIP_LEVEL = 3
@@ -22,8 +29,17 @@ export function compressBackup(lines: Iterable<Buffer> | AsyncIterable<Buffer>):
  * @throws BackupError if the file is not a backup, or is truncated or corrupt
  */
 export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGenerator<BackupRecord> {
+  const parser = new BackupParser()
+  for await (const line of readLines(source)) yield parser.read(line)
+  parser.finish()
+}
+
+/** Decompresses a backup file, and yields its lines without parsing them. @throws BackupError */
+export async function* readLines(
+  source: AsyncIterable<Uint8Array>,
+  maxLineBytes: number = MAX_LINE_BYTES,
+): AsyncGenerator<Buffer> {
   const gunzip = createGunzip({ chunkSize: 64 << 10 })
-  const lines = new BackupParser()
   const bytes = pipeline(source, gunzip, () => undefined)
   // The chunks of a line that is not complete yet.
   let partial: Buffer[] = []
@@ -38,19 +54,21 @@ export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGener
         const line = partial.length === 0 ? rest : Buffer.concat([...partial, rest])
         partial = []
         length = 0
-        yield lines.read(line)
+        yield line
       }
       if (from === chunk.length) continue
       partial.push(chunk.subarray(from))
       length += chunk.length - from
-      if (length > MAX_LINE_BYTES) throw corruptBackupError('a line is too long')
+      if (length > maxLineBytes)
+        throw corruptBackupError(
+          `${peekKey(partial[0]!) ?? 'a line'} exceeds the limit of ${maxLineBytes >> 20} MiB for a line`,
+        )
     }
   } catch (error) {
     throw translateZlibError(error)
   }
   if (empty) throw notBackupError()
   if (length > 0) throw truncatedBackupError()
-  lines.finish()
 }
 
 /** Translates a zlib error into a BackupError. */

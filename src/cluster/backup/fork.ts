@@ -8,9 +8,9 @@ import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder, createReencoder } from '../../apiserver/registry/stored.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range, Write } from '../../store/contract.ts'
+import { takeBatch, TRANSACTION_LIMITS } from './batch.ts'
 import { adaptForRestore, type RestoreMode } from './objects.ts'
 
-const BATCH_SIZE = 500
 const SECRETS = prefixOf('', 'secrets')
 const CLAIMS = prefixOf('', 'persistentvolumeclaims')
 const BOOTSTRAP_TOKEN_TYPE = 'bootstrap.kubernetes.io/token'
@@ -32,10 +32,11 @@ export async function adaptFork(
   const mode: RestoreMode = { copy: true, newVolumes: true, running: false, ...services }
   for (const prefix of PREFIXES) {
     for (let start = prefix; ;) {
-      const { entries, remaining } = range.list(prefix, { start, limit: BATCH_SIZE, written: true })
-      await range.write(entries.flatMap((entry) => adaptEntry(entry, mode) ?? []))
-      if (remaining === 0) break
-      start = `${entries.at(-1)!.key}\0`
+      const { entries, remaining } = range.list(prefix, { start, limit: TRANSACTION_LIMITS.items, written: true })
+      const batch = takeBatch(entries)
+      await range.write(batch.flatMap((entry) => adaptEntry(entry, mode) ?? []))
+      if (remaining === 0 && batch.length === entries.length) break
+      start = `${batch.at(-1)!.key}\0`
     }
   }
 }

@@ -65,6 +65,14 @@ export function formatItem(key: string, value: Buffer | undefined): Buffer {
   return Buffer.concat([Buffer.from(`[${JSON.stringify(key)},`), value ?? Buffer.from('null'), Buffer.from(']\n')])
 }
 
+/** A longer key is cut. */
+const PEEKED_BYTES = 512
+
+/** Returns the key of an item's line, without parsing the line. */
+export function peekKey(line: Buffer): string | undefined {
+  return /^\s*\[\s*"([^"]*)/.exec(line.toString('utf8', 0, PEEKED_BYTES))?.[1]
+}
+
 export function formatTrailer(objects: number): string {
   return `{"objects":${objects}}\n`
 }
@@ -171,12 +179,19 @@ function checkInternal(key: string, value: object | null): void {
 
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
+/** Under another kind, a pod or a claim would escape its schema. */
+const isCoreKind = (resource: string, { apiVersion, kind = '' }: KubeObject): boolean =>
+  apiVersion === 'v1' &&
+  (kind === 'Endpoints' ? 'endpoints' : `${kind.toLowerCase()}s`) === resource &&
+  typeTable.kind('', 'v1', kind) !== undefined
+
 /** Validates an object against the schema of its kind, because all readers of the store rely on that. */
-function check(key: string, [, , namespace, name]: readonly string[], object: KubeObject): void {
+function check(key: string, [keyGroup, resource = '', namespace, name]: readonly string[], object: KubeObject): void {
   const { kind, apiVersion, metadata } = object
   if (
     !isNonEmptyString(kind) ||
     !isNonEmptyString(apiVersion) ||
+    (keyGroup === 'core' && !isCoreKind(resource, object)) ||
     metadata?.name !== name ||
     (metadata?.namespace ?? '') !== namespace
   )

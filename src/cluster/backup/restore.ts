@@ -5,11 +5,11 @@
  */
 import { createReadStream } from 'node:fs'
 import { createEncoder, createReencoder } from '../../apiserver/registry/stored.ts'
-import { objectOf } from '../../apiserver/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract.ts'
 import { compareKeys } from '../../store/key.ts'
+import { decodeEntry, omitDecoded, takeBatch, TRANSACTION_LIMITS } from './batch.ts'
 import { readBackup } from './file.ts'
 import { corruptBackupError, INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
 import { adaptForRestore, survivesRestore, type RestoreMode } from './objects.ts'
@@ -25,8 +25,6 @@ export interface RestoreSource extends RestoreMode {
 
 /** The revision bump for a state of which clients may have seen later revisions, as Kubernetes recommends for etcd. */
 const REVISION_BUMP = 1_000_000_000
-/** The limits of one transaction. */
-const TRANSACTION_LIMITS = { items: 250, bytes: 512 << 10 }
 
 export interface Target {
   readonly store: Store
@@ -95,8 +93,9 @@ class Restorer {
     this.#bytes = 0
     for (let isDone = false; !isDone;) {
       const { entries, remaining } = this.#range.list('', { start: this.#next, limit: TRANSACTION_LIMITS.items })
-      const stored = last === undefined ? entries : entries.filter(({ key }) => compareKeys(key, last) <= 0)
-      isDone = remaining === 0 || stored.length < entries.length
+      const due = last === undefined ? entries : entries.filter(({ key }) => compareKeys(key, last) <= 0)
+      const stored = takeBatch(due)
+      isDone = stored.length === due.length && (remaining === 0 || due.length < entries.length)
       const until = isDone ? last : stored.at(-1)!.key
       const writes: Write[] = []
       for (const entry of stored) {
@@ -110,7 +109,7 @@ class Restorer {
         if (object !== null) writes.push(key.startsWith(INTERNAL_KEY_PREFIX) ? putVerbatim(item) : put(key, object))
         items.delete(key)
       }
-      await this.#range.write(writes)
+      await this.#range.write(writes.map(omitDecoded))
       if (until !== undefined) this.#next = `${until}\0`
     }
   }
@@ -119,14 +118,14 @@ class Restorer {
     const { key } = entry
     if (key.startsWith(INTERNAL_KEY_PREFIX)) return undefined
     if (item === undefined) {
-      if (isBase(entry) || survivesRestore(key, () => objectOf(entry))) return undefined
+      if (isBase(entry) || survivesRestore(key, () => decodeEntry(entry))) return undefined
       const base = this.#base.get(key)
       return base === undefined
         ? deleteEntry(entry)
         : put(key, parseJson(base.render(this.#range.identity).bytes.toString()) as KubeObject)
     }
     if (item.object === null) return deleteEntry(entry)
-    const object = adaptForRestore(item, () => objectOf(entry), this.#mode)
+    const object = adaptForRestore(item, () => decodeEntry(entry), this.#mode)
     if (object === null) return deleteEntry(entry)
     if (object === item.object && item.bytes.equals(entry.bytes)) return undefined
     return createEncoder(object)(entry.revision).bytes.equals(entry.bytes) ? undefined : put(key, object)
@@ -144,5 +143,5 @@ function putVerbatim({ key, bytes }: BackupItem): Write {
 }
 
 function deleteEntry(entry: Entry): Write {
-  return { type: 'delete', key: entry.key, expect: entry.revision, encode: createReencoder(objectOf(entry)) }
+  return { type: 'delete', key: entry.key, expect: entry.revision, encode: createReencoder(decodeEntry(entry)) }
 }

@@ -1,6 +1,6 @@
 /** Handles backup and restore requests. A client annotates the VirtualCluster, and the manager answers with its endpoint. */
-import { createWriteStream, createReadStream } from 'node:fs'
-import { rm, stat, statfs } from 'node:fs/promises'
+import { createWriteStream } from 'node:fs'
+import { rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -9,12 +9,10 @@ import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import { readBackup } from '../../cluster/backup/file.ts'
-import { corruptBackupError, type BackupHeader } from '../../cluster/backup/format.ts'
-import { UsageCounter, type Usage } from '../../store/usage.ts'
+import { corruptBackupError } from '../../cluster/backup/format.ts'
+import type { Usage } from '../../store/usage.ts'
 import type { ControlPlane, Engine } from '../engines/engine.ts'
-import type { MemoryBudget } from '../memory/budget.ts'
-import { explainOversizedBackup } from '../memory/restore.ts'
+import { InvalidSpecError } from '../api/errors.ts'
 import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
@@ -26,6 +24,8 @@ import {
   TRANSFER_ANNOTATION,
   type VirtualCluster,
 } from '../api/virtual-cluster.ts'
+import { NoRoomError, type CopyAdmission, type CopyTarget } from './copy-admission.ts'
+import { measureFreeBytes } from './free-space.ts'
 import { PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
@@ -37,7 +37,7 @@ import type { Trials } from '../quarantine/trials.ts'
 
 export interface TransfersOptions extends BackupServerOptions {
   readonly host: Client
-  readonly budget: MemoryBudget
+  readonly copies: CopyAdmission
   /** The directory for uploaded backups. */
   readonly dir: string
   now(): number
@@ -59,8 +59,6 @@ export interface SpoolOptions {
 }
 
 const REQUEST_PATTERN = /^(backup|restore):([0-9a-f]{64})$/
-/** An upload leaves this much free for other clusters' states, or a tenth of the volume if that is less. */
-const RESERVED_BYTES = 1 << 30
 /** Free space is checked after this many bytes. */
 const SPACE_CHECK_BYTES = 16 << 20
 /** A file may be this much larger than twice its content. Padding would otherwise let an upload fill the database. */
@@ -136,6 +134,7 @@ export class Transfers {
   }
 
   async forget(id: StateId): Promise<void> {
+    this.#options.copies.release(id)
     await this.#options.uploads?.remove(id)
     await this.#options.markers?.remove(id)
     await this.#pendingRestores.remove(id)
@@ -146,7 +145,11 @@ export class Transfers {
   }
 
   /** If the VirtualCluster requests a transfer, starts the backup server and publishes its endpoint in an annotation. */
-  async acceptRequest(object: VirtualCluster, state: IdentifiedState): Promise<void> {
+  async acceptRequest(
+    object: VirtualCluster,
+    state: IdentifiedState,
+    findTarget: () => Promise<CopyTarget>,
+  ): Promise<void> {
     const request = parseRequest(object)
     if (request === undefined || this.#server.expects(request.hash)) return
     const { namespace = '', name = '' } = object.metadata
@@ -155,7 +158,7 @@ export class Transfers {
       of: keyOf(object),
       authorize: (hash) => this.#authorize(object, state, hash).then(() => this.#begin(object, state.id, request.verb)),
       download: () => this.#download(object, state),
-      upload: (file, newVolumes) => this.#upload(object, state, file, newVolumes),
+      upload: (file, newVolumes) => this.#upload(object, findTarget, file, newVolumes),
     }
     const endpoint = await this.#server.expect(request.hash, transfer, (await this.#kubeconfigHash(object)) ?? '')
     const body = {
@@ -244,17 +247,29 @@ export class Transfers {
     return { id, taken: new Date(this.#options.now()).toISOString(), virtualCluster }
   }
 
-  async #upload(object: VirtualCluster, { id }: IdentifiedState, file: AsyncIterable<Uint8Array>, newVolumes: boolean) {
+  async #upload(
+    object: VirtualCluster,
+    findTarget: () => Promise<CopyTarget>,
+    file: AsyncIterable<Uint8Array>,
+    newVolumes: boolean,
+  ) {
     const place = this.#pendingRestores.createUploadPath()
     try {
       await pipeline(file, (bytes: AsyncIterable<Uint8Array>) => checkSpaceWhileWriting(bytes, place), createWriteStream(place, { mode: 0o600 })) // prettier-ignore
-      const { head, usage } = await inspectBackup(place)
-      const oversized = explainOversizedBackup(this.#options.budget, id, object.spec, usage)
-      if (oversized !== undefined) throw new TransferError(507, oversized)
-      const { namespace, name } = head.virtualCluster
-      const copy = `${namespace}/${name}` !== keyOf(object)
-      await this.#commit(id, copy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage)
-      if (this.#options.markers !== undefined && object.spec.paused !== true) this.#uploaded.set(id, keyOf(object))
+      const { copies, markers } = this.#options
+      const target = await findTarget()
+      const { id } = target
+      const { isCopy, usage } = await copies.admitBackup(target, { file: place, cluster: keyOf(object) })
+      await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage).catch(
+        (error: unknown) => {
+          copies.release(id)
+          throw error
+        },
+      )
+      if (markers !== undefined && target.spec.paused !== true) this.#uploaded.set(id, keyOf(object))
+    } catch (error) {
+      if (!(error instanceof InvalidSpecError)) throw error
+      throw new TransferError(error instanceof NoRoomError ? 507 : 422, error.message)
     } finally {
       await rm(place, { force: true })
     }
@@ -287,38 +302,14 @@ async function* checkSpaceWhileWriting(bytes: AsyncIterable<Uint8Array>, place: 
   let until = 0
   for await (const piece of bytes) {
     if (until <= 0) {
-      await requireFreeSpace(place, 0)
+      if ((await measureFreeBytes(dirname(place))) <= 0)
+        throw new TransferError(
+          507,
+          "the manager's data volume has too little free space for the backup; enlarge the volume",
+        )
       until = SPACE_CHECK_BYTES
     }
     until -= piece.length
     yield piece
   }
-}
-
-/** @throws TransferError if the volume of `place` has no space for `bytes` more */
-async function requireFreeSpace(place: string, bytes: number): Promise<void> {
-  const { bavail, blocks, bsize } = await statfs(dirname(place))
-  if (bavail * bsize - bytes > Math.min(RESERVED_BYTES, (blocks * bsize) / 10)) return
-  throw new TransferError(507, "the manager's data volume has too little free space for the backup; enlarge the volume")
-}
-
-/** Returns the header and the size of a file that holds exactly one complete backup. @throws BackupError, TransferError */
-async function inspectBackup(place: string): Promise<{ readonly head: BackupHeader; readonly usage: Usage }> {
-  const usage = new UsageCounter()
-  let head: BackupHeader | undefined
-  let bytes = 0
-  let checkedBytes = 0
-  for await (const part of readBackup(createReadStream(place))) {
-    if ('item' in part) {
-      bytes += part.item.bytes.length
-      usage.replace(part.item.key, undefined, part.item.bytes.length)
-    }
-    // A small compressed file may expand to a lot of data.
-    if (bytes - checkedBytes > SPACE_CHECK_BYTES) await requireFreeSpace(place, (checkedBytes = bytes))
-    if (!('head' in part)) continue
-    if (head !== undefined) throw corruptBackupError('it contains more than one virtual cluster')
-    head = part.head
-  }
-  await requireFreeSpace(place, bytes)
-  return { head: head!, usage }
 }

@@ -6,6 +6,7 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { InitStatus } from '../api/init.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import type { CopyAdmission } from '../backup/copy-admission.ts'
 import type { Transfers } from '../backup/transfers.ts'
 import type { IsolationDefaults } from '../isolation/profiles.ts'
 import type { ClusterOwnership } from '../leader-election/ownership.ts'
@@ -29,6 +30,7 @@ export interface ReconcileContext extends ClusterTrackerOptions {
   readonly budget: MemoryBudget
   readonly ownership: ClusterOwnership
   readonly statusWriter: StatusWriter
+  readonly copies: CopyAdmission
   readonly transfers: Transfers
   readonly classes: ClassCatalog
   readonly kubeconfigs: KubeconfigExports

@@ -14,6 +14,7 @@ import { Initializer, type InitializerOptions } from './initializer.ts'
 import { OwnershipLostError } from './status-writer.ts'
 import { assignDefaultClass, chooseClass, requireClassIfNew, runWithClass, stopIfClassOutdated } from './steps/class.ts'
 import { ensureControlPlane, prewarmControlPlane } from './steps/control-plane.ts'
+import { findRestoreTarget, requireRoomForCopy } from './steps/copy.ts'
 import { exposeApiServer, publishEndpoint } from './steps/expose.ts'
 import { deleteState, finalize } from './steps/finalize.ts'
 import { cloneVolumes, ensureFork } from './steps/fork.ts'
@@ -83,7 +84,7 @@ export class Reconciler {
       // A cluster with a lost state is not claimed: the manager that has the state may return.
       const claim = !isLost(object, state) || getRecoveryDecision(object) !== undefined
       object = await context.statusWriter.ensureMetadata(object, state.id, claim)
-      await context.transfers.acceptRequest(object, state)
+      await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
       await step(applyQuarantine(context, object, state))
       if (!(await step(ensureFork(context, object, state, choice)))) return 'done'
       requireClassIfNew(context, choice, state)
@@ -126,9 +127,11 @@ export class Reconciler {
     const backup = await step(recoverState(context, current))
     const settings = await step(resolveSettings(context, current))
     checkServiceRange(context, current, settings)
+    await step(requireRoomForCopy(context, current, backup))
     if (backup === undefined) prewarmControlPlane(context, current)
     const addresses = await step(exposeApiServer(context, current))
     const controlPlane = await step(ensureControlPlane(context, current, settings, addresses, backup))
+    if (current.running === undefined) context.copies.release(state.id)
     // The writes of the publication overlap with the sync step, which shortens the creation of a cluster.
     const publication = publishEndpoint(context, current, addresses, controlPlane.plane)
     await step(ensureSync(context, current, settings, addresses, controlPlane))

@@ -51,6 +51,7 @@ type EngineName = VirtualClusterSpec['engine']
 
 /** The data of a dedicated control plane is in its own process, and again in the caches of the manager's syncer. */
 const COPIES: Readonly<Record<EngineName, number>> = { packed: 1, dedicated: 2 }
+export const computeCostBytes = (engine: EngineName, usage: Usage): number => usage.memoryBytes * COPIES[engine]
 /** How long a status may lag behind. Changes within this time cost one write to the host. */
 const REVIEW_DELAY_MS = 2000
 /** An account that has changed by this much since the last review causes the next, or by a 64th of a smaller limit. */
@@ -132,6 +133,15 @@ export class MemoryBudget implements Totals {
     const freeBytes = computeLoadableBytes(usableBytes, othersBytes)
     if (costBytes <= Math.max(freeBytes, account?.costBytes ?? 0)) return undefined
     return `the data of the virtual cluster needs ${formatBytes(costBytes)} of memory, and the manager has ${formatBytes(freeBytes)} left for it. ${remedy}`
+  }
+
+  /** Returns the cost up to which writes could grow a state, if other clusters held `reservedBytes` more. */
+  computeRoomBytes(stateId: string, engine: EngineName, reservedBytes: number): number {
+    const account = this.#accounts.get(stateId)
+    const newProcess = engine === 'dedicated' && account?.engine !== 'dedicated'
+    const usableBytes = computeUsableBytes(this.#options.memoryLimitBytes, this.processes + Number(newProcess))
+    const compute = this.isShort ? computeSmallBytes : computeWritableBytes
+    return compute(usableBytes, this.totalBytes + reservedBytes - (account?.costBytes ?? 0))
   }
 
   /**

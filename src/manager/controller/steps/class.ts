@@ -150,7 +150,7 @@ export async function runWithClass(
   await reportClass(context, object, fallback, problem)
 }
 
-async function findVersion(
+export async function findVersion(
   { classes }: ReconcileContext,
   { metadata, status }: VirtualCluster,
   name: string,

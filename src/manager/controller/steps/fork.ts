@@ -2,7 +2,6 @@
  * Reconcile steps for `spec.from`. The store copies the source's keyspace in one atomic step, and the control plane
  * adapts it at its first start (cluster/backup/fork.ts). Everything before the record of the state can be repeated.
  */
-import { formatBytes, MAX_HEADROOM_SHARE } from '../../../apiserver/registry/store-limit.ts'
 import { IDENTITY_KEY } from '../../../cluster/pki/identity.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 import type { Placement } from '../../../syncer/types.ts'
@@ -13,15 +12,16 @@ import { MAX_FORKED_VOLUMES, type ForkedVolume, type ForkSource } from '../../ap
 import type { StateId } from '../../api/ids.ts'
 import type { Reason } from '../../api/reasons.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { CopyRejectedError, NoRoomError } from '../../backup/copy-admission.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { findSource, SourceMissingError } from '../../fork/source.ts'
 import { listBoundClaims, VolumeCloner } from '../../fork/volumes.ts'
-import { SLACK_BYTES } from '../../memory/restore.ts'
 import type { IdentifiedState } from '../../state/identify.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import type { ClassChoice } from './class.ts'
+import { describeTarget } from './copy.ts'
 import { resolveRules } from './validate.ts'
 
 const MIN_POLL_MS = 200
@@ -105,10 +105,7 @@ async function copySource(
   if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
   checkServiceRange(object.spec, getEffectiveSpec(source.object))
   const rules = resolveRules(context, object.spec)
-  const [claims] = await Promise.all([
-    listBoundClaims(host, source.id, getPlacement(source.object, source.id)),
-    checkSize(context, object.spec, source.id),
-  ])
+  const claims = await listBoundClaims(host, source.id, getPlacement(source.object, source.id))
   const clones = from.volumes === true
   if (clones && claims.length > MAX_FORKED_VOLUMES)
     throw new InvalidSpecError(
@@ -118,9 +115,9 @@ async function copySource(
     throw new InvalidSpecError(
       'spec.from.volumes applies only to volumes on the host, not with spec.nodes: own; remove it',
     )
-  if ((await store.copy(getKeyspaceId(source.id), getKeyspaceId(id), IDENTITY_KEY)) === 'missing')
-    return wait('has no stored state')
+  if (!(await copyKeyspace(context, object, id, source.id))) return wait('has no stored state')
   if (transfers.hasUpload(source.id)) {
+    context.copies.release(id)
     await store.drop(getKeyspaceId(id))
     return wait('has a restore that is not finished')
   }
@@ -145,18 +142,31 @@ function checkServiceRange({ serviceCIDR, nodes }: VirtualClusterSpec, source: V
     throw new InvalidSpecError('spec.nodes: own needs a source that has only its own nodes too; choose shared or mixed')
 }
 
-/** A source that is full, with all its headroom, can be forked under the same limit. */
-async function checkSize(
-  { store, budget }: ReconcileContext,
-  spec: VirtualClusterSpec,
+/** Returns false if the source has no stored state. A rejected copy leaves no data. @throws InvalidSpecError */
+async function copyKeyspace(
+  context: ReconcileContext,
+  object: VirtualCluster,
+  id: StateId,
   source: StateId,
-): Promise<void> {
-  const { storedBytes } = await store.measure(getKeyspaceId(source))
-  const limitBytes = budget.resolveLimitBytes(spec)
-  if (storedBytes > limitBytes * (1 + MAX_HEADROOM_SHARE) + SLACK_BYTES)
-    throw new InvalidSpecError(
-      `spec.from: the source holds ${formatBytes(storedBytes)}, and the store limit of the fork is ${formatBytes(limitBytes)}; raise spec.storeLimit`,
-    )
+): Promise<boolean> {
+  const { store, copies } = context
+  const target = describeTarget(context, object, id)
+  try {
+    await copies.admitSource(target, source)
+    const result = await store.copy(getKeyspaceId(source), getKeyspaceId(id), IDENTITY_KEY)
+    if (result === 'missing') return false
+    // The keyspace of a cluster that has served is not an interrupted copy.
+    if (result === 'exists' && object.status?.endpoint !== undefined) return true
+    await copies.admitFork(target).catch(async (error: unknown) => {
+      await store.drop(getKeyspaceId(id))
+      throw error
+    })
+    return true
+  } catch (error) {
+    copies.release(id)
+    if (error instanceof NoRoomError) poll(context, object)
+    throw error instanceof CopyRejectedError ? new InvalidSpecError(`spec.from: ${error.message}`) : error
+  }
 }
 
 /** Returns whether all snapshots of the source are taken. */
