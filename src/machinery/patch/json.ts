@@ -1,4 +1,5 @@
 /** JSON patch, RFC 6902, with the limits and deviations of upstream's library. */
+import { MAX_DEPTH } from '../codec/json.ts'
 import { equalJson } from '../equality.ts'
 import { PatchError } from './error.ts'
 import { isObject, own, put } from './value.ts'
@@ -267,5 +268,22 @@ export function applyJsonPatch(document: unknown, operations: unknown): unknown 
     }
     run(draft, operation)
   }
+  // Each value is within the limit of its decoder, but a path adds its own levels.
+  if (growsTooDeep(draft.root, document, MAX_DEPTH))
+    throw new PatchError(
+      'RequestEntityTooLarge',
+      `the patched object exceeds the limit of ${MAX_DEPTH} levels of nesting`,
+    )
   return draft.root
+}
+
+/** Skips the parts that a patch has left in place. */
+function growsTooDeep(value: unknown, before: unknown, levels: number): boolean {
+  if (value === before || !isContainer(value)) return false
+  if (levels === 0) return true
+  if (Array.isArray(value))
+    return value.some((item, i) => growsTooDeep(item, Array.isArray(before) ? before[i] : undefined, levels - 1))
+  return Object.keys(value).some((key) =>
+    growsTooDeep(value[key], isObject(before) ? own(before, key) : undefined, levels - 1),
+  )
 }
