@@ -73,6 +73,9 @@ export function peekKey(line: Buffer): string | undefined {
   return /^\s*\[\s*"([^"]*)/.exec(line.toString('utf8', 0, PEEKED_BYTES))?.[1]
 }
 
+/** Whether a line of a valid file is an item, and not the header or the trailer. */
+export const isItemLine = (line: Buffer): boolean => line.find((byte) => byte > 0x20) === 0x5b
+
 export function formatTrailer(objects: number): string {
   return `{"objects":${objects}}\n`
 }
@@ -157,12 +160,20 @@ function parseHeader(value: unknown): BackupHeader {
 
 const isNonEmptyString = (value: unknown): value is string => typeof value === 'string' && value !== ''
 
+/** Parses an item's line of a file that has been validated. */
+export function decodeItem(line: Buffer): BackupItem {
+  const [key, object] = parse(line, true) as [string, KubeObject | null]
+  return { key, object, bytes: sliceObject(line, key) }
+}
+
+const sliceObject = (line: Buffer, key: string): Buffer => line.subarray(Buffer.byteLength(JSON.stringify(key)) + 2, -1)
+
 function parseItem(value: readonly unknown[], line: Buffer): BackupItem {
   const [key, object] = value as [string, KubeObject | null]
   const parts = isNonEmptyString(key) && key.isWellFormed() ? key.split('/') : []
   if (value.length !== 2 || parts.length !== 4 || typeof object !== 'object')
     throw corruptBackupError('a line is not a [key, object] pair')
-  const bytes = line.subarray(Buffer.byteLength(JSON.stringify(key)) + 2, -1)
+  const bytes = sliceObject(line, key)
   if (key.startsWith(INTERNAL_KEY_PREFIX)) checkInternal(key, object)
   else if (object !== null) check(key, parts, object)
   return { key, object, bytes }
@@ -179,19 +190,12 @@ function checkInternal(key: string, value: object | null): void {
 
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
-/** Under another kind, a pod or a claim would escape its schema. */
-const isCoreKind = (resource: string, { apiVersion, kind = '' }: KubeObject): boolean =>
-  apiVersion === 'v1' &&
-  (kind === 'Endpoints' ? 'endpoints' : `${kind.toLowerCase()}s`) === resource &&
-  typeTable.kind('', 'v1', kind) !== undefined
-
 /** Validates an object against the schema of its kind, because all readers of the store rely on that. */
-function check(key: string, [keyGroup, resource = '', namespace, name]: readonly string[], object: KubeObject): void {
+function check(key: string, [, , namespace, name]: readonly string[], object: KubeObject): void {
   const { kind, apiVersion, metadata } = object
   if (
     !isNonEmptyString(kind) ||
     !isNonEmptyString(apiVersion) ||
-    (keyGroup === 'core' && !isCoreKind(resource, object)) ||
     metadata?.name !== name ||
     (metadata?.namespace ?? '') !== namespace
   )

@@ -41,7 +41,6 @@ const REJECTED = [
   ['a dense object', [note(`[${'{},'.repeat(300_000)}0]`)], {}, /notes\/\/n exceeds the limit of 8 MiB/],
   ['a padded line', [note(`${' '.repeat(14 << 20)}0`)], {}, /notes\/\/n exceeds the limit of 13 MiB/],
   ['deep nesting', [note(`["\\\\",${'['.repeat(1100)}${']'.repeat(1100)}]`)], {}, /1000 levels/],
-  ['a pod under another kind', [pod('a').replace('"Pod"', '"Note"')], {}, /does not match the kind/],
   ['a second backup', [`{"objects":0}\n${header.trim()}`], {}, /more than one virtual cluster/],
   ['too many pods', [pod('a'), pod('b', {}, ownNodes)], { quota: { pods: '1' } }, /pods: 2 of 1/],
   ['too many custom resources', [note(0)], { quota: { 'count/notes.example.com': '0' } }, /1 of 0/],

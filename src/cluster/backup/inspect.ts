@@ -1,9 +1,11 @@
 /** Validates and measures an uploaded backup. It runs as a job: see worker.ts. */
 import { createReadStream } from 'node:fs'
+import { GarbageLimit } from '../../store/garbage.ts'
 import type { Usage } from '../../store/usage.ts'
 import { checkObjectSize, ContentCheck, ContentError, type ContentRules } from './content-check.ts'
 import { readLines } from './file.ts'
 import { BackupError, BackupParser, corruptBackupError, peekKey } from './format.ts'
+import { isStrayObject } from './stray-entries.ts'
 
 /** No object within the limit on its decoded size has longer JSON: a number of 25 bytes counts 16. */
 const MAX_LINE_BYTES = 13 << 20
@@ -43,11 +45,14 @@ async function inspectLines(
 ): Promise<Inspection> {
   const parser = new BackupParser()
   const check = new ContentCheck(rules)
+  const garbage = new GarbageLimit()
   const { usage } = check
   let saved: string | undefined
   let reportedBytes = 0
   const inspectLine = (line: Buffer): void => {
+    garbage.makeRoom(line.length)
     checkObjectSize(peekKey(line) ?? 'a line', line)
+    garbage.makeRoom(line.length)
     const record = parser.read(line)
     if ('head' in record) {
       if (saved !== undefined) throw corruptBackupError('it contains more than one virtual cluster')
@@ -55,8 +60,9 @@ async function inspectLines(
     }
     if (!('item' in record)) return
     const { key, object, bytes } = record.item
-    if (object === null) return usage.replace(key, undefined, bytes.length)
+    if (object === null || isStrayObject(key, object)) return usage.replace(key, undefined, bytes.length)
     // A restore encodes the object again, which lengthens `1e20` and invalid UTF-8. Padding counts, to bound the time.
+    garbage.makeRoom(line.length)
     const text = JSON.stringify(object)
     check.add(key, Buffer.byteLength(text) > bytes.length ? Buffer.from(text) : bytes, object)
   }

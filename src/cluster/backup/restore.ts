@@ -8,10 +8,18 @@ import { createEncoder, createReencoder } from '../../apiserver/registry/stored.
 import type { KubeObject } from '../../machinery/object.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract.ts'
+import { collectGarbage, GarbageLimit, MAX_GARBAGE_BYTES } from '../../store/garbage.ts'
 import { compareKeys } from '../../store/key.ts'
 import { decodeEntry, omitDecoded, takeBatch, TRANSACTION_LIMITS } from './batch.ts'
-import { readBackup } from './file.ts'
-import { corruptBackupError, INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
+import { readLines } from './file.ts'
+import {
+  BackupParser,
+  corruptBackupError,
+  decodeItem,
+  isItemLine,
+  INTERNAL_KEY_PREFIX,
+  type BackupItem,
+} from './format.ts'
 import { adaptForRestore, survivesRestore, type RestoreMode } from './objects.ts'
 import { isBase } from './create.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -37,15 +45,20 @@ export interface Target {
 
 /** Returns the restored keyspace. @throws BackupError, StoreError */
 export async function restore(target: Target, incoming: RestoreSource): Promise<Range> {
-  const parts = readBackup(createReadStream(incoming.file))
-  const { value: first } = await parts.next()
+  const lines = readLines(createReadStream(incoming.file))
+  const { value: header } = await lines.next()
+  const first = header === undefined ? undefined : new BackupParser().read(header as Buffer)
   if (first === undefined || !('head' in first)) throw corruptBackupError('it has no header')
   const { seed, createdAt, revision } = first.head.state
+  // The control plane that stopped for this restore has left its data as garbage, and a load leaves its pages.
+  const isLarge = (await target.store.measure(target.id)).storedBytes > MAX_GARBAGE_BYTES
+  if (isLarge) collectGarbage()
   const range = await openTarget(target, incoming.copy ? undefined : { seed, createdAt })
+  if (isLarge) collectGarbage()
   const newest = Math.max(target.seen, revision)
   if (range.revision < newest) range.advance(newest + REVISION_BUMP)
   const restorer = new Restorer(range, target.base, incoming)
-  for await (const part of parts) if ('item' in part) await restorer.add(part.item)
+  for await (const line of lines) if (isItemLine(line)) await restorer.add(line)
   await restorer.finish()
   return range
 }
@@ -64,6 +77,7 @@ class Restorer {
   readonly #range: Range
   readonly #base: ReadonlyMap<string, BaseEntry>
   readonly #mode: RestoreMode
+  readonly #garbage = new GarbageLimit()
   #items: BackupItem[] = []
   #bytes = 0
   /** All keys before this one are restored. */
@@ -75,7 +89,9 @@ class Restorer {
     this.#mode = mode
   }
 
-  async add(item: BackupItem): Promise<void> {
+  async add(line: Buffer): Promise<void> {
+    this.#garbage.makeRoom(line.length)
+    const item = decodeItem(line)
     this.#items.push(item)
     this.#bytes += item.bytes.length
     if (this.#items.length >= TRANSACTION_LIMITS.items || this.#bytes >= TRANSACTION_LIMITS.bytes)
@@ -99,6 +115,7 @@ class Restorer {
       const until = isDone ? last : stored.at(-1)!.key
       const writes: Write[] = []
       for (const entry of stored) {
+        this.#garbage.makeRoom(entry.bytes.length)
         const write = this.#change(entry, items.get(entry.key))
         if (write !== undefined) writes.push(write)
         items.delete(entry.key)

@@ -5,9 +5,9 @@
  * The process has at most one timer for this, and only after requests.
  */
 import { performance, type EventLoopUtilization } from 'node:perf_hooks'
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { getHeapStatistics } from 'node:v8'
 import { shrinkDecoded } from '../../store/decoded.ts'
+import { collectGarbage, exposeGc } from '../../store/garbage.ts'
 
 /** The interval between checks while requests arrive. */
 const CHECK_INTERVAL_MS = 5000
@@ -58,18 +58,10 @@ export class IdleGc {
 
   /** Collects garbage under load: unlike `collect`, it keeps compiled code and the heap's size. */
   collectGarbage(): void {
-    this.#collect ??= exposeGc()
-    this.#collect({ type: 'major' })
-    // V8 frees buffers in the background, and counts them as freed when the next collection starts.
-    this.#collect({ type: 'minor' })
+    collectGarbage()
   }
 
   close(): void {
     clearTimeout(this.#timer)
   }
-}
-
-function exposeGc(): (how: object) => void {
-  setFlagsFromString('--expose-gc')
-  return runInNewContext('gc') as (how: object) => void
 }

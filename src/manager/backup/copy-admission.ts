@@ -13,6 +13,7 @@ import { ownFile } from '../../machinery/own-file.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import type { Store } from '../../store/contract.ts'
 import { readPages, takeRange } from '../../store/copy.ts'
+import { GarbageLimit } from '../../store/garbage.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import type { EngineName } from '../api/engine-name.ts'
 import { InvalidSpecError } from '../api/errors.ts'
@@ -97,10 +98,15 @@ export class CopyAdmission {
     return this.#decide(target, async () => {
       const id = getKeyspaceId(target.id)
       const check = new ContentCheck(target.rules)
+      const garbage = new GarbageLimit()
       const backend = await this.#options.store.lend(id, id)
       try {
         for await (const rows of readPages(backend, await takeRange(backend, id))) {
-          for (const { key, value } of rows) if (typeof value !== 'number') check.add(key.toString(), value)
+          for (const { key, value } of rows) {
+            if (typeof value === 'number') continue
+            garbage.makeRoom(value.length)
+            check.add(key.toString(), value)
+          }
           await yieldToOthers()
         }
       } finally {

@@ -49,7 +49,7 @@ export async function findRestoreTarget(
     throw new InvalidSpecError('the virtual cluster was recreated during the upload; restore again')
   if (getQuarantineLevel(object.status?.quarantine) !== 'none')
     throw new InvalidSpecError(
-      'the virtual cluster is quarantined; pause it, ask the host administrator to release it, and restore again',
+      'the virtual cluster is quarantined; pause it, ask the host administrator to lift the quarantine, and restore again',
     )
   const { className = '' } = object.spec
   if (className === '') return describeTarget(context, object, id)
