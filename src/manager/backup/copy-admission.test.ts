@@ -47,5 +47,5 @@ test('CopyAdmission shares the free space of the volume among concurrent copies'
 })
 
 test('CopyAdmission rejects a source beyond the store limit', async () => {
-  await assert.rejects((await setUp()).admit('a', { storeLimit: '8Mi' }), /holds 20.1Mi.*Raise spec.storeLimit/)
+  await assert.rejects((await setUp()).admit('a', { storeLimit: '8Mi' }), /holds 20.1Mi.*raise spec.storeLimit/)
 })

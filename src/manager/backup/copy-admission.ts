@@ -26,6 +26,7 @@ import { getKeyspaceId } from '../state/keyspaces.ts'
 const SLACK_BYTES = 3 << 20
 /** A cluster that fails to start keeps other copies out for this long. */
 const RESERVATION_MS = 5 * 60_000
+const FORK_SUBJECT = 'the source'
 const INSPECTION_TIMEOUT_MS = 10 * 60_000
 
 /** The data exceeds a limit of the virtual cluster that would get it. */
@@ -222,14 +223,17 @@ export class CopyAdmission {
   }
 }
 
-const describeFork = (usage: Usage): Copy => ({ subject: 'the source', usage, replaced: NO_USAGE, hasHeadroom: false })
+const describeFork = (usage: Usage): Copy => ({ subject: FORK_SUBJECT, usage, replaced: NO_USAGE, hasHeadroom: false })
 
 /** A cluster that was full, with all its headroom, can be copied under the same limit. */
 function explainOversize(
   { subject, usage: { storedBytes, eventBytes } }: Copy,
   limitBytes: number,
 ): string | undefined {
-  const remedy = `the store limit of the virtual cluster is ${formatBytes(limitBytes)}. Raise spec.storeLimit`
+  const remedy =
+    subject === FORK_SUBJECT
+      ? `the store limit of the fork is ${formatBytes(limitBytes)}; raise spec.storeLimit`
+      : `the store limit of the virtual cluster is ${formatBytes(limitBytes)}. Raise spec.storeLimit and restore again`
   if (storedBytes > limitBytes * (1 + MAX_HEADROOM_SHARE) + SLACK_BYTES)
     return `${subject} holds ${formatBytes(storedBytes)}, and ${remedy}`
   if (storedBytes + eventBytes > limitBytes * (1 + MAX_HEADROOM_SHARE + EVENT_SHARE) + 2 * SLACK_BYTES)
