@@ -32,6 +32,7 @@ import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
 import { MAX_POLICY_NAMESPACES } from '../../src/syncer/resources/network-policy.ts'
 import { MAX_EXTERNAL_ADDRESSES } from '../../src/syncer/policy/endpoint-addresses.ts'
 import { MAX_PENDING_PODS } from '../../src/syncer/tenant/view.ts'
+import { MAX_DEPTH } from '../../src/machinery/codec/json.ts'
 import { CONTAINER_BYTES, MAX_DECODED_BYTES, SCALAR_BYTES } from '../../src/machinery/codec/decoded-size.ts'
 import { MAX_RESPONSE_BYTES } from '../../src/apiserver/response-size.ts'
 import { MAX_FILE_EXPANSION } from '../../src/machinery/codec/user-file.ts'
@@ -85,6 +86,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     `${mebibytes(MAX_DECODED_BYTES)}, counting the bytes of strings, ${SCALAR_BYTES} for each key and scalar, and ${CONTAINER_BYTES} for each object and list, with aliases expanded; for a long file, ${MAX_FILE_EXPANSION} times its length`,
     '413 Request Entity Too Large, or the file or the webhook call fails; a larger stored object cannot grow',
   ],
+  ['Nesting of a JSON object, also in a fork or a backup', `${MAX_DEPTH} levels`, 'The write, fork or restore fails'],
   [
     'Size of a computed response, or of one item of a list or watch: tables, discovery, YAML, indented JSON and errors',
     mebibytes(MAX_RESPONSE_BYTES),

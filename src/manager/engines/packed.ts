@@ -90,8 +90,8 @@ export class PackedEngine implements Omit<Engine, 'start' | 'prepare'> {
   readonly #logs = new Map<StateId, AuditLog>()
   /** Control planes that were handed over and are closing their last connections. */
   readonly #closing = new Map<StateId, Promise<void>>()
-  /** The cluster that was last started before its first request. */
-  #startedEarly: Cluster | undefined
+  /** The cluster that was last started before its first request. Its data must not outlive its stop. */
+  #startedEarly: WeakRef<Cluster> | undefined
 
   constructor(options: PackedOptions) {
     this.#options = options
@@ -246,8 +246,8 @@ export class PackedEngine implements Omit<Engine, 'start' | 'prepare'> {
    * at a time starts early, so that unused clusters cost almost nothing.
    */
   #startEarly(cluster: Cluster): void {
-    if (!cluster.isAwaitingFirstUse || this.#startedEarly?.isAwaitingFirstUse === true) return
-    this.#startedEarly = cluster
+    if (!cluster.isAwaitingFirstUse || this.#startedEarly?.deref()?.isAwaitingFirstUse === true) return
+    this.#startedEarly = new WeakRef(cluster)
     // Two ticks later, the commit is in flight.
     setImmediate(() => setImmediate(() => cluster.isAwaitingFirstUse && cluster.start()))
   }

@@ -6,7 +6,7 @@ import { buildClusterQuota } from '../../../syncer/resources/pod/guard.ts'
 import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import type { StateId } from '../../api/ids.ts'
-import { getQuarantineLevel } from '../../api/quarantine.ts'
+import { isQuarantined } from '../../api/quarantine.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { CopyTarget } from '../../backup/copy-admission.ts'
 import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
@@ -47,7 +47,7 @@ export async function findRestoreTarget(
   const object = await context.host.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
   if (object.metadata.uid !== requested.metadata.uid)
     throw new InvalidSpecError('the virtual cluster was recreated during the upload; restore again')
-  if (getQuarantineLevel(object.status?.quarantine) !== 'none')
+  if (isQuarantined(object))
     throw new InvalidSpecError(
       'the virtual cluster is quarantined; pause it, ask the host administrator to lift the quarantine, and restore again',
     )
