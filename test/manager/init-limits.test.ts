@@ -53,7 +53,7 @@ describe('spec.init', () => {
     ['the decoded size', [formatMap('a', 5000)], /exceeds the limit of 8 MiB/],
     ['the depth of a request', [`{"a": ${'['.repeat(20_000)}${']'.repeat(20_000)}}`], /depth|deep/i],
     ['the size of all manifests', ['a', 'b', 'c'].map((one) => formatMaps(one, 6)), /more than 12 MiB/],
-  ])
+  ] as const)
     it(`fails beyond ${limit}`, async () => {
       await setInit({ manifests: texts.map((inline) => ({ inline })) })
       await waitForMessage(message)

@@ -14,7 +14,7 @@ const reference = { configMapKeyRef: { name: 'input', key: 'a' } }
 for (const [spec, exits, reason] of [
   [{ init: { manifests: [reference] } }, 2, 'Isolated'],
   [{ authenticationFrom: reference }, 3, 'Stopped'],
-])
+] as const)
   test(`a manager that spec.${Object.keys(spec)[0]} crashes keeps running after ${exits} strikes`, async () => {
     await using manager = await FaultyManager.start('--local-calls')
     const { host } = manager
