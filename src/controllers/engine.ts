@@ -58,6 +58,8 @@ interface Item {
 
 /** Maximum number of failing keys whose last log line is tracked. The oldest is evicted first. */
 const REMEMBERED_FAILURES = 10_000
+/** A write that is too large is expensive, and fails again until an object changes, which enqueues its key anyway. */
+const TOO_LARGE_RETRY_MS = 30_000
 
 /** Milliseconds per event-loop tick in which keys are started, because many reconciles complete synchronously. */
 const TIME_SLICE_MS = 4
@@ -194,7 +196,9 @@ export class ControllerEngine {
     } catch (error) {
       if (this.#stops.has(taken.flow)) {
         failed = true
-        this.#queue.retry(taken.flow, taken.key, taken.item)
+        if (error instanceof StatusError && error.code === 413)
+          this.#queue.addAfter(taken.flow, taken.key, taken.item, TOO_LARGE_RETRY_MS)
+        else this.#queue.retry(taken.flow, taken.key, taken.item)
         this.#report(taken, error)
       }
     } finally {

@@ -1,5 +1,5 @@
 /** A cgroup with a memory limit and no swap, and `tenantry` commands in it. */
-import { spawn } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -35,7 +35,7 @@ export class MemoryCgroup implements AsyncDisposable {
   }
 
   /** Starts a command and resolves with its first output. Its standard error goes to that of the test. */
-  async startTenantry(args: readonly string[]): Promise<void> {
+  async startTenantry(args: readonly string[]): Promise<ChildProcess> {
     const script = 'echo $$ > "$0" && exec "$@"'
     const child = spawn('sh', ['-c', script, join(this.#dir, 'cgroup.procs'), process.execPath, bin, ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -45,6 +45,7 @@ export class MemoryCgroup implements AsyncDisposable {
       once(child, 'exit').then(() => false),
     ])
     if (!ready) throw new Error(`tenantry ${args.join(' ')} exited with ${child.signalCode ?? child.exitCode}`)
+    return child
   }
 
   /** How many processes the kernel has killed for lack of memory. */

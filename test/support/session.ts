@@ -81,8 +81,8 @@ export class Session {
   }
 
   /** Opens a long-running stream, such as a watch. */
-  watch(path: string): ClientHttp2Stream {
-    return this.#session.request({ ':method': 'GET', ':path': path, accept: 'application/json' })
+  watch(path: string, accept = 'application/json'): ClientHttp2Stream {
+    return this.#session.request({ ':method': 'GET', ':path': path, accept })
   }
 
   close(): void {

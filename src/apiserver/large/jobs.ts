@@ -20,7 +20,7 @@ import type { JobName, Jobs, JobTarget } from './contract.ts'
 import { isNormalized } from './offload.ts'
 import { BoundedCache } from '../../machinery/bounded-cache.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
-import { checkDecodedSize } from '../../machinery/codec/decoded-size.ts'
+import { checkDecodedSize, MAX_DECODED_BYTES, measureJson } from '../../machinery/codec/decoded-size.ts'
 import { limitResponse } from '../response-size.ts'
 
 const builtins = createCatalog(typeTable.resources)
@@ -123,9 +123,20 @@ export const jobs: Work = {
   },
   async track({ place, text, old, written, stored, emptied, manager, now }) {
     const { catalog, target } = find(place)
-    const named = { written: given<unknown[]>(written), stored: given<unknown[]>(stored), emptied }
+    // The input has up to four copies of the managed fields, which are half of an object. Only one stays decoded.
+    const [object, before] = [objectOf(text), given<KubeObject>(old)]
+    delete object.metadata.managedFields
+    delete before?.metadata.managedFields
+    const kept = given<unknown[]>(stored)
+    const named = { written: written === stored ? kept : given<unknown[]>(written), stored: kept, emptied }
     const call = caller({ fieldManager: manager })
-    const list = await trackWrite({ catalog, now: () => now }, call, target, objectOf(text), given(old), named)
+    const list = await trackWrite({ catalog, now: () => now }, call, target, object, before, named)
+    // The write checks the size too, but only after the event loop has decoded the list.
+    checkDecodedSize(
+      [object, list],
+      'the object with its managed fields',
+      Math.max(MAX_DECODED_BYTES, measureJson(old ?? '')),
+    )
     return list === named.stored ? stored : listText(list)
   },
   async check({ place, text, old, ...scope }) {

@@ -33,8 +33,8 @@ test('buildHeapFlags leaves room for memory outside the heap', () => {
   for (const [limit, old, half] of [
     [128, 52, 4],
     [256, 94, 4],
-    [512, 229, 16],
-    [1024, 522, 32],
+    [512, 265, 4],
+    [1024, 594, 8],
     [8192, 5301, 32],
   ] as const)
     assert.deepEqual(buildHeapFlags(limit * 2 ** 20), [`--max-old-space-size=${old}`, `--max-semi-space-size=${half}`])

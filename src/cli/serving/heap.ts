@@ -44,6 +44,9 @@ const HEAP_SHARE = 2 / 3
 const MIN_HEAP_BYTES = 64 * MIB
 /** V8's default semi-space size. V8 counts three semi-spaces towards the heap limit. */
 const MAX_SEMI_SPACE_MIB = 32
+const MIN_SEMI_SPACE_MIB = 4
+/** By default V8 lets garbage grow the old generation to four times its live size. */
+const GROWTH_FLAG = '--heap-growing-percent=30'
 
 /** With a fixed threshold, glibc returns each large buffer to the system instead of keeping its memory for the next one. */
 const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
@@ -51,7 +54,8 @@ const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
 /** Returns V8's heap flags for a memory limit in bytes. */
 export function buildHeapFlags(limit: number): string[] {
   const heap = Math.max(MIN_HEAP_BYTES, (limit - NON_HEAP_BYTES) * HEAP_SHARE) / MIB
-  const half = Math.min(MAX_SEMI_SPACE_MIB, 2 ** Math.floor(Math.log2(heap / 16)))
+  // One request can grow the young generation to its full size, which must be a small part of the limit.
+  const half = Math.min(MAX_SEMI_SPACE_MIB, Math.max(MIN_SEMI_SPACE_MIB, 2 ** Math.floor(Math.log2(heap / 64))))
   return [`--max-old-space-size=${Math.floor(heap - 3 * half)}`, `--max-semi-space-size=${half}`]
 }
 
@@ -69,7 +73,7 @@ export function fitHeap(): void {
   const cache = getCompileCacheDir()
   process.execve(
     process.execPath,
-    [process.execPath, ...process.execArgv, ...buildHeapFlags(limit), ...process.argv.slice(1)],
+    [process.execPath, ...process.execArgv, ...buildHeapFlags(limit), GROWTH_FLAG, ...process.argv.slice(1)],
     { ...MALLOC_ENV, ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) },
   )
 }

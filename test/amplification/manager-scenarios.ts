@@ -1,0 +1,123 @@
+/** Data that reaches the manager without passing a tenant's API server: specs, the objects that they name, and backups. */
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { resources } from '../../src/client/resources.ts'
+import { at } from '../support/managers.ts'
+import { Tenantry } from '../support/tenantry.ts'
+import { build, buildNote, CONTAINERS, define } from './api-scenarios.ts'
+import { buildExpression, times, writeWithAliases } from './growth.ts'
+import type { Scenario } from './inputs.ts'
+import type { Trial } from './trial.ts'
+
+/** Creates a VirtualCluster, and a ConfigMap of the same name whose key `text` the spec may name. */
+function submit(trial: Trial, spec: object, text = ''): Promise<void> {
+  const {
+    subject: { host },
+    name,
+  } = trial
+  return trial.step('create the VirtualCluster', JSON.stringify(spec).length + text.length, async () => {
+    try {
+      await host.client.create(resources.configmaps, build('v1', 'ConfigMap', { data: { text } }, { name }), at)
+      await host.create(name, { spec })
+    } catch (error) {
+      return `the host rejects it: ${error.message.slice(0, 160)}`
+    }
+    return trial.waitFor('the manager has processed the spec', async () => {
+      const { conditions } = (await host.get(name)).status
+      const last = conditions.find(
+        ({ type, status, reason }) => (type === 'Ready' && status === 'True') || /Fail|Invalid/.test(reason),
+      )
+      assert.ok(last, JSON.stringify(conditions).slice(0, 2000))
+      return `${last.reason} ${last.message.slice(0, 160)}`
+    })
+  })
+}
+
+const refer = ({ name }: Trial) => ({ configMapKeyRef: { name, key: 'text' } })
+const writeManifest = (data, count) =>
+  times(count, (n) => writeWithAliases(build('v1', 'ConfigMap', { data }, { name: `a${n}` }))).join('\n---\n')
+
+const SPEC = {
+  isolation: {
+    nodeSelector: { a: 'a' },
+    tolerations: [{ key: 'a', operator: 'Exists' }],
+    quota: { 'requests.example.com/r': '1' },
+    limits: [{ type: 'Container', default: { 'example.com/r': '1' } }],
+  },
+  rules: { patches: [{ path: 'metadata.labels.a', kind: 'Pod', expression: 'cluster.name' }] },
+  dns: { hosts: [{ ip: '10.244.0.9', hostnames: ['a.example'] }] },
+  kubeconfigSecrets: [{ name: 'a-{name}', labels: { a: 'a' }, annotations: { a: '{name}' } }],
+  audit: { policy: { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ users: ['a'], level: 'None' }] } },
+}
+
+/** Compression lets a small file hold many times its size. */
+const BACKUP_SCALE = 20
+
+export const MANAGER_SCENARIOS: readonly Scenario[] = [
+  ...Object.entries(SPEC).map(([field, value]): Scenario => ({
+    name: `spec.${field}`,
+    buildParts: () => ({ value }),
+    run: (trial, parts) => submit(trial, { [field]: parts.value }),
+  })),
+  {
+    name: 'spec.init inline',
+    hasAliases: true,
+    buildParts: () => ({ data: { a: 'a' } }),
+    run: (trial, { data }) => submit(trial, { init: { manifests: [{ inline: writeManifest(data, 2) }] } }),
+  },
+  {
+    name: 'spec.init references',
+    hasAliases: true,
+    buildParts: () => ({ data: { a: 'a' } }),
+    run: (trial, { data }) =>
+      submit(trial, { init: { manifests: times(2, () => refer(trial)) } }, writeManifest(data, 1)),
+  },
+  {
+    name: 'spec.authenticationFrom',
+    hasAliases: true,
+    buildParts: () => ({ conditions: [{ path: '/a' }] }),
+    run(trial, { conditions }) {
+      const config = {
+        apiVersion: 'apiserver.config.k8s.io/v1',
+        kind: 'AuthenticationConfiguration',
+        anonymous: { enabled: true, conditions },
+      }
+      return submit(trial, { authenticationFrom: refer(trial) }, writeWithAliases(config))
+    },
+  },
+  {
+    name: 'patch of a synced pod',
+    buildParts: () => ({ args: ['a'] }),
+    async run(trial, { args }) {
+      const expression = buildExpression(trial.input.createRandom(), 'value')
+      await trial.connect({ rules: { patches: [{ kind: 'Pod', path: 'spec.containers[*].args[*]', expression }] } })
+      await trial.create(build('v1', 'Pod', { spec: { containers: [{ ...CONTAINERS[0], args }] } }))
+    },
+  },
+  {
+    name: 'backup file',
+    scale: BACKUP_SCALE,
+    buildParts: () => ({ spec: { data: [{ a: 'a' }] } }),
+    async run(trial, { spec }) {
+      const {
+        subject: { host },
+        name,
+      } = trial
+      using cli = new Tenantry()
+      const [file, flags] = [host.path(`${name}.backup`), `--kubeconfig ${host.path('kubeconfig')} -n ${at.namespace}`]
+      await define(trial)
+      await trial.create(buildNote({ placeholder: 1 }), '/apis/example.com/v1/notes')
+      const saved = await cli.run(`backup ${name} -o ${file} ${flags}`)
+      assert.equal(saved.code, 0, saved.stderr)
+      const bytes = gzipSync(
+        gunzipSync(readFileSync(file)).toString().replace('{"placeholder":1}', JSON.stringify(spec)),
+      )
+      writeFileSync(file, bytes)
+      await trial.step('restore', bytes.length, async () => {
+        const { code, stderr } = await cli.run(`restore ${file} ${flags}`)
+        return code === 0 ? 'restored' : stderr.slice(0, 160)
+      })
+    },
+  },
+]
