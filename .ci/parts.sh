@@ -6,6 +6,10 @@ failures=()
 
 # part NAME COMMAND
 part() {
+  if [[ -n ${commands[$1]-} ]]; then
+    echo "$0 defines the part \"$1\" twice; rename one" >&2
+    exit 2
+  fi
   names+=("$1")
   commands[$1]=$2
 }

@@ -48,3 +48,9 @@ test('resume_parts fails when the tree changes during a part', { skip }, () => {
   assert.equal(status, 1)
   assert.match(stdout, /the working tree changed during a/)
 })
+
+test('part rejects a name that is taken, and both scripts define their parts', { skip }, () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'tenantry-parts-'))
+  assert.equal(runParts(folder.path, 'part a false; part a true').status, 2)
+  for (const script of ['run', 'full']) assert.equal(spawnSync(join(PARTS, '..', script), ['--list']).status, 0)
+})
