@@ -6,7 +6,6 @@ import { buildClusterQuota } from '../../../syncer/resources/pod/guard.ts'
 import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import type { StateId } from '../../api/ids.ts'
-import { isQuarantined } from '../../api/quarantine.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { CopyTarget } from '../../backup/copy-admission.ts'
 import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
@@ -47,10 +46,6 @@ export async function findRestoreTarget(
   const object = await context.host.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
   if (object.metadata.uid !== requested.metadata.uid)
     throw new InvalidSpecError('the virtual cluster was recreated during the upload; restore again')
-  if (isQuarantined(object))
-    throw new InvalidSpecError(
-      'the virtual cluster is quarantined; pause it, ask the host administrator to lift the quarantine, and restore again',
-    )
   const { className = '' } = object.spec
   if (className === '') return describeTarget(context, object, id)
   let version = await findVersion(context, object, className, false)
