@@ -24,7 +24,7 @@ const SHAPES = {
   'long strings': [6, () => note(`€${'x'.repeat(8e6)}`)],
   'much data': [180, () => configMap({ text: 'x'.repeat(1e6) })],
   'many objects': [50_000, () => configMap({ text: 'x' })],
-}
+} as const
 
 function* generateLines(count, build, usage) {
   const state = { id: '1', seed: '0'.repeat(32), createdAt: 0, revision: 7 }

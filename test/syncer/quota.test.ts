@@ -24,7 +24,7 @@ const restrict = (isolation) => syncer.add({ ...tenant, isolation: { ...tenant.i
 const merge = (body) => ({ type: 'merge', body })
 const sized = (cpu) => ({ containers: [{ name: 'c', image: 'app', resources: { requests: { cpu } } }] })
 const listOnHost = async (resource) =>
-  (await chain.onHost(resource)).map(({ metadata }) => metadata.annotations!['tenantry.dev/name']).sort()
+  (await chain.onHost(resource)).map(({ metadata }) => metadata.annotations!['tenantry.dev/name']!).sort()
 const waitForEvent = (name, pattern) =>
   eventually(`${name} has the event ${pattern}`, async () =>
     (await chain.events(name)).some((one) => pattern.test(one)),
@@ -49,7 +49,7 @@ async function clear(resource) {
 
 test('the syncer holds back pods beyond the quota, reports them, and stops none when the quota is lowered', async () => {
   await restrict({ quota: { pods: '2' } })
-  const names = [...'abcdef']
+  const names = 'abcdef'.split('')
   await Promise.all(names.map((name) => client.create(pods, podOf(name), at)))
   await waitForHeldBack(4)
   const first = await listOnHost(pods)

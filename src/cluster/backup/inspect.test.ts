@@ -51,7 +51,7 @@ const REJECTED = [
   ['the overhead of a runtime', [pod('a', cpu('1'))], { ...oneCpu, runtimeClass: 'vm', overheads: { vm: { cpu: '1' } } }, /cpu: 2 of 1/],
   ['a pod beyond the limits', [pod('a', { limits: { cpu: '2' } })], { limits: [{ type: 'Container', max: { cpu: '1' } }] }, /but limit is 2/],
   ['a claim beyond the limits', [claim], { limits: [{ type: 'PersistentVolumeClaim', max: { storage: '1Gi' } }] }, /but request is 5Gi/],
-]
+] as const
 for (const [what, lines, rules, pattern] of REJECTED)
   test(`inspectBackup rejects ${what}`, async () => assert.match((await inspect(lines, rules)).rejection, pattern))
 
@@ -75,7 +75,7 @@ test('inspectBackup measures an object as the restore stores it', async () => {
 })
 
 test('inspectBackup stops when its caller rejects the size so far', async () => {
-  const lines = [...'abcde'].map((name) => note(`"${'x'.repeat(4 << 20)}"`, name))
+  const lines = 'abcde'.split('').map((name) => note(`"${'x'.repeat(4 << 20)}"`, name))
   await assert.rejects(
     inspect([...lines, 'corrupt'], {}, () => Promise.reject(new Error('full'))),
     /full/,
