@@ -24,10 +24,15 @@ export interface FieldError {
   message: string
 }
 
+/** Escapes can make a value six times as long, and a response repeats each error. */
+const MAX_QUOTED_LENGTH = 1 << 19
+const shorten = (text: string): string =>
+  text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}...` : text
+
 const quote = (value: unknown): string => {
   if (value === null || value === undefined) return 'null'
-  if (typeof value === 'string') return goQuote(value)
-  if (typeof value === 'object') return escapeHtml(JSON.stringify(value))
+  if (typeof value === 'string') return goQuote(shorten(value))
+  if (typeof value === 'object') return escapeHtml(shorten(JSON.stringify(value)))
   return String(value as number | boolean)
 }
 

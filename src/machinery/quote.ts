@@ -8,9 +8,13 @@ const PRINTABLE = /[\p{L}\p{M}\p{N}\p{P}\p{S}]/u
 /** Go's `%q`: unprintable characters are escaped as in a Go literal, such as `\x01` and `\u00a0`. */
 export function goQuote(text: string): string {
   if (PLAIN.test(text)) return `"${text}"`
-  // Appending to a string would take 32 bytes for each character.
-  const pieces = text.match(PIECE)!.map((piece) => piece.replace(NOT_PLAIN, (c) => (c === '"' ? '\\"' : goEscape(c))))
-  return `"${pieces.join('')}"`
+  return `"${replaceCharacters(text, NOT_PLAIN, (c) => (c === '"' ? '\\"' : goEscape(c)))}"`
+}
+
+/** Like `replace` for a pattern of one character. V8 holds about 100 bytes for each match until a call ends. */
+export function replaceCharacters(text: string, pattern: RegExp, replace: (c: string) => string): string {
+  if (text.search(pattern) < 0) return text
+  return text.replace(PIECE, (piece) => piece.replace(pattern, replace))
 }
 
 /** Escapes one code point for a quoted string. A quote character is left unchanged. */
@@ -27,7 +31,7 @@ export function goEscape(c: string): string {
 
 /** JSON as Go's encoder writes it. */
 export function escapeHtml(json: string): string {
-  return json.replace(/[<>&\u2028\u2029]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return replaceCharacters(json, /[<>&\u2028\u2029]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 const ESCAPES: ReadonlyMap<number, string> = new Map([

@@ -116,7 +116,7 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
       writeFileSync(file, bytes)
       await trial.step('restore', bytes.length, async () => {
         const { code, stderr } = await cli.run(`restore ${file} ${flags}`)
-        return code === 0 ? 'restored' : stderr.slice(0, 160)
+        return code === 0 ? 'restored' : stderr.replaceAll(/^(host:|waiting for) .*\n/gm, '').slice(0, 160)
       })
     },
   },

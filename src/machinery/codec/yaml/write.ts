@@ -2,6 +2,7 @@
  * Serializes JSON values as YAML. All strings are double-quoted, because YAML 1.1 parsers read `y`, `on` and `0777` as
  * other types. Keys are quoted only if necessary.
  */
+import { replaceCharacters } from '../../quote.ts'
 
 const PLAIN_KEY = /^[A-Za-z][\w./-]*$/
 /** Words that YAML 1.1 reads as a boolean or null. */
@@ -71,7 +72,8 @@ function keyOf(key: string): string {
 function scalar(value: unknown): string {
   // JSON's strings are YAML's, but for some characters that YAML wants escaped.
   if (typeof value === 'string')
-    return JSON.stringify(value).replaceAll(
+    return replaceCharacters(
+      JSON.stringify(value),
       /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
       (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
     )
