@@ -78,7 +78,10 @@ export class HostQuota {
     if (invalid !== undefined)
       return { reason: 'NotSynced', message: `${subject} is held back from the host: ${invalid}` }
     const excess = describeExcess(usage, growth, hard)
-    if (excess === undefined) return void usage.reserve(key, growth)
+    if (excess === undefined) {
+      usage.reserve(key, growth)
+      return undefined
+    }
     usage.heldBack.add(key)
     // A replacement often waits only until the host has deleted its predecessor.
     return delayed(
