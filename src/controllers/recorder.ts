@@ -1,4 +1,5 @@
 /** Configures the shared event recorder for a built-in controller. */
+import { crc32 } from 'node:zlib'
 import { createEventRecorder } from '../client/events.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import type { ControllerContext } from './contract.ts'
@@ -16,7 +17,8 @@ export interface Regarding {
 
 /** Creates the recorder of one component, such as `replicaset-controller`. */
 export function createRecorder(context: ControllerContext, component: string, regarding: Regarding): EventRecorder {
-  let sequence = 0
+  // Two components may report on one object in the same millisecond.
+  let sequence = crc32(component)
   const create = () =>
     createEventRecorder(context.client, {
       component,
