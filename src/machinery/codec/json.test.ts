@@ -46,7 +46,8 @@ test('depth is bounded', () => {
   const nested = (n: number): string => '['.repeat(n) + ']'.repeat(n)
   assert.ok(Array.isArray(decodeJson(nested(MAX_DEPTH)).value))
   assert.throws(() => decodeJson(nested(MAX_DEPTH + 1)), { name: 'DecodeError', message: 'exceeded max depth' })
-  assert.throws(() => decodeJson(nested(1_000_000)), DecodeError)
+  assert.throws(() => decodeJson(nested(1_000_000), Infinity), DecodeError)
+  assert.throws(() => decodeJson(nested(1_000_000)), /the decoded size/)
 })
 
 test('lone surrogates become U+FFFD', () => {
