@@ -1,8 +1,9 @@
 /** Forks and restores meet the limits of the virtual cluster that gets the data. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { resources } from '../../src/client/resources.ts'
 import { getKeyspaceId } from '../../src/manager/state/keyspaces.ts'
 import { podOf } from '../support/chain.ts'
@@ -69,9 +70,10 @@ test('forks and restores leave the reserve of the memory budget to small cluster
   await using stack = new AsyncDisposableStack()
   // All clusters together may write 6.4Mi, and load 10.4Mi.
   const { host, source, run, setSpec, assertRejected, saveBackup } = await setUp(stack, {
- memoryLimitBytes: 64 * MIB,
- // The test's own heap is larger than this limit.
- beforeStart: (runtime) => runtime.monitorMemory(() => Infinity) })
+    memoryLimitBytes: 64 * MIB,
+    // The test's own heap is larger than this limit.
+    beforeStart: (runtime) => runtime.monitorMemory(() => Infinity),
+  })
   for (const name of 'abcde') await source.create(resources.secrets, buildSecret(name, MIB / 2), inDefault)
   await host.create('paused', { spec: { from, paused: true } })
   await host.phase('paused', 'Paused')
@@ -110,4 +112,16 @@ test('a restore accepts the largest and the deepest objects that the API accepts
   assert.equal(code, 0, stderr)
   const copy = await connect('copy')
   assert.equal((await eventually('notes are served', () => copy.list(notes))).items.length, 2)
+})
+
+test('restore names an object that a CRD has stored under a built-in resource', async () => {
+  await using stack = new AsyncDisposableStack()
+  const { source, run, connect, saveBackup } = await setUp(stack)
+  await source.create(resources.networkpolicies, { metadata: { name: 'stray' }, spec: {} }, inDefault)
+  const file = await saveBackup()
+  const text = gunzipSync(readFileSync(file)).toString()
+  writeFileSync(file, gzipSync(text.replace(/(default\/stray".*?"networking.k8s.io\/)v1/, '$1v9')))
+  const { stderr } = await run(`restore ${file} --as copy`)
+  assert.match(stderr, /warning: networking.k8s.io\/networkpolicies\/default\/stray was not restored/)
+  assert.deepEqual((await (await connect('copy')).list(resources.networkpolicies)).items, [])
 })

@@ -59,7 +59,7 @@ export interface RestoreSettings {
 /** Returns the VirtualCluster once it has the data. @throws CliError */
 export async function restoreBackup(
   host: Host,
-  { head, index, objects, claims, file, alone }: SelectedBackup,
+  { head, index, objects, claims, strayKeys, file, alone }: SelectedBackup,
   settings: RestoreSettings,
 ): Promise<VirtualCluster> {
   const from = head.virtualCluster
@@ -78,7 +78,11 @@ export async function restoreBackup(
   }
   const now = await waitUntilRestored(host, namespace, name, own, timeoutSeconds)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
-  host.notify(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects} objects`) // prettier-ignore
+  host.notify(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects - strayKeys.length} objects`) // prettier-ignore
+  for (const key of strayKeys)
+    host.notify(
+      `warning: ${key} was not restored, because its apiVersion or kind is not that of the built-in resource; create it again if you need it`,
+    )
   printExpiryNotice(host, now)
   if (target.created && !copy && claims > 0 && !newVolumes)
     host.notify(
