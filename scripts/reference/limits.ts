@@ -88,9 +88,9 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   ],
   ['Nesting of a JSON object, also in a fork or a backup', `${MAX_DEPTH} levels`, 'The write, fork or restore fails'],
   [
-    'Size of a computed response, or of one item of a list or watch: tables, discovery, YAML, indented JSON and errors',
+    'Size of a computed response, or of one item of a list or watch: tables, discovery, YAML, indented JSON, errors, and the OpenAPI schema of one CRD version',
     mebibytes(MAX_RESPONSE_BYTES),
-    '413 Request Entity Too Large, after a write has taken effect; an error is shortened; a list that is already being sent is aborted, and the manager logs a warning',
+    '413 Request Entity Too Large, after a write has taken effect; an error is shortened; a list or OpenAPI document that is already being sent is aborted, and the manager logs a warning',
   ],
   [
     'Work of applying a schema, printer columns, a mutating policy or LimitRanges to one object',

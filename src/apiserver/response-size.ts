@@ -1,6 +1,6 @@
 /**
- * The bound on a response that is computed in memory. A list or a watch is streamed, so the bound applies to each of its
- * items. Stored bytes that are sent as they are need no bound.
+ * The bound on a response that is computed in memory. Lists, watches and OpenAPI documents are streamed, so the bound
+ * applies to each of their items. Stored bytes that are sent as they are need no bound.
  */
 import { exceedsSize, type Weights } from '../machinery/codec/decoded-size.ts'
 import { errors, StatusError } from '../machinery/status.ts'
@@ -23,8 +23,8 @@ const COMPACT: Weights = { scalar: 4, container: 3, indent: 0 }
 const INDENTED: Weights = { ...COMPACT, indent: 2 }
 
 /** Returns the value if its encoding fits. Call it before encoding the value. @throws ResponseSizeError */
-export function limitResponse<T>(value: T, format: OutputFormat): T {
+export function limitResponse<T>(value: T, format: OutputFormat, remedy?: string): T {
   const weights = format === 'yaml' || format === 'pretty' ? INDENTED : COMPACT
-  if (exceedsSize(value, MAX_RESPONSE_BYTES, weights)) throw new ResponseSizeError()
+  if (exceedsSize(value, MAX_RESPONSE_BYTES, weights)) throw new ResponseSizeError(remedy)
   return value
 }

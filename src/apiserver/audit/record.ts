@@ -126,9 +126,9 @@ export class AuditRecord implements AuditSink {
     else this.#responseObject = bytes.toString('utf8').trimEnd()
   }
 
-  /** A body was too large to be logged. */
+  /** A body was too large to be logged. The body of a non-resource request is never logged. */
   tooLarge(): void {
-    this.annotate('audit.k8s.io/truncated', 'true')
+    if (this.#received.attributes.resource !== undefined) this.annotate('audit.k8s.io/truncated', 'true')
   }
 
   /** Records the response code, also in a status that was set earlier. */

@@ -492,8 +492,24 @@ describe('around a request', () => {
     const server = await testServer({ metrics })
     await server.send('GET', PODS)
     await server.send('GET', '/apis/tenant-text/v1/evil')
-    const rendered = metrics.render()
+    const rendered = [...metrics.render()].join('')
     assert.match(rendered, /^apiserver_request_total\{code="200",[^}]*resource="pods",[^}]*verb="LIST"/m)
     assert.doesNotMatch(rendered, /evil|tenant-text/)
+  })
+
+  test('/metrics starts its response before it has rendered all series', async () => {
+    const line = `a{b="${'c'.repeat(1000)}"} 1\n`
+    let statusAtEnd
+    function* render() {
+      for (let i = 0; i < 1000; i++) yield line
+      statusAtEnd = scrape.response.status
+    }
+    const server = await testServer({ metrics: new ClusterMetrics(() => [['a', render()]]) })
+    const scrape = server.start('GET', '/metrics')
+    await scrape.done
+    assert.equal(statusAtEnd, 200)
+    const { text, headers } = await server.send('GET', '/metrics')
+    assert.ok(text.startsWith(`${line.repeat(1000)}# HELP `))
+    assert.match(headers['content-type'], /^text\/plain; version=0.0.4/)
   })
 })

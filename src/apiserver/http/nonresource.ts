@@ -38,7 +38,7 @@ export async function serveNonResource(
   const { path } = info
   if (options.metrics !== undefined) reply.route = pathRoute(options.metrics, path)
   if (serveHealth(path, query, options.checks ?? [], reply)) return
-  if (serveMetrics(options, path, reply)) return
+  if (await serveMetrics(options, path, reply)) return
   const reads = info.verb === 'get' || info.verb === 'head'
   // Go's router of API paths has no route for HEAD; others take it as GET.
   const routed = info.verb === 'head' && /^\/(?:(?:version|api)(?:\/|$)|apis\/.)/.test(path)

@@ -1,26 +1,26 @@
 /** Metrics that report the server's version and feature gates. */
 import type { VersionInfo } from '../http/contract.ts'
 import { FEATURES } from './features.ts'
-import { goFloat, formatHeader, formatLabels } from './text.ts'
-
-type Text = readonly [name: string, text: string]
+import { goFloat, formatHeader, formatLabels, type FamilyText } from './text.ts'
 
 /** One gauge with fixed label sets. */
 export function gaugeText(
   name: string,
   help: string,
   labels: readonly string[],
-  samples: Iterable<readonly [values: readonly string[], value: number]>,
-): Text {
-  let text = ''
-  for (const [values, value] of samples) {
-    const set = labels.length === 0 ? '' : `{${formatLabels(labels, values)}}`
-    text += `${name}${set} ${goFloat(value)}\n`
+  samples: readonly (readonly [values: readonly string[], value: number])[],
+): FamilyText {
+  function* render(): Generator<string> {
+    if (samples.length > 0) yield formatHeader(name, help, 'gauge')
+    for (const [values, value] of samples) {
+      const set = labels.length === 0 ? '' : `{${formatLabels(labels, values)}}`
+      yield `${name}${set} ${goFloat(value)}\n`
+    }
   }
-  return [name, text === '' ? '' : formatHeader(name, help, 'gauge') + text]
+  return [name, render()]
 }
 
-export function buildMetrics(info: VersionInfo): readonly Text[] {
+export function buildMetrics(info: VersionInfo): readonly FamilyText[] {
   const build = {
     build_date: info.buildDate,
     compiler: info.compiler,
@@ -50,6 +50,6 @@ export function buildMetrics(info: VersionInfo): readonly Text[] {
   ]
 }
 
-function constant(name: string, help: string, labels: Readonly<Record<string, string>>): Text {
+function constant(name: string, help: string, labels: Readonly<Record<string, string>>): FamilyText {
   return gaugeText(name, help, Object.keys(labels), [[Object.values(labels), 1]])
 }

@@ -13,6 +13,7 @@ import { ConversionMetrics } from './conversions.ts'
 import { FlowMetrics } from './flow.ts'
 import { inOrder, Registry } from './registry.ts'
 import { RequestMetrics } from './requests.ts'
+import type { FamilyText } from './text.ts'
 import { WatchMetrics } from './watches.ts'
 
 export class ClusterMetrics {
@@ -25,10 +26,10 @@ export class ClusterMetrics {
   #watches: WatchMetrics | undefined
   #accounts: AccountMetrics | undefined
   #conversions: ConversionMetrics | undefined
-  readonly #others: () => Iterable<readonly [name: string, text: string]>
+  readonly #others: () => Iterable<FamilyText>
 
   /** @param others returns further families, by name, at scrape time */
-  constructor(others: () => Iterable<readonly [name: string, text: string]> = () => []) {
+  constructor(others: () => Iterable<FamilyText> = () => []) {
     this.#others = others
   }
 
@@ -70,11 +71,11 @@ export class ClusterMetrics {
     this.#registry.reset()
   }
 
-  /** Renders all metrics for `/metrics`. */
-  render(): string {
+  /** Renders all metrics for `/metrics`, one series at a time. */
+  render(): Generator<string> {
     for (const work of this.#before) work()
     // Metrics without labels are exported before their first use.
     void [this.requests, this.access, this.admission, this.flow, this.watches, this.accounts]
-    return inOrder(new Map([...this.#registry.texts(), ...this.#others()]))
+    return inOrder([...this.#registry.texts(), ...this.#others()])
   }
 }

@@ -62,12 +62,12 @@ abstract class Family<C> {
     for (const { cell } of this.#cells.values()) this.clear(cell)
   }
 
-  render(): string {
+  *render(): Generator<string> {
+    if (this.#cells.size === 0) return
     const { help, stability, labels = [] } = this.options
-    let text = formatHeader(this.name, stability === undefined ? help : `[${stability}] ${help}`, this.type)
+    yield formatHeader(this.name, stability === undefined ? help : `[${stability}] ${help}`, this.type)
     const sorted = [...this.#cells].toSorted(([a], [b]) => (a < b ? -1 : 1))
-    for (const [, { labels: values, cell }] of sorted) text += this.show(formatLabels(labels, values), cell)
-    return sorted.length === 0 ? '' : text
+    for (const [, { labels: values, cell }] of sorted) yield this.show(formatLabels(labels, values), cell)
   }
 
   protected abstract readonly type: string
@@ -91,7 +91,7 @@ abstract class Numbers extends Family<Cell> {
     this.#read = read
   }
 
-  override render(): string {
+  override render(): Generator<string> {
     if (this.#read !== undefined) this.at().value = this.#read()
     return super.render()
   }

@@ -79,7 +79,7 @@ test('labels are bounded', () => {
 
 test('unbounded label values from a tenant create a bounded number of series', () => {
   const metrics = new ClusterMetrics()
-  const lines = (): number => metrics.render().split('\n').length
+  const lines = (): number => [...metrics.render()].join('').split('\n').length
   const round = (from: number): void => {
     for (let i = from; i < from + 3000; i++) {
       const name = `n${i}`

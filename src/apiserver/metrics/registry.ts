@@ -1,5 +1,6 @@
 /** The metrics of one cluster, or of a process. */
 import { Counter, Gauge, Histogram, type HistogramOptions, type MetricOptions } from './family.ts'
+import type { FamilyText } from './text.ts'
 
 type Metric = Counter | Gauge | Histogram
 
@@ -37,21 +38,18 @@ export class Registry {
   }
 
   /** The exposition of each metric by name, because one response can merge several registries. */
-  texts(): Map<string, string> {
+  texts(): FamilyText[] {
     for (const work of this.#before) work()
-    return new Map([...this.#metrics].map(([name, metric]) => [name, metric.render()]))
+    return [...this.#metrics].map(([name, metric]) => [name, metric.render()])
   }
 
   /** Renders all metrics in the text format 0.0.4, ordered by name. */
   render(): string {
-    return inOrder(this.texts())
+    return [...inOrder(this.texts())].join('')
   }
 }
 
-/** Joins the expositions of families in name order. */
-export function inOrder(texts: ReadonlyMap<string, string>): string {
-  return [...texts]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, text]) => text)
-    .join('')
+/** Yields the expositions of families in name order. The last family of a name wins. */
+export function* inOrder(texts: readonly FamilyText[]): Generator<string> {
+  for (const [, pieces] of [...new Map(texts)].toSorted(([a], [b]) => (a < b ? -1 : 1))) yield* pieces
 }

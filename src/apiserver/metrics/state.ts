@@ -5,6 +5,7 @@ import { objectOf, type Catalog } from '../contract.ts'
 import type { Range } from '../../store/contract.ts'
 import { gaugeText } from './build.ts'
 import { Registry } from './registry.ts'
+import type { FamilyText } from './text.ts'
 
 export interface StateOptions {
   readonly range: Pick<Range, 'count' | 'list'>
@@ -14,10 +15,8 @@ export interface StateOptions {
   readonly seats: number
 }
 
-type Text = readonly [name: string, text: string]
-
 /** Families by name: objects by resource, limits by priority level, and requests by audit level. */
-export function stateMetrics({ range, catalog, audit, seats }: StateOptions): readonly Text[] {
+export function stateMetrics({ range, catalog, audit, seats }: StateOptions): readonly FamilyText[] {
   const counts = new Map<string, readonly [labels: readonly string[], count: number]>()
   for (const { info, prefix } of catalog.all()) {
     if (!counts.has(prefix) && info.verbs.includes('list'))
@@ -59,7 +58,7 @@ interface Shares {
 }
 
 /** Reports each priority level's nominal seats, computed from its shares as upstream does. Seats are never lent. */
-function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly Text[] {
+function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly FamilyText[] {
   const levels = range.list(LEVELS_PREFIX).entries.map((entry) => {
     const { metadata, spec } = objectOf(entry) as { metadata: { name?: string }; spec?: LevelSpec }
     const { limited, exempt } = spec ?? {}
@@ -74,7 +73,7 @@ function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly Text[
     const upper = nominal + (borrowing === undefined ? seats : Math.round((nominal * borrowing) / 100))
     return { labels: [name], nominal, lower, upper }
   })
-  const gauge = (what: string, help: string, value: (limit: (typeof limits)[number]) => number): Text =>
+  const gauge = (what: string, help: string, value: (limit: (typeof limits)[number]) => number): FamilyText =>
     gaugeText(
       `apiserver_flowcontrol_${what}_seats`,
       help,
@@ -101,7 +100,7 @@ interface Condition {
 }
 
 /** Reports for each APIService whether it is unavailable. */
-function availability(range: Pick<Range, 'list'>): Text {
+function availability(range: Pick<Range, 'list'>): FamilyText {
   const samples = range.list(SERVICES).entries.map((entry) => {
     const { metadata, status } = objectOf(entry) as {
       metadata: { name?: string }
@@ -120,15 +119,15 @@ function availability(range: Pick<Range, 'list'>): Text {
 }
 
 /** Upstream shows the first two without a policy, too. */
-function auditMetrics(audit: Auditor | undefined): readonly Text[] {
+function auditMetrics(audit: Auditor | undefined): readonly FamilyText[] {
   const registry = new Registry()
   const counter = (name: string, help: string, labels: readonly string[] = []) =>
     registry.counter({ name: `apiserver_audit_${name}_total`, help, stability: 'ALPHA', labels })
   counter('event', 'Audit events that were written.').add([], audit?.counts.events ?? 0)
   counter('requests_rejected', 'Requests rejected because audit logging failed. Always zero.')
-  if (audit === undefined) return [...registry.texts()]
+  if (audit === undefined) return registry.texts()
   const levels = counter('level', 'Requests by audit level.', ['level'])
   for (const level of LEVELS) levels.add([level], audit.counts[level])
   counter('error', 'Audit events that were dropped.', ['plugin']).add(['log'], audit.dropped)
-  return [...registry.texts()]
+  return registry.texts()
 }

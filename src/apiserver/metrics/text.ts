@@ -1,5 +1,8 @@
 /** Prometheus' text format 0.0.4, written as its Go library writes it. */
 
+/** A family by name. Its text is generated series by series while it is read, and can be read once. */
+export type FamilyText = readonly [name: string, pieces: Iterable<string>]
+
 /** A number as Go's shortest form has it: `1e-05`, `2.5`, `1e+06`, `+Inf`. */
 export function goFloat(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf'

@@ -17,6 +17,7 @@ import type { CustomParts, Published } from '../../machinery/openapi/index.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { ServedResource } from '../contract.ts'
+import { limitResponse } from '../response-size.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 export interface RenderedDocument {
@@ -38,6 +39,16 @@ function published(resource: ServedResource): Published {
   const schema = custom?.schema as SchemaProps | undefined
   const selectable = custom?.selectableFields ?? []
   return { info, ...(schema === undefined ? {} : { schema }), ...(selectable.length === 0 ? {} : { selectable }) }
+}
+
+/** A published schema can be several times its stored size, because embedded resources gain fields. @throws ResponseSizeError */
+function buildSchemas(parts: CustomParts, resource: Published): Record<string, unknown> {
+  const name = `${resource.info.resource}.${resource.info.group}`
+  return limitResponse(
+    parts.schemas(resource),
+    'json',
+    `make the schema of the CustomResourceDefinition ${name} smaller`,
+  )
 }
 
 /** Documents by the first resource of their group version: shared where the resources are. */
@@ -74,7 +85,7 @@ function* encodedV3(resources: readonly ServedResource[]): Generator<Buffer> {
   const parts = customParts(typeTable, all, 3)
   yield encodeV3({ ...HEAD_V3, components: { schemas: parts.common } })
   for (const resource of all)
-    yield encodeV3({ paths: parts.paths(resource), components: { schemas: parts.schemas(resource) } })
+    yield encodeV3({ paths: parts.paths(resource), components: { schemas: buildSchemas(parts, resource) } })
 }
 
 function* piecesV3(resources: readonly ServedResource[]): Generator<Buffer> {
@@ -83,7 +94,7 @@ function* piecesV3(resources: readonly ServedResource[]): Generator<Buffer> {
   yield Buffer.from(`${JSON.stringify(HEAD_V3).slice(0, -1)},"paths":{`)
   yield* joined(all, (resource) => members(parts.paths(resource)))
   yield Buffer.from(`},"components":{"schemas":{${members(parts.common)}`)
-  for (const resource of all) yield Buffer.from(`,${members(parts.schemas(resource))}`)
+  for (const resource of all) yield Buffer.from(`,${members(buildSchemas(parts, resource))}`)
   yield Buffer.from('}}}')
 }
 
@@ -212,7 +223,7 @@ export class DocumentV2 {
       const { names } = this.#builtin
       const missing = Object.entries(parts.common).filter(([name]) => !names.has(name))
       yield separated(members(Object.fromEntries(missing)))
-      for (const resource of all) yield separated(members(parts.schemas(resource)))
+      for (const resource of all) yield separated(members(buildSchemas(parts, resource)))
     }
     yield separated(more.definitions)
     yield Buffer.from('}}')
@@ -224,6 +235,6 @@ export class DocumentV2 {
     if (this.#custom.length === 0) return
     const all = this.#custom.map(published)
     const parts = customParts(typeTable, all, 2)
-    for (const resource of all) yield messageV2({}, parts.paths(resource), parts.schemas(resource))
+    for (const resource of all) yield messageV2({}, parts.paths(resource), buildSchemas(parts, resource))
   }
 }

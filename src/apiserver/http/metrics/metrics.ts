@@ -7,22 +7,28 @@ import type { Reply } from '../reply.ts'
 const STARTED = Math.floor(Date.now() / 1000 - process.uptime())
 
 /** Serves a metrics endpoint. Returns false for any other path. */
-export function serveMetrics({ metrics, checks = [] }: HandlerOptions, path: string, reply: Reply): boolean {
+export async function serveMetrics(
+  { metrics, checks = [] }: HandlerOptions,
+  path: string,
+  reply: Reply,
+): Promise<boolean> {
   const { method, headers } = reply.exchange
   if (path === '/metrics' && metrics !== undefined) {
     if (method === 'DELETE') {
       metrics.reset()
       reply.raw(200, 'text/plain; charset=utf-8', 'metrics reset\n')
-    } else show(reply, headers['accept'], metrics.render())
+    } else await show(reply, headers['accept'], metrics.render())
     return true
   }
   if (path !== '/metrics/slis') return false
-  show(reply, headers['accept'], healthMetrics(checks))
+  await show(reply, headers['accept'], [healthMetrics(checks)].values())
   return true
 }
 
-function show(reply: Reply, accept: string | undefined, text: string): void {
-  reply.raw(200, contentType(accept), text, { 'process-start-time-unix': String(STARTED) })
+function show(reply: Reply, accept: string | undefined, texts: IteratorObject<string>): Promise<void> {
+  const headers = { 'content-type': contentType(accept), 'process-start-time-unix': String(STARTED) }
+  const pieces = texts.map((text) => Buffer.from(text))
+  return reply.pieces(200, pieces, 'json', headers)
 }
 
 /** The Prometheus name escaping schemes. No metric name of this server needs escaping. */
