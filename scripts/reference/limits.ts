@@ -1,4 +1,5 @@
 /** The rows of the limits reference page. The numbers come from the code that enforces them. */
+import { MAX_EVALUATION_MS } from '../../src/apiserver/admission/policies/time-slicing.ts'
 import { DEFAULT_CALL_LIMITS } from '../../src/apiserver/dial/call-limiter.ts'
 import { DEFAULT_MEMORY_LIMITS } from '../../src/apiserver/dial/memory-limiter.ts'
 import { GUARANTEED_BYTES, MIN_GUARANTEED_BYTES } from '../../src/apiserver/fairshare/client-memory.ts'
@@ -96,6 +97,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Work of applying a schema, printer columns, a mutating policy or LimitRanges to one object',
     `${number(MAX_WORK_STEPS)} steps, about half a second`,
     '413 Request Entity Too Large',
+  ],
+  [
+    'Evaluation of all validating, or all mutating, admission policies for one write',
+    `${MAX_EVALUATION_MS / 1000} s, in slices between the requests of other clusters`,
+    '504 Gateway Timeout',
   ],
   ['Queued requests', number(FAIR_SHARE_DEFAULTS.queue), '429 with `Retry-After`'],
   ['Time that a request is queued', `${number(FAIR_SHARE_DEFAULTS.maxWait / 1000)} s`, '429 with `Retry-After`'],

@@ -9,7 +9,7 @@ import type { Call } from '../../contract.ts'
 /** Milliseconds of one time slice. A single expression is bounded by its cost. */
 const SLICE = 1
 /** Maximum milliseconds of work per request, regardless of its deadline. */
-const LIMIT = 10_000
+export const MAX_EVALUATION_MS = 10_000
 
 /** A point at which work may be interrupted. The work waits for a promise, and a rejection aborts it. */
 export type Pause = void | Promise<void>
@@ -53,7 +53,7 @@ async function rest<T>(
     wait = undefined
     signal?.throwIfAborted()
     const start = performance.now()
-    if (spent > LIMIT || (deadline !== undefined && start > deadline)) {
+    if (spent > MAX_EVALUATION_MS || (deadline !== undefined && start > deadline)) {
       throw errors.timeout('request did not complete within requested timeout - context deadline exceeded')
     }
     for (;;) {
