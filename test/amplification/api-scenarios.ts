@@ -167,6 +167,17 @@ export const API_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: 'OpenAPI of embedded resources',
+    buildParts: () => ({ properties: { a: { ...FREE, 'x-kubernetes-embedded-resource': true } }, description: 'a' }),
+    async run(trial, fields) {
+      if (!(await define(trial, [buildVersion({ type: 'object', ...fields })]))) return
+      for (const [version, path] of Object.entries({ v2: '', v3: '/apis/example.com/v1' }))
+        for (const type of ['json', `com.github.proto-openapi.spec.${version}.v1.0+protobuf`])
+          await trial.send(`/openapi/${version}${path}`, { headers: { accept: `application/${type}` } })
+      await trial.send('/metrics')
+    },
+  },
+  {
     name: 'defaults on read',
     buildParts: () => ({ properties: KEYWORDS.properties, items: [{}] }),
     async run(trial, { properties, items }) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { resources } from '../../src/client/resources.ts'
+import { packageChart } from '../support/charts.ts'
 import { at } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 import { build, buildNote, CONTAINERS, define } from './api-scenarios.ts'
@@ -51,8 +52,22 @@ const SPEC = {
   audit: { policy: { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ users: ['a'], level: 'None' }] } },
 }
 
+const EXPOSED = { host: 'a.example', annotations: { a: 'a' } }
+const EXPOSURES = {
+  loadBalancer: { annotations: EXPOSED.annotations, sourceRanges: ['10.0.0.0/8'], host: EXPOSED.host },
+  ingress: EXPOSED,
+  gateway: { host: EXPOSED.host, name: 'a', section: 'a' },
+  names: [EXPOSED.host],
+}
+
+function submitChart(trial: Trial, fields: object, files = {}, text = ''): Promise<void> {
+  trial.subject.provideHelm()
+  const chart = { name: 'a', archive: packageChart(files).toString('base64'), ...fields }
+  return submit(trial, { init: { charts: [chart] } }, text)
+}
+
 /** Compression lets a small file hold many times its size. */
-const BACKUP_SCALE = 20
+const COMPRESSED_SCALE = 20
 
 export const MANAGER_SCENARIOS: readonly Scenario[] = [
   ...Object.entries(SPEC).map(([field, value]): Scenario => ({
@@ -73,6 +88,27 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
     run: (trial, { data }) =>
       submit(trial, { init: { manifests: times(2, () => refer(trial)) } }, writeManifest(data, 1)),
   },
+  {
+    name: 'spec.init chart values',
+    hasAliases: true,
+    buildParts: () => ({ values: { a: 'a', list: ['a'] } }),
+    run(trial, { values }) {
+      const text = writeWithAliases(values)
+      return submitChart(trial, { values: text, valuesFrom: refer(trial) }, {}, text)
+    },
+  },
+  {
+    name: 'spec.init chart archive',
+    hasAliases: true,
+    scale: COMPRESSED_SCALE,
+    buildParts: () => ({ data: { a: 'a' } }),
+    run: (trial, { data }) => submitChart(trial, {}, { 'templates/a.yaml': writeManifest(data, 1) }),
+  },
+  ...Object.entries(EXPOSURES).map(([field, value]): Scenario => ({
+    name: `spec.expose.${field}`,
+    buildParts: () => ({ value }),
+    run: (trial, parts) => submit(trial, { expose: { [field]: parts.value } }),
+  })),
   {
     name: 'spec.authenticationFrom',
     hasAliases: true,
@@ -97,7 +133,7 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'backup file',
-    scale: BACKUP_SCALE,
+    scale: COMPRESSED_SCALE,
     buildParts: () => ({ spec: { data: [{ a: 'a' }] } }),
     async run(trial, { spec }) {
       const {

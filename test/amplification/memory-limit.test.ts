@@ -24,14 +24,17 @@ const findPeak = ({ steps }: Result): number => Math.max(...steps.map(({ bytes }
 
 test(`no step of any scenario exceeds its allowance (TENANTRY_SEED=${SEED})`, async () => {
   const inputs = times(ROUNDS, (round) => SCENARIOS.map((scenario) => drawInput(scenario, round))).flat()
-  for await (const result of search(inputs.filter(({ name }) => SELECTED.test(name)))) results.push(result)
+  for await (const result of search(inputs.filter(({ name }) => SELECTED.test(name)))) {
+    console.log(formatResult(result))
+    results.push(result)
+  }
   assert.deepEqual(results.filter(hasFailed).map(formatResult), [])
 })
 
 test(
   `the closest inputs add at most 128 MiB to a manager in 1 GiB (TENANTRY_SEED=${SEED})`,
   { skip: skipWithoutCgroups() },
-  async (t) => {
+  async () => {
     assert.notEqual(results.length, 0, 'the search has run no input')
     const ranked = results.toSorted((a, b) => findPeak(b) - findPeak(a)).map(({ input }) => input)
     // Specs and files reach the manager by their own paths, so the closest of each always runs.
@@ -40,7 +43,7 @@ test(
     for (const small of new Set([...ranked.slice(0, CLOSEST), ...others]))
       for (const input of [small, ...LARGE_BYTES.map((bytes) => drawInput(small.scenario, small.round, bytes))]) {
         const result = await runInCgroup(input)
-        t.diagnostic(formatResult(result))
+        console.log(formatResult(result))
         if (hasFailed(result)) failures.push(formatResult(result))
       }
     assert.deepEqual(failures, [])

@@ -23,7 +23,7 @@ export const hasFailed = ({ steps }: Result): boolean => steps.some((step) => fi
 export function formatResult({ input, steps }: Result): string {
   const worst = steps.reduce((a, b) => (findShare(b) > findShare(a) ? b : a))
   const cost = `${(worst.bytes / MIB).toFixed(0)} MiB, ${worst.cpuMs.toFixed(0)} ms`
-  return `${(100 * findShare(worst)).toFixed(0)} % (${cost}) ${input.name}: ${worst.name}: ${worst.outcome}`
+  return `${(100 * findShare(worst)).toFixed(0)} % (${cost}) ${input.name}: ${worst.name}: ${worst.outcome.trim()}`
 }
 
 export async function* search(inputs: readonly Input[]): AsyncGenerator<Result> {

@@ -1,12 +1,14 @@
 /** A manager process on an embedded host, and the memory and CPU time that one action costs it. Needs Linux. */
+import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { resources } from '../../src/client/resources.ts'
 import { slowness } from '../../src/machinery/time-fixture.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 import type { MemoryCgroup } from '../support/memory-cgroup.ts'
+import { goProgram } from '../support/programs.ts'
 import { Session } from '../support/session.ts'
 import { bin, end } from '../support/tenantry.ts'
 
@@ -43,16 +45,25 @@ export class Subject implements AsyncDisposable {
     const host = (subject.host = await ManagedHost.start())
     writeFileSync(host.path('kubeconfig'), host.kubeconfig)
     const args = ['manager', '--kubeconfig', host.path('kubeconfig'), '--data-dir', host.path('data'), ...CALL_FLAGS]
-    if (cgroup !== undefined) subject.#child = await cgroup.startTenantry(args)
+    const env = { ...process.env, PATH: `${host.path('bin')}:${process.env['PATH']}` }
+    if (cgroup !== undefined) subject.#child = await cgroup.startTenantry(args, env)
     else {
-      const env = { ...process.env, MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
       subject.#child = spawn(process.execPath, [...SEARCH_FLAGS, bin, ...args], {
-        env,
+        env: { ...env, MALLOC_MMAP_THRESHOLD_: String(128 << 10) },
         stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
       })
       await Promise.race([once(subject.#child.stdout, 'data'), once(subject.#child, 'exit')])
     }
     return subject
+  }
+
+  /** Puts Helm on the manager's PATH. */
+  provideHelm(): void {
+    if (existsSync(this.host.path('bin'))) return
+    const helm = goProgram('helm4')
+    assert.ok(helm, 'an input with a chart needs Go to build Helm')
+    mkdirSync(this.host.path('bin'))
+    symlinkSync(helm, this.host.path('bin/helm'))
   }
 
   get isAlive(): boolean {

@@ -35,9 +35,10 @@ export class MemoryCgroup implements AsyncDisposable {
   }
 
   /** Starts a command and resolves with its first output. Its standard error goes to that of the test. */
-  async startTenantry(args: readonly string[]): Promise<ChildProcess> {
+  async startTenantry(args: readonly string[], env = process.env): Promise<ChildProcess> {
     const script = 'echo $$ > "$0" && exec "$@"'
     const child = spawn('sh', ['-c', script, join(this.#dir, 'cgroup.procs'), process.execPath, bin, ...args], {
+      env,
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     const ready = await Promise.race([
