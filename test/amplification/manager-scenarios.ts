@@ -67,7 +67,9 @@ function submitChart(trial: Trial, fields: object, files = {}, text = ''): Promi
 }
 
 /** Compression lets a small file hold many times its size. */
-const COMPRESSED_SCALE = 20
+const BACKUP_SCALE = 20
+/** The largest archive is then about as long as a spec can be. */
+const CHART_SCALE = 4
 
 export const MANAGER_SCENARIOS: readonly Scenario[] = [
   ...Object.entries(SPEC).map(([field, value]): Scenario => ({
@@ -100,7 +102,7 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
   {
     name: 'spec.init chart archive',
     hasAliases: true,
-    scale: COMPRESSED_SCALE,
+    scale: CHART_SCALE,
     buildParts: () => ({ data: { a: 'a' } }),
     run: (trial, { data }) => submitChart(trial, {}, { 'templates/a.yaml': writeManifest(data, 1) }),
   },
@@ -133,7 +135,7 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'backup file',
-    scale: COMPRESSED_SCALE,
+    scale: BACKUP_SCALE,
     buildParts: () => ({ spec: { data: [{ a: 'a' }] } }),
     async run(trial, { spec }) {
       const {

@@ -28,7 +28,7 @@ export function packageChart(more: Readonly<Record<string, string>> = {}): Buffe
       mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, text)
     }
-    return execFileSync('tar', ['-cz', '-C', dir, 'hello'])
+    return execFileSync('tar', ['-cz', '-C', dir, 'hello'], { maxBuffer: Infinity })
   } finally {
     rmSync(dir, { recursive: true })
   }
