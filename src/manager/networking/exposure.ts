@@ -197,7 +197,7 @@ async function apply(host: Client, resource: Resource, body: KubeObject): Promis
   try {
     return await host.patch(resource, name!, { type: 'apply', body, force: true }, where)
   } catch (error) {
-    if (isReason(error, 'Invalid') || isReason(error, 'Forbidden') || isReason(error, 'NotFound'))
+    if ((['BadRequest', 'Invalid', 'Forbidden', 'NotFound'] as const).some((reason) => isReason(error, reason)))
       throw new ExposeError(`spec.expose: ${(error as Error).message}`)
     throw error
   }
