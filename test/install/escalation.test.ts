@@ -15,7 +15,7 @@ import { inspectPolicy } from '../../src/manager/escalation/host.ts'
 import { asAccount } from '../support/account.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
-import { findControlPlane, otherControlPlanes, skipWithout } from '../support/kubernetes.ts'
+import { findControlPlane, otherControlPlanes, skipControl } from '../support/kubernetes.ts'
 
 const at = { namespace: 'default' }
 const dry = { ...at, dryRun: true }
@@ -138,8 +138,11 @@ const programs = findControlPlane()
 const real = (dir: string) => () => startControlPlane({ programs: dir, controllers: false })
 const HOSTS = [
   ['embedded', () => createCluster({ nodes: 0 }), false],
-  ['kube-apiserver', real(programs!), skipWithout(programs, 'Kubernetes')],
-  ...otherControlPlanes().map(([version, dir]) => [`kube-apiserver ${version}`, real(dir), false] as const),
+  ['kube-apiserver', real(programs!), skipControl(programs, 'Kubernetes')],
+  // The gate keeps the oldest version, which has the fewest CEL features.
+  ...otherControlPlanes().map(
+    ([version, dir], i) => [`kube-apiserver ${version}`, real(dir), i > 0 && skipControl(dir, version)] as const,
+  ),
 ] as const
 
 for (const [server, start, skip] of HOSTS)

@@ -16,7 +16,7 @@ const seconds = new Map([
   ['test/short.test.ts', 3],
   ['test/soak.test.ts', 300],
 ])
-const listFiles = (scope) =>
+const listFiles = (scope): string[] =>
   Object.values(planRun(files, scope, seconds))
     .flat()
     .flatMap((one) => one.files)
