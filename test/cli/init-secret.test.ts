@@ -63,6 +63,12 @@ test('the Secret is deleted with its cluster, and neither a fork nor a restored 
   await eventually('the Secret is deleted', async () => (await listSecrets('a')).length === 0)
   const restored = await library.restoreVirtualCluster({ host, from })
   for (const one of [fork, copy, restored]) assert.equal(await readPassword(one), 'hunter2')
+  await eventually('the condition names the missing Secret', async () => {
+    const { conditions } = (await host.client.get(virtualclusters, 'a', at)).status
+    return conditions.some(({ message }) =>
+      /changes to spec.init.manifests\[0\] have no effect.*"a-init-/.test(message),
+    )
+  })
 })
 
 test('an upgrade replaces the Secret only for other content, and applies only the changed manifest', async () => {

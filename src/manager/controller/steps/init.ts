@@ -65,6 +65,10 @@ export async function ensureInit(
     isUpToDate && !initializer.has(state.id)
       ? APPLIED
       : tolerateLateSecret(context, object, initializer.ensure(state.id, object, content, connect))
-  if (reason === 'Applied') return { status: { digest }, conditions: [['Initialized', 'True', reason, message]] }
-  return hold(reason, message)
+  if (reason !== 'Applied') return hold(reason, message)
+  // Without its source, nothing shows whether an entry has changed since it was applied.
+  const notes = content.missing.map(
+    ({ field, problem }) => `changes to ${field} have no effect until its source exists: ${problem}`,
+  )
+  return { status: { digest }, conditions: [['Initialized', 'True', reason, [message, ...notes].join('; ')]] }
 }
