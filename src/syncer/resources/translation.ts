@@ -47,7 +47,12 @@ export function translateToHost(
   if ('rejected' in translation) return { object: undefined, warnings: [translation.rejected] }
   const exceeded = host === undefined && patched === source ? descriptor.checkAdmission?.(source, view) : undefined
   if (exceeded !== undefined)
-    return { object: undefined, warnings: [`the object is held back from the host: ${exceeded}`] }
+    return {
+      object: undefined,
+      warnings: [
+        `the object is held back from the host: ${exceeded}; create it again, so that the current limits and their defaults apply`,
+      ],
+    }
   const { annotations } = translation
   const cleaned = dropForeignHostNames(view, patched)
   const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? [])]

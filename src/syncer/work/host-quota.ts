@@ -221,7 +221,10 @@ function cap(usage: Quantities, bounds: Quantities = usage): Quantities {
 
 function describeMissing(evaluator: Evaluator, hard: Quantities, object: KubeObject): string | undefined {
   const missing = evaluator.missing?.(new Set(hard.keys()), object)
-  return missing && `under spec.isolation.quota, it ${missing}`
+  return (
+    missing &&
+    `under spec.isolation.quota, it ${missing}; create it again with these amounts, or with defaults from spec.isolation.limits`
+  )
 }
 
 function describeExcess(usage: HostUsage, growth: Quantities, hard: Quantities): string | undefined {
