@@ -10,7 +10,7 @@ import type { Client } from '../src/client/contract.ts'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { resources } from '../src/client/resources.ts'
-import { waitFor } from '../src/cli/virtual-clusters.ts'
+import { waitFor } from '../src/operations/virtual-clusters.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
 import { format, publish } from './report.ts'
 

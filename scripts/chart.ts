@@ -1,7 +1,7 @@
 /** Writes the Helm chart in charts/tenantry from src/install; test/install/chart.test.ts compares them. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { readOwnVersion } from '../src/cli/version.ts'
+import { readOwnVersion } from '../src/operations/version.ts'
 import { chartFiles } from './chart/files.ts'
 
 const chart = join(import.meta.dirname, '../charts/tenantry')

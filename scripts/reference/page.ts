@@ -2,7 +2,7 @@
 import { hostOptions, listVisibleOptions, outputOption, type Command, type Option } from '../../src/cli/command.ts'
 import { listAliases } from '../../src/cli/aliases.ts'
 import { loadAllCommands } from '../../src/cli/commands.ts'
-import { exitCodes, exitCodeDescriptions } from '../../src/cli/errors.ts'
+import { exitCodes, exitCodeDescriptions } from '../../src/operations/errors.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
 import {
   CLUSTER_API_PERMISSIONS,

@@ -1,5 +1,5 @@
 /** Builds the page on the keys of a vcluster.yaml from the table that the converter uses. */
-import { TABLE } from '../../src/cli/vcluster/table.ts'
+import { TABLE } from '../../src/operations/vcluster/table.ts'
 
 const INTRODUCTION = `# Keys of vcluster.yaml
 

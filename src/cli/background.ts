@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { every, type Clock } from '../client/clock.ts'
-import { CliError } from './errors.ts'
+import { CliError } from '../operations/errors.ts'
 
 /**
  * Runs this program again with other arguments, in a new session. Resolves with the child's readiness message.

@@ -1,4 +1,4 @@
-import { toCliError, type CliError } from './errors.ts'
+import { toCliError, type CliError } from '../operations/errors.ts'
 import { printMessage } from './output.ts'
 
 /**

@@ -1,8 +1,8 @@
 /** The definition of a command, and the parsing of its arguments. */
 import { parseArgs } from 'node:util'
 import { goDuration } from '../machinery/duration.ts'
-import { CliError, exitCodes } from './errors.ts'
-import { findSimilar } from './similar.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
+import { findSimilar } from '../operations/similar.ts'
 
 export interface Option {
   readonly type: 'string' | 'boolean'

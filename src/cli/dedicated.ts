@@ -6,15 +6,15 @@
 import type { Assignment } from '../manager/engines/processes.ts'
 import { parseInput } from './command.ts'
 import { command, setOptimizing } from './commands/cluster.ts'
-import { runAndSetExitCode } from './errors.ts'
-import { grantedMemory } from './serving/granted-memory.ts'
+import { grantedMemory } from '../serving/granted-memory.ts'
+import { runAndSetExitCode } from './exit.ts'
 
 // Only the IPC channel keeps the process alive, so it exits if the manager disconnects before sending options.
 const ordered = new Promise<Assignment>((resolve) => process.once('message', resolve))
 grantedMemory.listen()
 void runAndSetExitCode(async () => {
   if (process.argv.includes('--ahead')) {
-    const { warmUp: rehearse } = await import('./serving/warm-up.ts')
+    const { warmUp: rehearse } = await import('../serving/warm-up.ts')
     setOptimizing(false)
     await rehearse()
     process.title = 'tenantry spare'

@@ -2,7 +2,7 @@
 import { listVisibleOptions, type Command, type Option } from './command.ts'
 import { listAliases } from './aliases.ts'
 import { commandGroups } from './commands.ts'
-import { exitCodes, exitCodeDescriptions } from './errors.ts'
+import { exitCodes, exitCodeDescriptions } from '../operations/errors.ts'
 
 /** Only a manager sees the exit code `outdated`, from the processes that it starts. */
 const { outdated: _, ...publicExitCodes } = exitCodes

@@ -2,32 +2,26 @@
 import { delimiter, resolve } from 'node:path'
 import { trustSystemCas } from '../client/credentials/system-cas.ts'
 import type { Connection, ContextSource } from '../client/connection.ts'
-import type { Client } from '../client/contract.ts'
 import { isUnavailable } from '../client/errors.ts'
 import { HttpsClient } from '../client/https.ts'
 import { kubeconfigPaths, loadContext, type Context, type LoadOptions } from '../client/kubeconfig.ts'
 import { Transport } from '../client/transport.ts'
+import type { Host } from '../operations/virtual-clusters.ts'
 import { readString, type Input } from './command.ts'
-import { readMark } from './connect/contexts.ts'
-import { CliError, exitCodes } from './errors.ts'
+import { readMark } from '../operations/connect/contexts.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
 import { printMessage } from './output.ts'
 import { readState } from './state.ts'
-import { TenantCheckWire } from './tenant-check.ts'
-import { SlowRequestWire } from './slow-request-notice.ts'
+import { TenantCheckWire } from '../operations/tenant-check.ts'
+import { SlowRequestWire } from '../operations/slow-request-notice.ts'
 
-export interface OpenHost extends AsyncDisposable {
-  readonly client: Client
-  readonly connection: Connection
+export interface OpenHost extends Host, AsyncDisposable {
   /** `https://127.0.0.1:7443 (tenantry up, /home/me/.local/share/tenantry)` */
   readonly label: string
   /** The kubeconfig and context by which another command finds this host. */
   readonly contextSource: ContextSource
   /** The virtual cluster, `namespace/name`, whose context pointed to this host. */
   readonly cluster?: string
-  /** Formats a command line for the same host, optionally `without` one option: `tenantry status a --kubeconfig host`. */
-  again(words: string, without?: 'namespace'): string
-  /** Reports progress. A line that needs the user's attention starts with `warning: ` or `note: `. */
-  notify(line: string): void
 }
 
 /**

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { InitChart, InitSpec } from '../manager/api/init.ts'
-import { CliError, exitCodes } from './errors.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
 import { printMessage } from './output.ts'
 import { readDocuments } from './user-file.ts'
 

@@ -5,7 +5,7 @@ import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
 import { resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
 import { readString, readStrings, type Command, type Input } from './command.ts'
-import { CliError, exitCodes } from './errors.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {

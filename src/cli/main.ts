@@ -1,11 +1,12 @@
 /** The `tenantry` command: finds the subcommand, parses its arguments, and turns a failure into a message and an exit code. */
 import { parseInput, type Command } from './command.ts'
 import { commandNames, loadAllCommands, loadCommand } from './commands.ts'
-import { CliError, runAndSetExitCode, exitCodes } from './errors.ts'
-import { fitHeap } from './serving/heap.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
+import { fitHeap } from '../serving/heap.ts'
+import { runAndSetExitCode } from './exit.ts'
 import { formatHelp, formatOverview } from './help.ts'
 import { exitOnSignalAsInit } from './signals.ts'
-import { findSimilar } from './similar.ts'
+import { findSimilar } from '../operations/similar.ts'
 
 /** @throws CliError that suggests a similar command */
 async function find(name: string): Promise<Command> {

@@ -9,7 +9,7 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readString, type Input } from './command.ts'
 import type { OpenHost } from './host.ts'
 import { printMessage } from './output.ts'
-import { DEFAULT_NAMESPACE } from './virtual-clusters.ts'
+import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 
 const ACCESS_REVIEWS: Resource = {
   group: 'authorization.k8s.io',
@@ -84,4 +84,8 @@ export async function listVirtualClusters(host: OpenHost, input: Input): Promise
     }
     throw error
   }
+}
+
+export function readNamespace(input: Input): string {
+  return readString(input, 'namespace') ?? DEFAULT_NAMESPACE
 }

@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
-import { CliError } from './errors.ts'
+import { CliError } from '../operations/errors.ts'
 
 const SIGNALS = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
 /** Repeats of a signal within this window count once: signalling a process group may reach its leader twice. */

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { printMessage } from './output.ts'
-import { pointerFile, stateFile } from './paths.ts'
+import { pointerFile, stateFile } from '../operations/paths.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
 export interface UpState {

@@ -23,7 +23,8 @@ const argumentsFor = (code: string) => [
   '--input-type=module',
   '--eval',
   `import { print, printMessage, createStderrLog } from ${JSON.stringify(import.meta.resolve('./output.ts'))}
-   import { CliError, runAndSetExitCode } from ${JSON.stringify(import.meta.resolve('./errors.ts'))}
+   import { CliError } from ${JSON.stringify(import.meta.resolve('../operations/errors.ts'))}
+   import { runAndSetExitCode } from ${JSON.stringify(import.meta.resolve('./exit.ts'))}
    const text = ${JSON.stringify(HOSTILE)}; ${code}`,
 ]
 

@@ -7,9 +7,9 @@ import { readAuthentication } from '../apiserver/authn/oidc/config.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { readManifest } from './cluster-manifest.ts'
 import type { Input } from './command.ts'
-import type { CliError } from './errors.ts'
+import type { CliError } from '../operations/errors.ts'
 import { readInstallOptions, readValuesFile } from './installation.ts'
-import { readPolicyFlags } from './serving/rules.ts'
+import { readPolicyFlags } from './flags/rules.ts'
 import { clearUnlessKubeconfig } from './user-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tenantry-files-'))

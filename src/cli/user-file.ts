@@ -2,7 +2,7 @@
 import { constants, copyFileSync, readFileSync, truncateSync } from 'node:fs'
 import { KubeconfigError, readConfig } from '../client/kubeconfig.ts'
 import { decodeUserFile } from '../machinery/codec/user-file.ts'
-import { CliError, exitCodes } from './errors.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
 import { printMessage } from './output.ts'
 
 /**

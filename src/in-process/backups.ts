@@ -10,8 +10,8 @@ import type { BackupLocation, RestoreOptions, StoredBackup } from './options.ts'
 /** Writes a backup, which contains private keys and Secrets. An existing file is replaced. */
 export async function backupVirtualCluster(cluster: ClusterReference, file: string): Promise<void> {
   const [{ saveBackup }, { openOutput }] = await Promise.all([
-    import('../cli/commands/backup.ts'),
-    import('../cli/backup/output-file.ts'),
+    import('../operations/backup/save.ts'),
+    import('../operations/backup/output-file.ts'),
   ])
   const object = await readCurrent(cluster)
   await runCommand(cluster.host, async (host) => {
@@ -27,7 +27,7 @@ export async function listBackups({
   from,
   env = process.env,
 }: BackupLocation & { readonly host: HostCluster }): Promise<StoredBackup[]> {
-  const location = await import('../cli/backup/location.ts')
+  const location = await import('../operations/backup/location.ts')
   return runCommand(host, async ({ notify }) => {
     const { directory } = await location.openLocation({ env, notify }, from)
     const files = await location.listBackups(directory)
@@ -40,8 +40,8 @@ export async function restoreVirtualCluster(
   options: RestoreOptions & { readonly host?: HostCluster },
 ): Promise<TestVirtualCluster> {
   const [{ spoolBackup }, { restoreBackup, selectBackups }] = await Promise.all([
-    import('../cli/backup/spool.ts'),
-    import('../cli/backup/restore.ts'),
+    import('../operations/backup/spool.ts'),
+    import('../operations/backup/restore.ts'),
   ])
   const { from, name, identity, env = process.env } = options
   return openOnHost(options.host, async (cluster) => {

@@ -1,6 +1,6 @@
 /** Runs the code of a command on a host of the library. */
-import { CliError } from '../cli/errors.ts'
-import type { Host } from '../cli/virtual-clusters.ts'
+import { CliError } from '../operations/errors.ts'
+import type { Host } from '../operations/virtual-clusters.ts'
 import { HttpsClient } from '../client/https.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import type { HostCluster } from './host.ts'

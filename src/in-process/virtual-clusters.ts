@@ -2,9 +2,9 @@
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { resources } from '../client/resources.ts'
-import { listExposedFields } from '../cli/init-secret-content.ts'
-import { createOnHost, ensureNamespace } from '../cli/new-cluster.ts'
-import { DEFAULT_NAMESPACE } from '../cli/virtual-clusters.ts'
+import { listExposedFields } from '../operations/init-secret-content.ts'
+import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new-cluster.ts'
+import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
 import { buildForkOptions } from '../manager/api/fork.ts'
 import { readCurrent } from '../manager/api/operations.ts'
@@ -68,7 +68,7 @@ async function submit(
 ): Promise<{ readonly object: VirtualCluster; readonly isNew: boolean }> {
   const { name = '', namespace = '' } = manifest.metadata
   if (upgrade === true) {
-    const { createOrUpgrade } = await import('../cli/upgrade.ts')
+    const { createOrUpgrade } = await import('../operations/upgrade.ts')
     const settings = { prunes: true, dryRun: false, seconds: TIMEOUT_SECONDS }
     const changed = await runCommand(host, (own) => createOrUpgrade(own, manifest, settings))
     const object =
@@ -86,10 +86,7 @@ async function submit(
 export async function validateVirtualCluster(
   options: CreateVirtualClusterOptions & { readonly host: HostCluster },
 ): Promise<VirtualCluster> {
-  const [{ upgradeOnHost }, { validateOnHost }] = await Promise.all([
-    import('../cli/upgrade.ts'),
-    import('../cli/dry-run.ts'),
-  ])
+  const { upgradeOnHost } = await import('../operations/upgrade.ts')
   const manifest = buildManifest(options)
   return runCommand(options.host, async (host) => {
     await ensureNamespace(host, manifest.metadata.namespace!)
@@ -108,7 +105,7 @@ export async function forkVirtualCluster(source: ClusterReference, options: Fork
     ...buildForkOptions({ ...current, spec: selectOwnSpec(current) }, options),
     host: source.host,
   })
-  const { describeFork } = await import('../cli/fork-notes.ts')
+  const { describeFork } = await import('../operations/fork-notes.ts')
   await runCommand(source.host, async (host) => {
     for (const line of await describeFork(host, fork.object, current, 'the option volumes')) host.notify(line)
   })
@@ -127,7 +124,7 @@ export async function resumeVirtualCluster(cluster: ClusterReference): Promise<T
 }
 
 async function setPaused(cluster: ClusterReference, paused: boolean): Promise<void> {
-  const { setOnePaused } = await import('../cli/pausing.ts')
+  const { setOnePaused } = await import('../operations/pausing.ts')
   const { namespace = '', name = '' } = (await readCurrent(cluster)).metadata
   const phase = paused ? 'Paused' : 'Running'
   await runCommand(cluster.host, (host) =>

@@ -22,7 +22,7 @@ export const MIGRATION_ARGS: readonly Template[] = [
   '--data-dir=/data',
 ]
 
-/** See cli/serving/database.ts. */
+/** See cli/flags/database.ts. */
 export const DATABASE_ENV: readonly Template[] = (
   [
     ['TENANTRY_DATABASE_URL', 'url', false],

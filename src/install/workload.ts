@@ -26,7 +26,7 @@ import {
 import { DATABASE_ENV, hasDatabase, hasVolume, isMigrating, MIGRATION_ARGS, STORE_ARG } from './database.ts'
 
 export const NAME = 'tenantry'
-/** The ports for probes and metrics. They must match cli/serving/pod.ts. */
+/** The ports for probes and metrics. They must match serving/pod.ts. */
 export const PORTS = { probes: 8081, metrics: 8443 } as const
 /** The manager's flag that restricts it to a namespace; see cli/commands/manager.ts. */
 const NAMESPACE_FLAG = '--namespace='
@@ -100,7 +100,7 @@ export const priorityClassName = when(createsPriorityClass, NAME, ifGiven('prior
 
 export const NAMESPACE_ARGS = each('namespaces', text(NAMESPACE_FLAG, item))
 
-/** See cli/serving/pod.ts. */
+/** See serving/pod.ts. */
 export const POD_ENV: readonly Members[] = [
   fromField('POD_IPS', 'status.podIPs'),
   fromField('POD_NAME', 'metadata.name'),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
-import { checkManagerLease } from '../../src/cli/manager-liveness.ts'
+import { checkManagerLease } from '../../src/operations/manager-liveness.ts'
 import { ManagedHost } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 

@@ -9,10 +9,12 @@ const root = join(import.meta.dirname, '../..')
 const src = join(root, 'src')
 /** The top layer comes first. A file may import from its own layer and from those below. */
 const LAYERS = [
+  'cli',
   'library',
   'index.ts',
   'in-process',
-  'cli',
+  'serving',
+  'operations',
   'ui',
   'install',
   'manager',
@@ -138,7 +140,7 @@ test('the bundled program can locate its files and does not load node:http eager
   for (const [file, list] of imports) {
     const text = readFileSync(join(src, file), 'utf8')
     assert.doesNotMatch(text, /new URL\([^)]*import\.meta\.url\)/, `${file}: see machinery/own-file.ts`)
-    if (file.startsWith('cli/') || file.endsWith('fixture.ts')) continue
+    if (/^(cli|serving|operations)\//.test(file) || file.endsWith('fixture.ts')) continue
     for (const { specifier, typeOnly } of list)
       assert.ok(typeOnly || !/^node:https?$/.test(specifier), `${file} imports ${specifier}: Node loads undici for it`)
   }

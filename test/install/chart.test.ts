@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { chartFiles } from '../../scripts/chart/files.ts'
-import { readOwnVersion } from '../../src/cli/version.ts'
+import { readOwnVersion } from '../../src/operations/version.ts'
 
 const chart = join(import.meta.dirname, '../../charts/tenantry')
 

@@ -1,7 +1,7 @@
 /** Settings of a pod that cannot take effect, and isolation settings that are tightened later, are reported. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { selectPod as describeWorkload } from '../../src/cli/explain/workload.ts'
+import { selectPod as describeWorkload } from '../../src/operations/explain/workload.ts'
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/index.ts'
 import { at, podOf } from '../support/chain.ts'

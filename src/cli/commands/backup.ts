@@ -1,17 +1,15 @@
-import { PassThrough, type Writable } from 'node:stream'
+import type { Writable } from 'node:stream'
 import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { openOutput, writeChunk } from '../backup/output-file.ts'
-import { readSummaries, type Summary } from '../backup/summary.ts'
-import { connectToBackupServer, cancelTransfer, createTicket } from '../backup/client.ts'
+import { openOutput } from '../../operations/backup/output-file.ts'
+import { saveBackup } from '../../operations/backup/save.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
-import { formatCount } from '../plural.ts'
-import { checkManagerLease } from '../manager-liveness.ts'
-import { getVirtualCluster, type Host } from '../virtual-clusters.ts'
+import { checkManagerLease } from '../../operations/manager-liveness.ts'
+import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
   name: 'backup',
@@ -123,51 +121,4 @@ async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: 
     }
   }
   return failed
-}
-
-interface Progress {
-  /** Whether any bytes have been written. */
-  hasWritten: boolean
-}
-
-export async function saveBackup(
-  host: Host,
-  object: VirtualCluster,
-  out: Writable,
-  timeoutSeconds: number,
-  progress: Progress = { hasWritten: false },
-): Promise<void> {
-  const { name, namespace } = object.metadata
-  const own = createTicket('backup')
-  try {
-    await using server = await connectToBackupServer(host, object, own, timeoutSeconds)
-    const { objects, bytes } = await copy(await server.get(), out, progress)
-    host.notify(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
-  } finally {
-    await cancelTransfer(host, object, own).catch(() => undefined)
-  }
-}
-
-/** Copies a backup to the output and verifies it with the reader that restore uses. */
-async function copy(
-  file: AsyncIterable<Buffer>,
-  out: Writable,
-  progress: Progress,
-): Promise<Summary & { readonly bytes: number }> {
-  const verifier = new PassThrough()
-  const summary = readSummaries(verifier)
-  summary.catch(() => verifier.destroy())
-  let bytes = 0
-  try {
-    for await (const piece of file) {
-      bytes += piece.length
-      progress.hasWritten = true
-      await Promise.all([writeChunk(verifier, piece).catch(() => summary), writeChunk(out, piece)])
-    }
-    verifier.end()
-  } catch (error) {
-    verifier.destroy()
-    throw error
-  }
-  return { ...(await summary)[0]!, bytes }
 }

@@ -6,24 +6,24 @@ import { join, resolve } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import type { HostControllerSet } from '../../controllers/controller-sets.ts'
-import { optimizeEarly } from '../serving/early-optimization.ts'
-import { parseServiceRange } from '../serving/service-range.ts'
+import { optimizeEarly } from '../../serving/early-optimization.ts'
+import { parseServiceRange } from '../flags/service-range.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { ClusterFacts } from '../../cluster/contract.ts'
 import { StaleStateError } from '../../cluster/storage/revision-check.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
 import { readInteger, readString, type Command } from '../command.ts'
-import { readAuthenticationFlags, authenticationOptions } from '../serving/authentication.ts'
-import { readAuditFlags, auditOptions } from '../serving/audit.ts'
-import { crdOptions, readCrdFlags } from '../serving/crds.ts'
+import { readAuthenticationFlags, authenticationOptions } from '../flags/authentication.ts'
+import { readAuditFlags, auditOptions } from '../flags/audit.ts'
+import { crdOptions, readCrdFlags } from '../flags/crds.ts'
 import { ENVTEST_OPTIONS } from '../../cluster/envtest.ts'
-import { CliError, exitCodes } from '../errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { createStderrLog, printMessage } from '../output.ts'
-import { makeDataDir } from '../paths.ts'
-import { grantedMemory } from '../serving/granted-memory.ts'
-import { readEgressFlags, egressOptions } from '../serving/egress.ts'
+import { makeDataDir } from '../../operations/paths.ts'
+import { grantedMemory } from '../../serving/granted-memory.ts'
+import { readEgressFlags, egressOptions } from '../flags/egress.ts'
 import { waitForSignal, waitForParentExit } from '../signals.ts'
-import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
+import { applyHttp2Option, runOptions } from '../flags/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { PodRules } from '../../syncer/resources/pod/guard.ts'
 
@@ -201,7 +201,7 @@ export const command: Command = {
     const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
     const opening =
       input.options['manager-store'] === true
-        ? import('../serving/manager-store.ts').then(({ openManagerStore }) => openManagerStore())
+        ? import('../../serving/manager-store.ts').then(({ openManagerStore }) => openManagerStore(printMessage))
         : openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
     await Promise.race([opening, nextTurn()])
     const [
@@ -217,7 +217,7 @@ export const command: Command = {
       import('../../controllers/controller-sets.ts'),
       import('../../cluster/simulated.ts'),
     ])
-    const child = process.send === undefined ? undefined : await import('../serving/manager-channel.ts')
+    const child = process.send === undefined ? undefined : await import('../../serving/manager-channel.ts')
     const runtime = new Runtime({ log: createStderrLog('warn'), store: await opening })
     const manager = tenants ? child?.connectToManager() : undefined
     let optimizes = manager === undefined
@@ -359,14 +359,14 @@ export function setOptimizing(yes: boolean): void {
 async function writeKubeconfig(file: string, name: string, kubeconfig: string, virtual: boolean): Promise<void> {
   const shared = !virtual && statSync(file, { throwIfNoEntry: false })?.isFile() !== false
   if (shared) (await import('../user-file.ts')).clearUnlessKubeconfig(file)
-  if (shared) await (await import('../connect/contexts.ts')).addContext(file, name, kubeconfig)
+  if (shared) await (await import('../../operations/connect/contexts.ts')).addContext(file, name, kubeconfig)
   else writeFileSync(file, kubeconfig, { mode: 0o600 })
 }
 
 /** Removes this cluster's context and switches back to the previous one. Does nothing if there was none. */
 async function restorePreviousContext(file: string, name: string, server: string): Promise<void> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return
-  const { readOwnContext, removeContext } = await import('../connect/contexts.ts')
+  const { readOwnContext, removeContext } = await import('../../operations/connect/contexts.ts')
   const found = await readOwnContext(file, name)
   if (found?.mark?.previous !== undefined) await removeContext(file, name, server)
 }

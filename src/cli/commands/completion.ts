@@ -1,6 +1,6 @@
 import type { Command } from '../command.ts'
 import { buildCompletionScript, SHELLS, type Shell } from '../completion.ts'
-import { CliError, exitCodes } from '../errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 
 const USAGE = `completion ${SHELLS.join('|')}`
 

@@ -1,7 +1,7 @@
 import { toStateId } from '../../manager/api/ids.ts'
 import { IDENTITY_DIRECTORY } from '../../manager/engine-pods/protocol.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { createStderrLog } from '../output.ts'
 import { waitForSignal } from '../signals.ts'
 
@@ -42,7 +42,7 @@ export const command: Command = {
         exitCodes.usage,
         'Set spec.engine of a VirtualCluster to dedicated.',
       )
-    const { ControlPlaneServer } = await import('../serving/control-plane-server.ts')
+    const { ControlPlaneServer } = await import('../../serving/control-plane-server.ts')
     const server = await ControlPlaneServer.listen({
       stateId: toStateId(state),
       identityDir: readString(input, 'identity-dir') ?? IDENTITY_DIRECTORY,

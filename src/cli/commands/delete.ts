@@ -2,14 +2,14 @@ import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
 import { runForEach } from '../batch.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
-import { removeContextsOf } from '../connect/contexts.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { removeContextsOf } from '../../operations/connect/contexts.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
 import { printOnSignal } from '../signals.ts'
-import { checkManagerLease } from '../manager-liveness.ts'
-import { getVirtualCluster, waitFor } from '../virtual-clusters.ts'
+import { checkManagerLease } from '../../operations/manager-liveness.ts'
+import { getVirtualCluster, waitFor } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
   name: 'delete',

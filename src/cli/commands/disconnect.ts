@@ -1,7 +1,7 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { readString, type Command } from '../command.ts'
-import { readCurrentContext, removeContext } from '../connect/contexts.ts'
-import { CliError, exitCodes } from '../errors.ts'
+import { readCurrentContext, removeContext } from '../../operations/connect/contexts.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
 
 export const command: Command = {

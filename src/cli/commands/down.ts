@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { readSeconds, readString, type Command } from '../command.ts'
-import { CliError, exitCodes } from '../errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
 import { readState, isRunning } from '../state.ts'
 

@@ -2,8 +2,8 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readString, type Command } from '../command.ts'
-import { writeAssets } from '../envtest/assets.ts'
-import { exitCodes } from '../errors.ts'
+import { writeAssets } from '../../serving/envtest/assets.ts'
+import { exitCodes } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
 import { runProgram } from '../program.ts'
 import { waitForSignal } from '../signals.ts'
@@ -61,7 +61,7 @@ async function runSuite(words: readonly string[], assets: string): Promise<numbe
 async function serveAs(program: string, args: readonly string[]): Promise<number> {
   const ended = waitForSignal()
   try {
-    if (program === 'etcd') await (await import('../envtest/etcd.ts')).serveEtcd(args, ended)
+    if (program === 'etcd') await (await import('../../serving/envtest/etcd.ts')).serveEtcd(args, ended)
     else await (await import('../envtest/apiserver.ts')).serveApiServer(args, ended)
     return exitCodes.ok
   } catch (error) {

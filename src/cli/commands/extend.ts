@@ -1,12 +1,12 @@
 import { isReason } from '../../machinery/status.ts'
 import { extendExpiry, parseTtl } from '../../manager/api/ttl.ts'
 import { hostOptions, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
-import { hasTtl } from '../expiry.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
+import { hasTtl } from '../../operations/expiry.ts'
 import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
-import { getVirtualCluster, type Host } from '../virtual-clusters.ts'
+import { getVirtualCluster, type Host } from '../../operations/virtual-clusters.ts'
 
 const MAX_ATTEMPTS = 10
 

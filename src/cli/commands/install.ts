@@ -16,12 +16,12 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import { inspectPolicy, POLICY_WARNINGS, removeUnownedPolicy } from '../../manager/escalation/host.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openCluster } from '../host.ts'
 import { clusterOptions, readInstallOptions, valueHelp, valueOptions } from '../installation.ts'
 import { printMessage } from '../output.ts'
-import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
-import { readOwnVersion } from '../version.ts'
+import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
+import { readOwnVersion } from '../../operations/version.ts'
 
 export const command: Command = {
   name: 'install',

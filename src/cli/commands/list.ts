@@ -3,14 +3,14 @@ import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { annotations, labels } from '../../syncer/identity.ts'
+import { age, summarizeCluster } from '../cluster-output.ts'
 import { hostOptions, outputOption, readString, type Command } from '../command.ts'
-import { exitCodes, toCliError } from '../errors.ts'
-import { formatTimeLeft, hasTtl } from '../expiry.ts'
+import { exitCodes, toCliError } from '../../operations/errors.ts'
+import { formatTimeLeft, hasTtl } from '../../operations/expiry.ts'
 import { openHost } from '../host.ts'
 import { listVirtualClusters } from '../namespace.ts'
 import { print, printMessage, formatTable } from '../output.ts'
-import { checkManagerLease } from '../manager-liveness.ts'
-import { age, summarizeCluster } from '../virtual-clusters.ts'
+import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
 const FORMATS = ['table', 'wide', 'name', 'json', 'yaml']
 

@@ -5,19 +5,19 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Store } from '../../store/contract.ts'
-import { optimizeEarly } from '../serving/early-optimization.ts'
-import { createHostCheck, createStoreCheck } from '../serving/checks.ts'
+import { optimizeEarly } from '../../serving/early-optimization.ts'
+import { createHostCheck, createStoreCheck } from '../../serving/checks.ts'
 import { readInteger, readString, readStrings, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import type { Manager } from '../../manager/manager.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
 import { createStderrLog, printMessage } from '../output.ts'
-import { defaultDataDir, makeDataDir } from '../paths.ts'
-import { databaseOptions, takeStoreSettings } from '../serving/database.ts'
-import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
-import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
-import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
+import { defaultDataDir, makeDataDir } from '../../operations/paths.ts'
+import { databaseOptions, takeStoreSettings } from '../flags/database.ts'
+import { dnsOptions, readDnsPortRange } from '../flags/dns.ts'
+import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
+import { serveGuardedMetrics, serveLocalMetrics } from '../../serving/metrics.ts'
 import {
   readOwnPod,
   POD_DATA_DIR,
@@ -25,12 +25,12 @@ import {
   POD_METRICS_PORT,
   POD_PROBE_PORT,
   type Pod,
-} from '../serving/pod.ts'
-import { serveProbes, type Check } from '../serving/probes.ts'
-import { readEgressFlags, egressOptions } from '../serving/egress.ts'
-import { readPolicyFlags, rulesOptions } from '../serving/rules.ts'
+} from '../../serving/pod.ts'
+import { serveProbes, type Check } from '../../serving/probes.ts'
+import { readEgressFlags, egressOptions } from '../flags/egress.ts'
+import { readPolicyFlags, rulesOptions } from '../flags/rules.ts'
 import { waitForSignal } from '../signals.ts'
-import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
+import { applyHttp2Option, runOptions } from '../flags/run-options.ts'
 
 export const command: Command = {
   name: 'manager',
@@ -216,7 +216,7 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
   const { dataDir, store: chosen } = settings
   makeDataDir(dataDir)
   const lost = Promise.withResolvers<string>()
-  const databases = typeof chosen === 'string' ? undefined : await import('../serving/manager-database.ts')
+  const databases = typeof chosen === 'string' ? undefined : await import('../../serving/manager-database.ts')
   const onFenced = (reason: string): void => manager.replica?.membership.end(reason)
   await using database =
     typeof chosen === 'string'
@@ -255,7 +255,7 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
   const start = async (): Promise<void> => {
     if (pod !== undefined || health.hasRun) await waitForHost(host, log, waiting.signal)
     // Clients wait while a replica starts the clusters that are handed to it, and cold code is ten times slower.
-    if (database !== undefined && !health.hasRun) await (await import('../serving/warm-up.ts')).warmUp()
+    if (database !== undefined && !health.hasRun) await (await import('../../serving/warm-up.ts')).warmUp()
     await manager.start()
     if (waiting.signal.aborted) return
     optimizeEarly()

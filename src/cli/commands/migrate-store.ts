@@ -1,10 +1,10 @@
 import { resolve } from 'node:path'
 import { StoreError } from '../../store/error.ts'
 import { readString, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
-import { defaultDataDir } from '../paths.ts'
-import { databaseOptions, takeDatabaseSettings } from '../serving/database.ts'
+import { defaultDataDir } from '../../operations/paths.ts'
+import { databaseOptions, takeDatabaseSettings } from '../flags/database.ts'
 
 const STORE_NAMES = { postgres: 'PostgreSQL', sqlite: 'SQLite' } as const
 

@@ -9,10 +9,10 @@ import { isReason } from '../../machinery/status.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { resolveDns } from '../../manager/networking/dns-settings.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
-import { openTenant } from '../connect/tenant.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { openTenant } from '../../operations/connect/tenant.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
-import { ADD_ONS, installAddOns } from '../joining/add-ons/install.ts'
+import { ADD_ONS, installAddOns } from '../../operations/joining/add-ons/install.ts'
 import {
   CLUSTER_INFO,
   formatEndpoint,
@@ -23,13 +23,13 @@ import {
   refreshClusterDomain,
   buildTokenSecret,
   type JoinFacts,
-} from '../joining/objects.ts'
-import { addTunnel } from '../joining/tunnel.ts'
-import { syncServerNamePolicy } from '../joining/server-name.ts'
-import { describeRequiredVersions, describeSkewedNodes } from '../joining/versions.ts'
+} from '../../operations/joining/objects.ts'
+import { addTunnel } from '../../operations/joining/tunnel.ts'
+import { syncServerNamePolicy } from '../../operations/joining/server-name.ts'
+import { describeRequiredVersions, describeSkewedNodes } from '../../operations/joining/versions.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
-import { getVirtualCluster, readAdminKubeconfig } from '../virtual-clusters.ts'
+import { getVirtualCluster, readAdminKubeconfig } from '../../operations/virtual-clusters.ts'
 
 const DEFAULT_POD_CIDR = '10.244.0.0/16'
 const names = ADD_ONS.map(({ name }) => name)

@@ -4,7 +4,7 @@ import { loadContext } from '../../client/kubeconfig.ts'
 import { runNodeTunnel } from '../../client/node-tunnel/node-tunnel.ts'
 import { Streams } from '../../client/streams/streams.ts'
 import { readString, type Command } from '../command.ts'
-import { CliError, exitCodes } from '../errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { createStderrLog } from '../output.ts'
 import { waitForSignal } from '../signals.ts'
 

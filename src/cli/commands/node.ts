@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { systemClock } from '../../client/clock.ts'
 import { readString, type Command } from '../command.ts'
-import { exitCodes } from '../errors.ts'
+import { exitCodes } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { waitForSignal } from '../signals.ts'

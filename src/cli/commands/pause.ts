@@ -1,5 +1,6 @@
 import { hostOptions, type Command } from '../command.ts'
-import { PAUSE_TIMEOUT_SECONDS, setPaused } from '../pausing.ts'
+import { PAUSE_TIMEOUT_SECONDS } from '../../operations/pausing.ts'
+import { setPaused } from '../pause-all.ts'
 
 export const command: Command = {
   name: 'pause',

@@ -3,19 +3,18 @@ import { timestamp } from '../../machinery/codec/times.ts'
 import {
   createUrlError,
   listBackups,
-  locationOptions,
   openLocation,
   readLocation,
-  readLocationSettings,
   type Location,
-} from '../backup/location.ts'
-import { restoreBackup, selectBackups } from '../backup/restore.ts'
-import { spoolBackup } from '../backup/spool.ts'
+} from '../../operations/backup/location.ts'
+import { restoreBackup, selectBackups } from '../../operations/backup/restore.ts'
+import { spoolBackup } from '../../operations/backup/spool.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
+import { locationOptions, readLocationSettings } from '../flags/backup-location.ts'
 import { openHost } from '../host.ts'
 import { formatTable, print, printMessage } from '../output.ts'
-import { checkManagerLease } from '../manager-liveness.ts'
+import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
 export const command: Command = {
   name: 'restore',

@@ -1,5 +1,5 @@
 import { hostOptions, type Command } from '../command.ts'
-import { setPaused } from '../pausing.ts'
+import { setPaused } from '../pause-all.ts'
 
 export const command: Command = {
   name: 'resume',

@@ -2,12 +2,12 @@ import { requestRotation } from '../../manager/api/credentials.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { runForEach } from '../batch.ts'
 import { hostOptions, readSeconds, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
-import { checkManagerLease } from '../manager-liveness.ts'
+import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
-import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
+import { getVirtualCluster, waitFor, type Host } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
   name: 'rotate-credentials',

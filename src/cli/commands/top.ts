@@ -1,13 +1,13 @@
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { hostOptions, outputOption, readString, type Command } from '../command.ts'
-import { exitCodes, toCliError } from '../errors.ts'
+import { exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
 import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import type { Used } from '../../ui/contract.ts'
 import { sumAmounts } from '../../ui/measures.ts'
-import { readUsage, type PodUsage, type Usage } from '../usage.ts'
-import { getVirtualCluster } from '../virtual-clusters.ts'
+import { readUsage, type PodUsage, type Usage } from '../../operations/usage.ts'
+import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
   name: 'top',

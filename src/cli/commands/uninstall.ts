@@ -9,11 +9,11 @@ import { isReason } from '../../machinery/status.ts'
 import { CLASS_FINALIZER } from '../../manager/api/class.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openCluster } from '../host.ts'
 import { clusterOptions } from '../installation.ts'
 import { printMessage } from '../output.ts'
-import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
+import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
   name: 'uninstall',

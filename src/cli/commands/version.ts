@@ -2,7 +2,7 @@ import type { Command } from '../command.ts'
 import { outputOption } from '../command.ts'
 import { print } from '../output.ts'
 import { KUBERNETES_VERSION } from '../../cluster/version.ts'
-import { readOwnVersion } from '../version.ts'
+import { readOwnVersion } from '../../operations/version.ts'
 
 export const command: Command = {
   name: 'version',

@@ -4,7 +4,7 @@ import type { Client } from '../../client/contract.ts'
 import { issueToken, type LimitedAccess } from '../../client/limited-access.ts'
 import { parseTtl } from '../../manager/api/ttl.ts'
 import { readString, type Input, type Option } from '../command.ts'
-import { CliError, exitCodes } from '../errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
 
 /** The limits of a TokenRequest. */

@@ -2,9 +2,9 @@
 import { HttpsClient } from '../../client/https.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { ClusterReference } from '../../ui/contract.ts'
-import { CliError, toCliError } from '../errors.ts'
+import { CliError, toCliError } from '../../operations/errors.ts'
 import type { OpenHost } from '../host.ts'
-import { getVirtualCluster } from '../virtual-clusters.ts'
+import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
 /**
  * Runs a request with a client of its own, so that its watches end with it.

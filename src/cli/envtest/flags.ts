@@ -1,9 +1,9 @@
 /** The flags of kube-apiserver that `tenantry envtest` supports. Any other flag is an error. */
 import { defaultPlugins } from '../../apiserver/admission/plugins.ts'
 import { readStrings, type Input } from '../command.ts'
-import { CliError, exitCodes } from '../errors.ts'
-import { auditOptions } from '../serving/audit.ts'
-import { authenticationOptions } from '../serving/authentication.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
+import { auditOptions } from '../flags/audit.ts'
+import { authenticationOptions } from '../flags/authentication.ts'
 
 const REQUIRED = ['cert-dir', 'client-ca-file', 'etcd-servers', 'secure-port']
 /** Flags whose values are joined, whether they are repeated or separated by commas. */

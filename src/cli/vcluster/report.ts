@@ -4,12 +4,12 @@ import { discover } from '../../controllers/discovery.ts'
 import { isRecord } from '../../machinery/codec/user-file.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
 import type { Input } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
 import { printMessage } from '../output.ts'
-import { formatCount } from '../plural.ts'
-import { convertValues } from './convert.ts'
-import { formatPath, isOff, type Outcome, type Verdict } from './setting.ts'
+import { formatCount } from '../../operations/plural.ts'
+import { convertValues } from '../../operations/vcluster/convert.ts'
+import { formatPath, isOff, type Outcome, type Verdict } from '../../operations/vcluster/setting.ts'
 
 type Values = Readonly<Record<string, unknown>>
 

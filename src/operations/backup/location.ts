@@ -1,0 +1,101 @@
+/** Finds the backup that the user names: a file, standard input, or the newest one in a directory or below an `s3://` URL. */
+import { lookup } from 'node:dns/promises'
+import { readFile, stat } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
+import { allowAllEgress } from '../../apiserver/dial/egress-policy.ts'
+import { BUCKET_PATTERN } from '../../manager/api/backup.ts'
+import type { BackupDirectory } from '../../manager/backup/storage/contract.ts'
+import { parseFileNames, type BackupFile } from '../../manager/backup/storage/file-names.ts'
+import { VolumeDirectory } from '../../manager/backup/storage/volume.ts'
+import { CliError, exitCodes } from '../errors.ts'
+
+export interface LocationSettings {
+  /** The environment variables, of which those of the AWS CLI are read. */
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly endpoint?: string | undefined
+  readonly region?: string | undefined
+  /** The file with the private key for an encrypted backup. */
+  readonly identity?: string | undefined
+  notify(line: string): void
+}
+
+export interface Location {
+  readonly directory: BackupDirectory
+  /** Undefined if the user named the directory itself. */
+  readonly name: string | undefined
+}
+
+export function createUrlError(url: string): CliError {
+  const hint = 'Name a file or an s3:// URL as the first argument, or pipe the backup into "tenantry restore -".'
+  return new CliError(`"${url}" is not a local file`, exitCodes.usage, hint)
+}
+
+/** @throws CliError */
+export async function openLocation(settings: LocationSettings, text: string): Promise<Location> {
+  if (text.startsWith('s3://')) return openBucket(settings, text)
+  const found = await stat(text).catch((error: Error) => {
+    if (!text.includes('://')) throw new CliError(`cannot read the backup: ${error.message}`, exitCodes.notFound)
+    throw createUrlError(text)
+  })
+  if (found.isDirectory()) return { directory: new VolumeDirectory(text), name: undefined }
+  return { directory: new VolumeDirectory(dirname(text)), name: basename(text) }
+}
+
+async function openBucket(settings: LocationSettings, url: string): Promise<Location> {
+  const [{ S3Directory }, { readCredentials }] = await Promise.all([
+    import('../../manager/backup/storage/s3.ts'),
+    import('../../manager/backup/storage/s3-client.ts'),
+  ])
+  const [bucket = '', ...path] = url.slice('s3://'.length).split('/')
+  if (!new RegExp(BUCKET_PATTERN).test(bucket))
+    throw new CliError(`"${url}" names no valid bucket`, exitCodes.usage, 'Write s3://BUCKET/PREFIX/NAMESPACE/NAME/.')
+  const readEnv = (name: string): string | undefined => settings.env[name] || undefined
+  const credentials = readCredentials(readEnv)
+  if (credentials === undefined)
+    throw new CliError(`${url} needs credentials`, exitCodes.usage, 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.')
+  const endpoint = settings.endpoint ?? readEnv('AWS_ENDPOINT_URL_S3') ?? readEnv('AWS_ENDPOINT_URL')
+  if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
+    throw new CliError(`the S3 endpoint "${endpoint}" is not an http or https URL`, exitCodes.usage)
+  const caFile = readEnv('AWS_CA_BUNDLE')
+  const options = {
+    bucket,
+    endpoint,
+    region: settings.region ?? readEnv('AWS_REGION') ?? readEnv('AWS_DEFAULT_REGION'),
+    credentials,
+    caBundle: caFile && (await readFile(caFile, 'utf8')),
+    policy: allowAllEgress,
+    lookup: async (host: string) => (await lookup(host, { all: true })).map(({ address }) => address),
+    signal: new AbortController().signal,
+    now: Date.now,
+  }
+  const whole = new S3Directory(options, path.join('/'))
+  const name = path.at(-1) ?? ''
+  const isDirectory = name === '' || (!/\.backup(\.age)?$/.test(name) && (await whole.list()).length > 0)
+  if (isDirectory) return { directory: whole, name: undefined }
+  return { directory: new S3Directory(options, path.slice(0, -1).join('/')), name }
+}
+
+/** Returns at least one backup, the newest first. @throws CliError */
+export async function listBackups(directory: BackupDirectory): Promise<BackupFile[]> {
+  const files = parseFileNames(await directory.list())
+  if (files.length > 0) return files
+  throw new CliError(
+    `there is no scheduled backup in ${directory.locate('')}`,
+    exitCodes.notFound,
+    'Name a file, or the directory of one virtual cluster, which ends with NAMESPACE/NAME/.',
+  )
+}
+
+/** Returns the content of the named file, or of the newest backup in the directory. */
+export async function readLocation(
+  { directory, name }: Location,
+  notify: (line: string) => void,
+): Promise<AsyncIterable<Uint8Array>> {
+  if (name !== undefined) return directory.read(name)
+  const [newest, ...older] = (await listBackups(directory)) as [BackupFile, ...BackupFile[]]
+  notify(`using the newest backup, ${directory.locate(newest.name)}`)
+  const predecessor = older.find(({ stateId }) => stateId !== newest.stateId)
+  if (predecessor !== undefined)
+    notify(`an earlier virtual cluster of this name has backups there too; its newest is ${predecessor.name}`)
+  return directory.read(newest.name)
+}

@@ -1,0 +1,55 @@
+/** Writes the backup of one virtual cluster to a stream. */
+import { PassThrough, type Writable } from 'node:stream'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { formatCount } from '../plural.ts'
+import type { Host } from '../virtual-clusters.ts'
+import { connectToBackupServer, cancelTransfer, createTicket } from './client.ts'
+import { writeChunk } from './output-file.ts'
+import { readSummaries, type Summary } from './summary.ts'
+
+interface Progress {
+  /** Whether any bytes have been written. */
+  hasWritten: boolean
+}
+
+export async function saveBackup(
+  host: Host,
+  object: VirtualCluster,
+  out: Writable,
+  timeoutSeconds: number,
+  progress: Progress = { hasWritten: false },
+): Promise<void> {
+  const { name, namespace } = object.metadata
+  const own = createTicket('backup')
+  try {
+    await using server = await connectToBackupServer(host, object, own, timeoutSeconds)
+    const { objects, bytes } = await copy(await server.get(), out, progress)
+    host.notify(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
+  } finally {
+    await cancelTransfer(host, object, own).catch(() => undefined)
+  }
+}
+
+/** Copies a backup to the output and verifies it with the reader that restore uses. */
+async function copy(
+  file: AsyncIterable<Buffer>,
+  out: Writable,
+  progress: Progress,
+): Promise<Summary & { readonly bytes: number }> {
+  const verifier = new PassThrough()
+  const summary = readSummaries(verifier)
+  summary.catch(() => verifier.destroy())
+  let bytes = 0
+  try {
+    for await (const piece of file) {
+      bytes += piece.length
+      progress.hasWritten = true
+      await Promise.all([writeChunk(verifier, piece).catch(() => summary), writeChunk(out, piece)])
+    }
+    verifier.end()
+  } catch (error) {
+    verifier.destroy()
+    throw error
+  }
+  return { ...(await summary)[0]!, bytes }
+}

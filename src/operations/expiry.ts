@@ -1,0 +1,32 @@
+/** Describes the expiry of a virtual cluster. */
+import { humanDuration } from '../machinery/duration.ts'
+import { getCurrentExpiry, parseTtl } from '../manager/api/ttl.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import type { Host } from './virtual-clusters.ts'
+
+export const hasTtl = ({ spec }: VirtualCluster): boolean => parseTtl(spec.ttl) !== undefined
+
+/** Formats the time that is left. */
+export function formatTimeLeft(object: VirtualCluster, now = Date.now()): string {
+  if (!hasTtl(object)) return '<none>'
+  const expiry = getCurrentExpiry(object)
+  if (expiry === undefined) return object.spec.ttl!
+  if (expiry.suspended !== undefined) return 'suspended'
+  const left = Date.parse(expiry.time) - now
+  return left > 0 ? humanDuration(left) : 'expired'
+}
+
+export function describeExpiry(object: VirtualCluster): string {
+  const expiry = getCurrentExpiry(object)
+  const left = formatTimeLeft(object)
+  return expiry === undefined ? left : `${left} (${expiry.suspended ?? `until ${expiry.time}`})`
+}
+
+/** The time to live may come from a class or a backup, so the user may not know of it. */
+export function printExpiryNotice(host: Host, object: VirtualCluster): void {
+  if (!hasTtl(object)) return
+  const name = object.metadata.name!
+  const time = getCurrentExpiry(object)?.time
+  const when = time === undefined ? `in ${object.spec.ttl!}` : `at ${time}`
+  host.notify(`virtual cluster "${name}" will be deleted ${when}; to keep it longer, run "${host.again(`extend ${name} 24h`)}"`) // prettier-ignore
+}
