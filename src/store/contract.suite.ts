@@ -116,6 +116,19 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual(describeRange(await store.open(id, { base: entries })), [seed, 6, ['kept', 'b', 'c']])
       })
 
+      it('describes a keyspace without taking or creating it', async () => {
+        const own = await fresh(entries)
+        const { id } = own.identity
+        assert.deepEqual(await store.describe(id), { ...own.identity, revision: 1 })
+        const borrowed = await borrow(id)
+        for (const revision of [2, 3]) {
+          await borrowed.write([put('core/secrets/d/a', '1')])
+          assert.deepEqual(await store.describe(id), { ...own.identity, revision })
+        }
+        await store.drop(id)
+        assert.equal(await store.describe(id), undefined)
+      })
+
       it('fences the borrower when the keyspace is lent again, opened or dropped', async () => {
         const { id } = (await fresh(entries)).identity
         for (const takeBack of [() => borrow(id), () => store.open(id, { base: entries }), () => store.drop(id)]) {

@@ -158,6 +158,11 @@ export interface Scan {
   readonly rows: AsyncIterable<ScannedRow>
 }
 
+export interface RangeSummary extends RangeIdentity {
+  /** The latest committed revision. */
+  readonly revision: number
+}
+
 export interface Store {
   /** Opens a keyspace, and creates it if it does not exist. Opening it twice returns the same object. */
   open(id: string, options?: OpenOptions): Promise<Range>
@@ -165,6 +170,8 @@ export interface Store {
   ids(): Promise<readonly string[]>
   /** Returns the usage of a keyspace without loading it. A keyspace that does not exist uses nothing. */
   measure(id: string): Promise<Usage>
+  /** Neither loads, takes nor creates the keyspace, so its holder in any process keeps writing. */
+  describe(id: string): Promise<RangeSummary | undefined>
   /** Reads an existing keyspace without loading it. Returns undefined if the keyspace is in memory already. */
   scan(id: string): Promise<Scan | undefined>
   /**

@@ -3,7 +3,7 @@
  * writes that arrive during a commit are grouped into the next one. docs/development/store.md explains the design.
  */
 import { Semaphore } from '../machinery/semaphore.ts'
-import type { Entry, OpenOptions, Range, Scan, Store } from './contract.ts'
+import type { Entry, OpenOptions, Range, RangeSummary, Scan, Store } from './contract.ts'
 import {
   UnknownOutcomeError,
   type Backend,
@@ -153,6 +153,12 @@ class DurableStore implements Store, RangeOwner {
     if (this.#ended !== undefined) throw this.#ended
     const open = await this.#ranges.get(id)?.catch(() => undefined)
     return open?.usage ?? this.#backend.measure(id)
+  }
+
+  async describe(id: string): Promise<RangeSummary | undefined> {
+    if (this.#ended !== undefined) throw this.#ended
+    if (this.#backend.describe === undefined) throw new StoreError('failed', 'this store has only one keyspace')
+    return this.#backend.describe(id)
   }
 
   async scan(id: string): Promise<Scan | undefined> {

@@ -3,6 +3,7 @@ import type { Backend, Commit, Committed, Opened, Page, RangeRecord } from './ba
 import { copyBytes } from './bytes.ts'
 import { encodeRows, readRows, removed, type Row } from './frame.ts'
 import { UsageCounter, type Usage } from './usage.ts'
+import type { RangeSummary } from './contract.ts'
 
 const PAGE_BYTES = 4 << 20
 
@@ -78,6 +79,11 @@ export class MemoryBackend implements Backend {
     for (const [key, { value }] of this.#keyspaces.get(this.#numbers.get(id) ?? 0)?.rows ?? [])
       if (typeof value !== 'number') usage.replace(key, undefined, value.length)
     return usage
+  }
+
+  async describe(id: string): Promise<RangeSummary | undefined> {
+    const keyspace = this.get(id)
+    return keyspace && { ...keyspace.identity, revision: keyspace.revision }
   }
 
   async check(): Promise<void> {}

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Backend, CopyResult } from './backend.ts'
-import type { OpenOptions, Range, Store } from './contract.ts'
+import type { OpenOptions, Range, RangeSummary, Store } from './contract.ts'
 import { RenderCache } from './base.ts'
 import { StoreError } from './error.ts'
 import { tombstone } from './frame.ts'
@@ -85,6 +85,12 @@ class MemoryStore implements Store, RangeOwner {
   async measure(id: string): Promise<Usage> {
     this.#checkOpen()
     return this.#ranges.get(id)?.usage ?? this.#lent.measure(id)
+  }
+
+  async describe(id: string): Promise<RangeSummary | undefined> {
+    this.#checkOpen()
+    const range = this.#ranges.get(id)
+    return range === undefined ? this.#lent.describe(id) : { ...range.identity, revision: range.revision }
   }
 
   async scan(): Promise<undefined> {

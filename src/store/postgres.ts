@@ -12,6 +12,7 @@ import * as statements from './postgres/statements.ts'
 import { parseDatabaseUrl, type DatabaseTarget } from './postgres/url.ts'
 import { Writer } from './postgres/writer.ts'
 import { UsageCounter, type Usage } from './usage.ts'
+import type { RangeSummary } from './contract.ts'
 
 export interface PostgresOptions extends Pick<StoreOptions, 'onError'> {
   readonly url: string
@@ -198,6 +199,10 @@ export class PostgresBackend implements Backend {
     for (const { key, bytes, keyId } of rows)
       usage.replace(key.toString(), undefined, (keyId ?? NO_KEY) === NO_KEY ? bytes : bytes - ENCRYPTION_OVERHEAD_BYTES)
     return usage
+  }
+
+  async describe(id: string): Promise<RangeSummary | undefined> {
+    return (await this.#query<RangeSummary>(statements.DESCRIBE, id))[0]
   }
 
   async copy({ from, to, omit }: CopyRequest): Promise<CopyResult> {

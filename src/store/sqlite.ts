@@ -47,6 +47,7 @@ export async function sqliteBackend(options: SqliteOptions): Promise<Backend> {
     page: (range, after) => thread.request({ type: 'page', range, after }),
     ids: async () => (await thread.request({ type: 'ids' })).ids,
     measure: async (id) => (await thread.request({ type: 'measure', id })).usage,
+    describe: async (id) => (await thread.request({ type: 'describe', id })).summary,
     async copy(copy) {
       for (;;) {
         const { result } = await thread.request({ type: 'copy', copy })

@@ -165,6 +165,8 @@ export const MEASURE = `
   SELECT key, length(value) AS bytes, key_id AS "keyId" FROM tenantry.entries
   WHERE range = (SELECT number FROM tenantry.ranges WHERE id = $1) AND value IS NOT NULL`
 
+export const DESCRIBE = `SELECT id, seed, created_at::float8 AS "createdAt", revision::float8 FROM tenantry.ranges WHERE id = $1`
+
 export const LIST_RANGES = 'SELECT id, seed, revision::float8 FROM tenantry.ranges ORDER BY id'
 
 /** Entries of dropped keyspaces do not count: nothing reads them again. */

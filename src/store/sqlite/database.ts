@@ -5,6 +5,7 @@ import { UsageCounter, type Usage } from '../usage.ts'
 import { readRows, removed, rowSize, tombstone, writeRow, type Row } from '../frame.ts'
 import { Copies } from './copies.ts'
 import type { DatabaseOptions } from './protocol.ts'
+import type { RangeSummary } from '../contract.ts'
 
 /** "TNRY" */
 const APPLICATION_ID = 0x544e5259
@@ -151,6 +152,11 @@ export class Database {
       at = writeRow(buffer, at, range, key, value ?? tombstone, revision, created)
     }
     return { rows: buffer.buffer, more }
+  }
+
+  describe(id: string): RangeSummary | undefined {
+    const found = this.#findRange.get(id) as { seed: string; created_at: number; revision: number } | undefined
+    return found && { id, seed: found.seed, createdAt: found.created_at, revision: found.revision }
   }
 
   /** SQLite takes the length of a value from its row header, without reading the value. */

@@ -1,6 +1,7 @@
 /** Messages between the event loop and the worker. Replies arrive in the order of the requests. */
 import type { Commit, CopyRequest, CopyResult, Opened, Page } from '../backend.ts'
 import type { Usage } from '../usage.ts'
+import type { RangeSummary } from '../contract.ts'
 
 export type Request =
   /** One SQLite transaction that creates keyspaces, writes rows and drops keyspaces, in this order. */
@@ -9,6 +10,7 @@ export type Request =
   | { readonly type: 'page'; readonly range: number; readonly after: Uint8Array }
   | { readonly type: 'ids' }
   | { readonly type: 'measure'; readonly id: string }
+  | { readonly type: 'describe'; readonly id: string }
   /** Copies the next slice of a keyspace. The reply has a result after the last one. */
   | { readonly type: 'copy'; readonly copy: CopyRequest }
   /** Verifies that the file is writable, with a write that changes nothing. */
@@ -28,6 +30,7 @@ export type Reply =
   | ({ readonly type: 'page' } & Page)
   | { readonly type: 'ids'; readonly ids: readonly string[] }
   | { readonly type: 'measure'; readonly usage: Usage }
+  | { readonly type: 'describe'; readonly summary: RangeSummary | undefined }
   | { readonly type: 'copy'; readonly result: CopyResult | undefined }
   | { readonly type: 'checked' }
   | { readonly type: 'closed' }

@@ -55,6 +55,9 @@ export function serve(options: DatabaseOptions, port: Port): void {
       case 'measure':
         reply({ type: 'measure', usage: db.measure(request.id) })
         break
+      case 'describe':
+        reply({ type: 'describe', summary: db.describe(request.id) })
+        break
       case 'copy':
         reply({ type: 'copy', result: db.copySlice(request.copy) })
         break

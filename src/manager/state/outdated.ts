@@ -1,0 +1,34 @@
+/** Detects a stored state that is older than what the host has seen of it, without loading or taking its keyspace. */
+import { StaleStateError } from '../../cluster/storage/revision-check.ts'
+import type { Store } from '../../store/contract.ts'
+import type { Syncer } from '../../syncer/syncer.ts'
+import type { StateId } from '../api/ids.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import { getKeyspaceId } from './keyspaces.ts'
+
+export interface RevisionSources {
+  readonly store: Pick<Store, 'describe'>
+  readonly syncer: Pick<Syncer, 'newestOnHost'>
+  /** An in-memory state starts empty in every process, which is not a data loss. */
+  readonly volatile: boolean
+}
+
+/** Returns the newest revision of a state that the status or the host objects record, or 0. */
+export function findSeenRevision(syncer: RevisionSources['syncer'], { status }: VirtualCluster, id: StateId): number {
+  return Math.max(status?.state?.revision ?? 0, syncer.newestOnHost(id))
+}
+
+/**
+ * Returns why the stored state is outdated, or undefined if it is current or not stored. It costs one read of the store,
+ * and any replica may call it in any state of the cluster. It considers neither a decision to discard nor an upload.
+ */
+export async function explainOutdated(
+  { store, syncer, volatile }: RevisionSources,
+  object: VirtualCluster,
+  id: StateId,
+): Promise<string | undefined> {
+  // The host is read first, because a running cluster advances both revisions.
+  const seen = volatile ? 0 : findSeenRevision(syncer, object, id)
+  const stored = seen === 0 ? undefined : await store.describe(getKeyspaceId(id))
+  return stored !== undefined && stored.revision < seen ? new StaleStateError(seen).message : undefined
+}
