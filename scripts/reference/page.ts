@@ -22,6 +22,7 @@ import { controlPlaneCrds } from '../../src/manager/cluster-api/crds.ts'
 import { CLASS_REASONS } from '../../src/manager/api/class.ts'
 import { virtualClusterClassCrd } from '../../src/manager/api/class-crd.ts'
 import { virtualClusterCrd } from '../../src/manager/api/crd.ts'
+import { FIELDS, type FieldTraits } from '../../src/manager/api/fields.ts'
 import { descriptors } from '../../src/syncer/resources/registry.ts'
 import { SYNCER_EVENT_REASONS } from '../../src/syncer/work/warning-events.ts'
 import { limits } from './limits.ts'
@@ -91,6 +92,11 @@ function buildApiPage(): string {
 
 ${table(['Field', 'Type', 'Default', 'Meaning'], fields('spec', spec!))}
 ${table(['Status field', 'Type', 'Meaning'], statusRows)}
+### Changes, classes and copies
+
+${table(['Field', 'A change', 'The default of a class', 'Fork', 'Restored copy', 'Cluster API'], buildTraitRows())}
+A fork also inherits a \`serviceAccountIssuer\` that contains \`{name}\`, and never \`rules.publishedServices\`.
+
 ## VirtualClusterClass
 
 \`tenantry.dev/v1alpha1\`, cluster-scoped, on the host cluster. [Classes](../guides/classes.md) has an example.
@@ -101,6 +107,34 @@ ${table(['Field', 'Type', 'Meaning'], classFields())}
 \`tenantry.dev/v1alpha1\`, namespaced, on a management cluster of the [Cluster API](../guides/cluster-api.md).
 
 ${table(['Field', 'Type', 'Meaning'], controlPlaneFields())}`
+}
+
+const CHANGE_TEXTS: Record<FieldTraits['effect'] | Exclude<FieldTraits['mutable'], 'always'>, string> = {
+  never: 'is rejected',
+  untilCopied: 'is rejected after the copy',
+  none: 'is applied by the manager',
+  configure: 'reconfigures the control plane',
+  restart: 'restarts the control plane',
+  resync: 'reconfigures the control plane and the sync',
+}
+
+const CLASS_TEXTS: Record<FieldTraits['class'], string> = {
+  replace: 'applies unless the spec has the field',
+  merge: 'is merged key by key',
+  creation: 'is copied at creation',
+  suggest: 'must be repeated in the spec',
+  never: 'is not possible',
+}
+
+function buildTraitRows(): string[][] {
+  return Object.entries<FieldTraits>(FIELDS)
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([field, row]) => [
+      code(field),
+      CHANGE_TEXTS[row.mutable === 'always' ? row.effect : row.mutable],
+      CLASS_TEXTS[row.class],
+      ...[row.fork, row.restoreAsCopy, row.clusterApi].map((hasField) => (hasField ? 'yes' : 'no')),
+    ])
 }
 
 /** The fields of `defaults` and `rules` have their own tables. */

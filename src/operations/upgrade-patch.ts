@@ -1,6 +1,7 @@
 /** Computes what `create --upgrade` changes in an existing VirtualCluster. */
 import { parseJson } from '../machinery/codec/json.ts'
 import { isRecord } from '../machinery/codec/user-file.ts'
+import { listFields } from '../manager/api/fields.ts'
 import { OWN_FIELDS_ANNOTATION } from '../manager/api/effective-spec.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 
@@ -8,7 +9,9 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 const APPLIED_KEYS_ANNOTATION = 'tenantry.dev/applied-keys'
 
 /** Removing one of these fields would be rejected, or would take the virtual cluster out of its class. */
-const KEPT_FIELDS = new Set(['className', 'placement', 'nodeView', 'nodes', 'serviceCIDR', 'from'].map((name) => `spec.${name}`)) // prettier-ignore
+const KEPT_FIELDS = new Set(
+  ['className', ...listFields('mutable', 'never', 'untilCopied')].map((name) => `spec.${name}`),
+)
 
 type Fields = Readonly<Record<string, unknown>>
 

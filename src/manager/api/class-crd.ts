@@ -4,6 +4,7 @@ import { RULE_TYPES } from '../../syncer/policy/rule-validation.ts'
 import { DEFAULT_CLASS_ANNOTATION } from './class.ts'
 import { conditionsSchema } from './crd.ts'
 import { EXPOSE_METHODS, SPEC_FIELDS, type FieldSchema } from './effective-spec.ts'
+import { listFields } from './fields.ts'
 
 const QUANTITY_PATTERN = '^[+]?([0-9]+([.][0-9]*)?|[.][0-9]+)([numkMGTPE]|[KMGTPE]i|[eE][-+]?[0-9]+)?$'
 
@@ -47,7 +48,8 @@ const rules = {
   ),
 }
 
-const { className: _, ...inheritable } = SPEC_FIELDS
+const ownOnly = listFields('class', 'never')
+const inheritable = Object.fromEntries(Object.entries(SPEC_FIELDS).filter(([field]) => !ownOnly.includes(field)))
 const countMethods = EXPOSE_METHODS.map((method) => `(has(self.expose.${method}) ? 1 : 0)`).join(' + ')
 
 const defaults = {

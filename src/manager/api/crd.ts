@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { CREDENTIALS_VERSION_SCHEMA } from './credentials.ts'
 import { DNS_SCHEMA, DNS_STATUS_SCHEMA } from './dns.ts'
+import { selectFields, type SpecField } from './fields.ts'
 import { FORK_STATUS_SCHEMA, FROM_RULE, FROM_SCHEMA } from './fork.ts'
 import { NEXT_SLEEP_SCHEMA, SLEEP_SCHEMA } from './sleep.ts'
 import { INIT_SCHEMA, INIT_STATUS_SCHEMA } from './init.ts'
@@ -13,7 +14,7 @@ import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from './store-limit.ts'
 import { QUARANTINE_SCHEMA } from './quarantine.ts'
 import { BACKUP_SCHEMA, BACKUP_STATUS_SCHEMA } from './backup.ts'
 import { EXPIRY_SCHEMA, TTL_SCHEMA } from './ttl.ts'
-import { MAX_NAME_LENGTH } from './virtual-cluster.ts'
+import { MAX_NAME_LENGTH, type VirtualClusterSpec } from './virtual-cluster.ts'
 
 /** The schema of `status.conditions`, shared by all Tenantry CRDs. */
 export const conditionsSchema = {
@@ -41,9 +42,123 @@ const defaultedEnum = (values: readonly string[], description: string) => ({
   description,
 })
 
+const SPEC_SCHEMAS = {
+  className: {
+    type: 'string',
+    maxLength: 253,
+    pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$',
+    description:
+      'The VirtualClusterClass that supplies the fields and host rules that this spec does not set. A new virtual cluster without it gets the default class, if there is one. An empty string means no class.',
+  },
+  engine: defaultedEnum(
+    ['packed', 'dedicated'],
+    "Where the control plane runs. packed: in the manager's process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant's pods.",
+  ),
+  controlPlaneResources: {
+    type: 'object',
+    description:
+      "The resources of a dedicated control plane's pod. Each amount replaces that of the install option dedicated.resources. A change replaces the pod.",
+    properties: {
+      requests: quantityMap('Resource requests, such as cpu: 500m.'),
+      limits: quantityMap('Resource limits, such as memory: 2Gi.'),
+    },
+  },
+  placement: defaultedEnum(
+    ['namespaces', 'single'],
+    'Where synced objects are created. namespaces: in one host namespace per tenant namespace. single: all in the namespace of the VirtualCluster. Cannot be changed.',
+  ),
+  nodeView: defaultedEnum(
+    ['needed', 'all'],
+    'Which host nodes the tenant sees. needed: those that run its pods. all: every node. Cannot be changed.',
+  ),
+  nodes: defaultedEnum(
+    ['shared', 'own', 'mixed'],
+    'Where pods run. shared: on the host\'s nodes. own: on nodes that join the virtual cluster with "tenantry node-token". mixed: on both. Cannot be changed.',
+  ),
+  serviceCIDR: {
+    type: 'string',
+    maxLength: 18,
+    description:
+      "The virtual cluster's own IPv4 range of cluster IPs, such as 10.200.0.0/16. Other virtual clusters may use the same range, but the host must not. Needs isolation.services: node. By default the host allocates cluster IPs. Cannot be changed.",
+  },
+  weight: {
+    type: 'integer',
+    format: 'int32',
+    minimum: 1,
+    maximum: 100,
+    default: 1,
+    description: "The virtual cluster's share of the syncer, relative to other tenants.",
+  },
+  storeLimit: {
+    type: 'string',
+    maxLength: 24,
+    pattern: BYTES_PATTERN,
+    description: `How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, ${DEFAULT_STORE_LIMIT} unless set.`,
+  },
+  from: FROM_SCHEMA,
+  sleep: SLEEP_SCHEMA,
+  paused: {
+    type: 'boolean',
+    description: 'Stops the pods and then the API server. All objects and volumes are kept.',
+  },
+  ttl: TTL_SCHEMA,
+  credentialsVersion: CREDENTIALS_VERSION_SCHEMA,
+  backup: BACKUP_SCHEMA,
+  authentication: {
+    type: 'object',
+    'x-kubernetes-preserve-unknown-fields': true,
+    description:
+      'JWT issuers and anonymous access, in the format of an AuthenticationConfiguration (apiserver.config.k8s.io/v1).',
+  },
+  authenticationFrom: {
+    type: 'object',
+    minProperties: 1,
+    maxProperties: 1,
+    description:
+      'A reference to an AuthenticationConfiguration document (apiserver.config.k8s.io/v1), which is reloaded when it changes. Mutually exclusive with authentication.',
+    properties: TEXT_SOURCE_PROPERTIES,
+  },
+  serviceAccountIssuer: {
+    type: 'string',
+    maxLength: 255,
+    pattern: '^https://[^?#@ ]+$',
+    description:
+      'The https URL that service account tokens name as their issuer. {name} and {namespace} stand for those of the VirtualCluster. The API server then serves the discovery document and the keys without credentials.',
+  },
+  isolation: ISOLATION_SCHEMA,
+  rules: {
+    type: 'object',
+    'x-kubernetes-preserve-unknown-fields': true,
+    description:
+      "Host rules for this virtual cluster, in the format of the manager's --rules. Each replaces the manager's rule of the same name. clusterDomain and exclusiveHosts cannot be set here.",
+  },
+  dns: DNS_SCHEMA,
+  init: INIT_SCHEMA,
+  kubeconfigSecrets: KUBECONFIG_SECRETS_SCHEMA,
+  expose: EXPOSE_SCHEMA,
+  audit: {
+    type: 'object',
+    required: ['policy'],
+    description: "Audit logging of the virtual cluster's API server.",
+    properties: {
+      policy: {
+        type: 'object',
+        'x-kubernetes-preserve-unknown-fields': true,
+        description: 'An audit Policy (audit.k8s.io/v1).',
+      },
+    },
+  },
+} satisfies Record<keyof VirtualClusterSpec, object> satisfies Record<SpecField, object>
+
 /** Before the first start, the manager copies the values of the class into the spec. */
 const IS_CORRECTABLE =
   "has(oldSelf.status) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint))"
+
+function formatUnchanged(field: string, schema: object): string {
+  const [now, before] = [`self.spec.${field}`, `oldSelf.spec.${field}`]
+  const isEqual = `${now} == ${before}`
+  return 'default' in schema ? isEqual : `(has(${now}) ? has(${before}) && ${isEqual} : !has(${before}))`
+}
 
 /** These rules still allow repairing and deleting an invalid object that an earlier version accepted. */
 const rules = [
@@ -52,16 +167,11 @@ const rules = [
     rule: `size(self.metadata.name) <= ${MAX_NAME_LENGTH} || has(self.status)`,
     message: `metadata.name must have at most ${MAX_NAME_LENGTH} characters`,
   },
-  ...['placement', 'nodeView', 'nodes'].map((field) => ({
-    rule: `self.spec.${field} == oldSelf.spec.${field} || (${IS_CORRECTABLE})`,
+  ...Object.entries(selectFields(SPEC_SCHEMAS, 'mutable', 'never')).map(([field, schema]) => ({
+    rule: `${formatUnchanged(field, schema)} || (${IS_CORRECTABLE})`,
     fieldPath: `.spec.${field}`,
     message: 'cannot be changed; delete and recreate the virtual cluster',
   })),
-  {
-    rule: `(has(self.spec.serviceCIDR) ? has(oldSelf.spec.serviceCIDR) && self.spec.serviceCIDR == oldSelf.spec.serviceCIDR : !has(oldSelf.spec.serviceCIDR)) || (${IS_CORRECTABLE})`,
-    fieldPath: '.spec.serviceCIDR',
-    message: 'cannot be changed; delete and recreate the virtual cluster',
-  },
   FROM_RULE,
 ]
 
@@ -109,113 +219,7 @@ export const virtualClusterCrd: KubeObject = {
                 type: 'object',
                 default: {},
                 description: 'The desired state of the virtual cluster.',
-                properties: {
-                  className: {
-                    type: 'string',
-                    maxLength: 253,
-                    pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$',
-                    description:
-                      'The VirtualClusterClass that supplies the fields and host rules that this spec does not set. A new virtual cluster without it gets the default class, if there is one. An empty string means no class.',
-                  },
-                  engine: defaultedEnum(
-                    ['packed', 'dedicated'],
-                    "Where the control plane runs. packed: in the manager's process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant's pods.",
-                  ),
-                  controlPlaneResources: {
-                    type: 'object',
-                    description:
-                      "The resources of a dedicated control plane's pod. Each amount replaces that of the install option dedicated.resources. A change replaces the pod.",
-                    properties: {
-                      requests: quantityMap('Resource requests, such as cpu: 500m.'),
-                      limits: quantityMap('Resource limits, such as memory: 2Gi.'),
-                    },
-                  },
-                  placement: defaultedEnum(
-                    ['namespaces', 'single'],
-                    'Where synced objects are created. namespaces: in one host namespace per tenant namespace. single: all in the namespace of the VirtualCluster. Cannot be changed.',
-                  ),
-                  nodeView: defaultedEnum(
-                    ['needed', 'all'],
-                    'Which host nodes the tenant sees. needed: those that run its pods. all: every node. Cannot be changed.',
-                  ),
-                  nodes: defaultedEnum(
-                    ['shared', 'own', 'mixed'],
-                    'Where pods run. shared: on the host\'s nodes. own: on nodes that join the virtual cluster with "tenantry node-token". mixed: on both. Cannot be changed.',
-                  ),
-                  serviceCIDR: {
-                    type: 'string',
-                    maxLength: 18,
-                    description:
-                      "The virtual cluster's own IPv4 range of cluster IPs, such as 10.200.0.0/16. Other virtual clusters may use the same range, but the host must not. Needs isolation.services: node. By default the host allocates cluster IPs. Cannot be changed.",
-                  },
-                  weight: {
-                    type: 'integer',
-                    format: 'int32',
-                    minimum: 1,
-                    maximum: 100,
-                    default: 1,
-                    description: "The virtual cluster's share of the syncer, relative to other tenants.",
-                  },
-                  storeLimit: {
-                    type: 'string',
-                    maxLength: 24,
-                    pattern: BYTES_PATTERN,
-                    description: `How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, ${DEFAULT_STORE_LIMIT} unless set.`,
-                  },
-                  from: FROM_SCHEMA,
-                  sleep: SLEEP_SCHEMA,
-                  paused: {
-                    type: 'boolean',
-                    description: 'Stops the pods and then the API server. All objects and volumes are kept.',
-                  },
-                  ttl: TTL_SCHEMA,
-                  credentialsVersion: CREDENTIALS_VERSION_SCHEMA,
-                  backup: BACKUP_SCHEMA,
-                  authentication: {
-                    type: 'object',
-                    'x-kubernetes-preserve-unknown-fields': true,
-                    description:
-                      'JWT issuers and anonymous access, in the format of an AuthenticationConfiguration (apiserver.config.k8s.io/v1).',
-                  },
-                  authenticationFrom: {
-                    type: 'object',
-                    minProperties: 1,
-                    maxProperties: 1,
-                    description:
-                      'A reference to an AuthenticationConfiguration document (apiserver.config.k8s.io/v1), which is reloaded when it changes. Mutually exclusive with authentication.',
-                    properties: TEXT_SOURCE_PROPERTIES,
-                  },
-                  serviceAccountIssuer: {
-                    type: 'string',
-                    maxLength: 255,
-                    pattern: '^https://[^?#@ ]+$',
-                    description:
-                      'The https URL that service account tokens name as their issuer. {name} and {namespace} stand for those of the VirtualCluster. The API server then serves the discovery document and the keys without credentials.',
-                  },
-                  isolation: ISOLATION_SCHEMA,
-                  rules: {
-                    type: 'object',
-                    'x-kubernetes-preserve-unknown-fields': true,
-                    description:
-                      "Host rules for this virtual cluster, in the format of the manager's --rules. Each replaces the manager's rule of the same name. clusterDomain and exclusiveHosts cannot be set here.",
-                  },
-                  dns: DNS_SCHEMA,
-                  init: INIT_SCHEMA,
-                  kubeconfigSecrets: KUBECONFIG_SECRETS_SCHEMA,
-                  expose: EXPOSE_SCHEMA,
-                  audit: {
-                    type: 'object',
-                    required: ['policy'],
-                    description: "Audit logging of the virtual cluster's API server.",
-                    properties: {
-                      policy: {
-                        type: 'object',
-                        'x-kubernetes-preserve-unknown-fields': true,
-                        description: 'An audit Policy (audit.k8s.io/v1).',
-                      },
-                    },
-                  },
-                },
+                properties: SPEC_SCHEMAS,
               },
               status: {
                 type: 'object',

@@ -3,6 +3,7 @@ import { parseJson } from '../../machinery/codec/json.ts'
 import { isRecord } from '../../machinery/codec/user-file.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { virtualClusterCrd } from './crd.ts'
+import { listFields, selectFields } from './fields.ts'
 import {
   CLUSTER_NAME_LABEL,
   type ClassDefaults,
@@ -25,13 +26,10 @@ export const SPEC_FIELDS: Readonly<Record<string, FieldSchema>> =
   virtualClusterCrd['spec'].versions[0].schema.openAPIV3Schema.properties.spec.properties
 
 /** The fields that are merged key by key. An own value replaces any other field of the class as a whole. */
-export const SECTIONS: readonly string[] = Object.entries(SPEC_FIELDS).flatMap(
-  ([name, { properties, maxProperties }]) =>
-    name === 'rules' || (properties !== undefined && maxProperties === undefined) ? [name] : [],
-)
+export const SECTIONS: readonly string[] = Object.keys(selectFields(SPEC_FIELDS, 'class', 'merge', 'suggest'))
 
-/** A change of these fields would stop pods, or move or delete data, so the manager copies them into the spec of a new cluster once. */
-const CREATION_FIELDS: readonly string[] = ['engine', 'placement', 'nodeView', 'nodes', 'paused', 'serviceCIDR', 'ttl']
+const CREATION_FIELDS = listFields('class', 'creation')
+const UNINHERITED_FIELDS = listFields('class', 'creation', 'suggest')
 
 export const EXPOSE_METHODS: readonly string[] = ['loadBalancer', 'nodePort', 'ingress', 'gateway']
 export const AUTHENTICATION_FIELDS: readonly string[] = ['authentication', 'authenticationFrom']
@@ -71,8 +69,7 @@ export function listOverrides(object: VirtualCluster, defaults: ClassDefaults): 
 export function selectCreationFields(object: VirtualCluster, defaults: ClassDefaults): Fields {
   const spec: Fields = { ...object.spec }
   const applicable = omit(defaults, [
-    // The Cluster API provider would replace an expired cluster with an empty one.
-    ...(object.metadata.labels?.[CLUSTER_NAME_LABEL] === undefined ? [] : ['ttl']),
+    ...(object.metadata.labels?.[CLUSTER_NAME_LABEL] === undefined ? [] : listFields('clusterApi', false)),
     // The range needs the node agent, which runs only on the nodes of the host.
     ...(object.spec.nodes === 'own' ? ['serviceCIDR'] : []),
   ])
@@ -92,7 +89,9 @@ export function selectOwnSpec(object: VirtualCluster): Fields {
 }
 
 /** These fields neither confine a tenant nor weaken what a class confines. */
-const INDEPENDENT_FIELDS: readonly string[] = [...CREATION_FIELDS, 'from', 'weight', 'credentialsVersion']
+const INDEPENDENT_FIELDS = [...CREATION_FIELDS, ...listFields('escalation', 'free', 'granted')].filter(
+  (field) => field !== 'className',
+)
 
 /** Returns the class name and the fields that the escalation policy admits only together with that class. */
 export function selectClassBoundFields(spec: Partial<VirtualClusterSpec>): Fields {
@@ -110,9 +109,7 @@ export function markOwnFields<T extends Pick<VirtualCluster, 'metadata'> & { rea
 /** Leaves out the defaults that apply only at creation, and those that the cluster's own fields exclude. */
 function selectInherited({ spec }: VirtualCluster, defaults: ClassDefaults): Fields {
   const inherited = omit(defaults, [
-    ...CREATION_FIELDS,
-    // The host checks the permissions for a source only in the cluster's own spec.
-    'from',
+    ...UNINHERITED_FIELDS,
     ...(hasAny(spec, AUTHENTICATION_FIELDS) ? AUTHENTICATION_FIELDS : []),
     ...(spec.nodes === 'own' ? ['isolation'] : []),
   ])

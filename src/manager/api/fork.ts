@@ -1,5 +1,6 @@
 /** `spec.from` and `status.fork`: a virtual cluster that starts as a copy of another one. */
 import type { ObjectMeta } from '../../machinery/object.ts'
+import { selectFields } from './fields.ts'
 
 export interface ForkSource {
   readonly name: string
@@ -86,22 +87,15 @@ export const FORK_STATUS_SCHEMA = {
   },
 }
 
-// prettier-ignore
-const INHERITED_FIELDS: ReadonlySet<string> = new Set([
-  'className', 'engine', 'controlPlaneResources', 'placement', 'nodes', 'nodeView', 'weight', 'storeLimit', 'isolation',
-  'authentication', 'authenticationFrom', 'audit', 'rules', 'dns', 'serviceCIDR', 'sleep',
-])
-
 /**
  * Returns the fields of a source's spec that the command and the library give to a fork. Whatever names an address, an
  * identity or a destination of the source is left out.
  */
 export function selectInheritedFields(spec: object): Record<string, unknown> {
-  const fields = Object.fromEntries(Object.entries(spec).filter(([field]) => INHERITED_FIELDS.has(field)))
   const { rules, serviceAccountIssuer } = spec as { rules?: Record<string, unknown>; serviceAccountIssuer?: string }
   const { publishedServices: _, ...ownRules } = rules ?? {}
   return {
-    ...fields,
+    ...selectFields(spec, 'fork', true),
     ...(rules && { rules: ownRules }),
     ...(serviceAccountIssuer?.includes('{name}') === true && { serviceAccountIssuer }),
   }

@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Resource } from '../../client/contract.ts'
 import { conditionsSchema, virtualClusterCrd } from '../api/crd.ts'
+import { selectFields } from '../api/fields.ts'
 import { CLUSTER_API, kinds } from './contract.ts'
 
 interface Schema {
@@ -15,11 +16,8 @@ const virtualCluster = ((): Schema => {
   const { properties } = virtualClusterCrd['spec'].versions[0].schema.openAPIV3Schema.properties.spec as {
     readonly properties: Readonly<Record<string, Schema>>
   }
-  // The manager creates the VirtualCluster, so the host would check the manager's permissions for the source of a fork.
-  // The provider would recreate an expired VirtualCluster.
-  const { ttl: _ttl, from: _from, ...allowed } = properties
-  const plain = Object.entries(allowed).map(([name, schema]) => {
-    const { default: _, ...rest } = schema
+  const plain = Object.entries(selectFields(properties, 'clusterApi', true)).map(([name, schema]) => {
+    const { default: _, ...rest } = schema!
     return [name, rest] as const
   })
   return {

@@ -7,6 +7,7 @@
 import type { LabelRequirement, LabelSelector } from '../../machinery/selector/labels.ts'
 import { RULE_TYPES } from '../../syncer/policy/rule-validation.ts'
 import { AUTHENTICATION_FIELDS, SECTIONS, SPEC_FIELDS } from '../api/effective-spec.ts'
+import { listFields } from '../api/fields.ts'
 import { deny, ESCALATE_HINT, named, VARIABLES_UNTYPED, type NamedExpression, type Validation } from './cel.ts'
 import { formatCelLiteral } from './defaults.ts'
 
@@ -122,22 +123,9 @@ export function compareRules(...specs: readonly [string, string]): string {
 }
 
 /** Fields that grant nothing, or that expressions.ts checks without the class. */
-const FREE_FIELDS = [
-  'className',
-  'engine',
-  'placement',
-  'nodes',
-  'paused',
-  'from',
-  'nodeView',
-  'weight',
-  'ttl',
-  'credentialsVersion',
-]
-/** The free fields whose values no class has to grant. */
-const UNGRANTED_FIELDS = FREE_FIELDS.filter((field) => field !== 'nodeView' && field !== 'weight')
-/** Fields that expressions.ts compares with the class. */
-const COMPARED_FIELDS = ['isolation', 'rules', 'storeLimit', 'expose']
+const FREE_FIELDS = listFields('escalation', 'free', 'granted')
+const UNGRANTED_FIELDS = listFields('escalation', 'free')
+const COMPARED_FIELDS = listFields('escalation', 'compared')
 
 const isUnchanged = (key: string): string => `variables.newSpec[?${key}] == variables.oldSpec[?${key}]`
 

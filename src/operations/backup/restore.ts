@@ -4,6 +4,7 @@ import { resources } from '../../client/resources.ts'
 import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
 import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
 import { isReason } from '../../machinery/status.ts'
+import { selectFields } from '../../manager/api/fields.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
@@ -136,12 +137,11 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
   return { object: existing, created: false, undo: () => cancelTransfer(host, existing, own) }
 }
 
-/** A copy drops the labels, annotations, `expose`, `kubeconfigSecrets` and `backup`, so that tools of the original ignore it. */
+/** A copy drops the labels and annotations, so that tools of the original ignore it. */
 function buildVirtualCluster({ name, namespace, copy, head, own }: RestoreRequest): VirtualCluster {
   const { labels, annotations } = head.virtualCluster
   // The backup replaces the source of a fork.
   const { from: _from, ...spec } = head.virtualCluster.spec as VirtualCluster['spec']
-  const { expose: _, kubeconfigSecrets: _secrets, backup: _backup, ...hidden } = spec
   return {
     apiVersion: 'tenantry.dev/v1alpha1',
     kind: 'VirtualCluster',
@@ -151,7 +151,7 @@ function buildVirtualCluster({ name, namespace, copy, head, own }: RestoreReques
       ...(!copy && labels && { labels }),
       annotations: { ...(!copy && annotations), ...own.annotations },
     },
-    spec: copy ? hidden : spec,
+    spec: copy ? (selectFields(spec, 'restoreAsCopy', true) as typeof spec) : spec,
   }
 }
 
