@@ -27,23 +27,17 @@ import { DedicatedUnloader } from './memory/dedicated-unloader.ts'
 import { Trials } from './quarantine/trials.ts'
 import { Reconciler } from './controller/reconciler.ts'
 import { needsReconcile, ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
-import {
-  clearStaleEndpoints,
-  enqueueExisting,
-  holdPorts,
-  resumeDeletions,
-  warnAboutOrphans,
-} from './controller/startup.ts'
+import { clearStaleEndpoints, reopenPort, resumeDeletions, warnAboutOrphans } from './controller/startup.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
 import { ReferencedObjects } from './controller/referenced-objects.ts'
-import { LeaderElector, type Leadership } from './leader-election/elector.ts'
-import type { Replica } from './replicas/replica.ts'
+import type { Leadership } from './leader-election/elector.ts'
+import type { Coordinator } from './replicas/coordinator.ts'
+import { Replica } from './replicas/replica.ts'
 import { RestoreMarkers } from './replicas/restore-markers.ts'
 import { ShardWorkload } from './controller/replica-workload.ts'
 import { SleepingClusters } from './sleep/sleeping-clusters.ts'
 import { WAKE_ANNOTATION } from './api/sleep.ts'
-import { KeyspaceEntries } from './state/registry-entries.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
 import { createBackupScheduler } from './controller/scheduled-backups.ts'
 import { SharedUploads } from './backup/shared-uploads.ts'
@@ -71,9 +65,7 @@ const WITHDRAW_TIMEOUT_MS = 10_000
 
 export class Manager {
   readonly #options: ManagerOptions
-  /** Exactly one of the two exists. */
-  readonly #elector: LeaderElector | undefined
-  readonly replica: Replica | undefined
+  readonly #coordinator: Coordinator
   readonly #leadership: Leadership
   readonly #runIfHeld: RunIfHeld
   /** Writes only while this process is the leader. */
@@ -102,14 +94,13 @@ export class Manager {
 
   constructor(options: ManagerOptions) {
     this.#options = options
-    const replica = options.createReplica?.({
+    const coordinator = options.createCoordinator({
       onReturn: () => this.#releaseTakenOver(),
       onEnd: (reason) => options.onLost?.(reason),
     })
-    this.replica = replica
-    this.#elector = replica === undefined ? this.#createElector() : undefined
-    this.#leadership = replica?.membership ?? this.#elector!
-    this.#runIfHeld = (cluster, work) => (replica ? replica.shards.run(cluster, work) : work(this.#stopping.signal))
+    this.#coordinator = coordinator
+    this.#leadership = coordinator.leadership
+    this.#runIfHeld = (cluster, work) => coordinator.shards.run(cluster, work)
     this.#queue = new ReconcileQueue({ queue: options.newQueue(), log: options.log, runIfHeld: this.#runIfHeld })
     this.#host = new FencedClient(options.host, this.#leadership)
     const now = () => options.clock.now()
@@ -161,7 +152,7 @@ export class Manager {
     this.#services = new ControlPlaneServices(this.#host, options.advertised, {
       pod: options.pod,
       installation: options.dnsPodsNamespace,
-      onRemove: (cluster) => replica?.ports.release(cluster),
+      onRemove: (cluster) => coordinator.ports.claims.release(cluster),
       clock: options.clock,
       log: options.log,
     })
@@ -170,18 +161,16 @@ export class Manager {
       services: this.#services,
       portRange: options.dnsPortRange,
       replication: this.#replication,
-      claimPort: replica && ((cluster, port) => replica.ports.claim('dns', cluster, port)),
+      claimPort: (cluster, port) => coordinator.ports.claims.claim('dns', cluster, port),
       log: options.log,
       now,
       ...(options.address !== undefined && { address: options.address }),
     })
     this.#sleeping = new SleepingClusters({
       ...options,
-      replica,
+      ports: coordinator.ports,
       address: options.address ?? '127.0.0.1',
-      findPlane: (id) => this.#reconciler?.tracker.running.get(id)?.plane,
       enqueue: (owner) => this.enqueue(owner),
-      onDemand: (owner) => this.#queue.demand(owner),
     })
     if (options.unloadsDedicated === true)
       this.#unloader = new DedicatedUnloader({
@@ -202,8 +191,10 @@ export class Manager {
       host: this.#host,
       dir: options.incoming,
       trials: this.trials,
-      markers: replica && new RestoreMarkers(replica.registry, options.place ?? randomUUID()),
-      uploads: replica && new SharedUploads(options.store),
+      ...(options.installation !== undefined && {
+        markers: new RestoreMarkers(coordinator.registry, options.place ?? randomUUID()),
+        uploads: new SharedUploads(options.store),
+      }),
       ...(options.pod !== undefined && { pod: options.pod }),
       now,
       log: options.log,
@@ -214,16 +205,9 @@ export class Manager {
     })
   }
 
-  #createElector(): LeaderElector {
-    const { host, clock, leaseSeconds, log } = this.#options
-    return new LeaderElector({
-      host,
-      clock,
-      ...(leaseSeconds !== undefined && { seconds: leaseSeconds }),
-      log,
-      onReturn: () => this.#releaseTakenOver(),
-      onLost: (reason) => this.#onLeadershipLost(reason),
-    })
+  /** For the process that owns the connection to a database. */
+  get replica(): Replica | undefined {
+    return this.#coordinator instanceof Replica ? this.#coordinator : undefined
   }
 
   #startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter): void {
@@ -265,10 +249,10 @@ export class Manager {
     // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
     const namespace =
       this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
-    const { replica } = this
+    const coordinator = this.#coordinator
     const { signal } = this.#stopping
     const candidate = { namespace, data, ...(place !== undefined && { place }) }
-    await (replica?.join(candidate, signal) ?? this.#elector!.acquire(candidate, signal))
+    await coordinator.join(candidate, signal)
     await retryTransient(() => reconcilePolicy(this.#options))
     await this.#replication?.start(() => this.#dns.listOwners().forEach((owner) => this.enqueue(owner)))
     await Promise.all([this.syncer.start(), this.#classes.start(), engine.start(this.#host)])
@@ -276,7 +260,7 @@ export class Manager {
     this.#informer = informer
     await Promise.all([informer.ready(), this.#services.ready()])
     const onHost = this.syncer.clustersOnHost()
-    const entries = replica?.registry ?? new KeyspaceEntries(await store.open(REGISTRY_KEYSPACE))
+    const entries = coordinator.registry
     const uptime = new UptimeCounter(entries, this.#options.clock)
     const states = await StateRegistry.open({
       entries,
@@ -290,7 +274,7 @@ export class Manager {
       host: this.#host,
       ownership,
       virtualClusters: informer,
-      replica: replica?.name,
+      replica: coordinator.name,
       now: () => this.#options.clock.now(),
     })
     const reconciler = this.#createReconciler(states, ownership, statusWriter)
@@ -304,8 +288,6 @@ export class Manager {
       return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)
     }
     warnAboutOrphans(startup, onHost)
-    if (replica === undefined)
-      await Promise.all([holdPorts(startup, this.#services, this.#sleeping, namespace), resume(() => true)])
     const backups = createBackupScheduler({
       host: this.#host,
       transfers: this.#transfers,
@@ -316,7 +298,7 @@ export class Manager {
       states,
       statusWriter,
       identity: this.#leadership.namespace,
-      replica: replica?.name,
+      replica: coordinator.name,
       runIfHeld: this.#runIfHeld,
       clock: this.#options.clock,
       log,
@@ -335,12 +317,11 @@ export class Manager {
         [WAKE_ANNOTATION]: undefined,
       }
       // The last status update of the previous holder may arrive after the first reconciliation here.
-      const namesOtherReplica = replica !== undefined && (event.object.status?.replica ?? replica.name) !== replica.name
+      const namesOtherReplica = (event.object.status?.replica ?? coordinator.name) !== coordinator.name
       if (event.type === 'update' && !namesOtherReplica && !needsReconcile(event.old, event.object, own)) return
       this.enqueue(toOwner(event.object))
     })
     isReplaying = false
-    if (replica === undefined) enqueueExisting(this.#queue, this.#services, informer.list().map(toOwner))
     this.#unsubscribe.push(
       changes,
       this.#services.onChange((owner) => {
@@ -356,8 +337,7 @@ export class Manager {
     this.#queue.start(this.#options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
     const usage = { virtualClusters: informer, tracker: reconciler.tracker, statusWriter, latencies: this.#latencies }
     this.#unsubscribe.push(startUsageUpdates({ ...usage, syncer: this.syncer, clock: this.#options.clock, log }))
-    if (replica === undefined) return this.#startSingletons(informer, uptime)
-    await replica.activate(
+    await coordinator.activate(
       new ShardWorkload({
         virtualClusters: informer,
         queue: this.#queue,
@@ -365,6 +345,7 @@ export class Manager {
         states,
         services: this.#services,
         transfers: this.#transfers,
+        reopenPort: (object) => reopenPort(object, this.#services, coordinator),
         resume: (selects) => void resume(selects),
         startSingletons: () => this.#startSingletons(informer, uptime),
         stopSingletons: () => this.#stopSingletons(),
@@ -410,7 +391,7 @@ export class Manager {
       syncer: this.syncer,
       now,
       signal: this.#stopping.signal,
-      replica: this.replica,
+      coordinator: this.#coordinator,
       requeue: (object, delayMs) => this.#queue.addAfter(toOwner(object), delayMs),
       event: (object, type, reason, message) =>
         void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
@@ -424,7 +405,7 @@ export class Manager {
 
   /** Stops the workers and the control planes, or hands them to other replicas. States and host objects are kept. */
   async stop(): Promise<void> {
-    if (this.replica !== undefined) await this.replica.leave(this.#services.reachable)
+    await this.#coordinator.leave(this.#services.reachable)
     await this.#options.watchdog?.stop()
     for (const stop of this.#unsubscribe) stop()
     this.#references.close()
@@ -432,8 +413,8 @@ export class Manager {
     this.#options.budget.close()
     this.#queue.close()
     this.#stopping.abort(new Error('the manager is stopping'))
-    this.replica?.shards.abort(this.#stopping.signal.reason as Error)
-    this.replica?.router.closePorts()
+    this.#coordinator.shards.abort(this.#stopping.signal.reason as Error)
+    this.#coordinator.ports.router.closePorts()
     await Promise.all([this.#transfers.close(), this.backups?.stop()])
     await this.#stopSingletons()
     await this.#queue.drained()
@@ -446,7 +427,7 @@ export class Manager {
     this.#replication?.stop()
     await this.#options.engine.close()
     this.#sleeping.close()
-    await (this.replica?.close() ?? this.#elector!.release())
+    await this.#coordinator.close()
   }
 
   /** Runs when leadership resumes after a lapse. Managers in other namespaces may have taken over clusters in the meantime. */
@@ -458,11 +439,6 @@ export class Manager {
       if (manager !== undefined && manager !== this.#leadership.namespace)
         await this.#reconciler.tracker.release(metadata.namespace!, metadata.name!)
     }
-  }
-
-  #onLeadershipLost(reason: string): void {
-    this.#options.log.error(`${reason}: this manager is no longer the leader and stops`)
-    this.#options.onLost?.(reason)
   }
 
   /** The running control plane of a virtual cluster, by the uid of its object. */

@@ -12,7 +12,7 @@ import type { PortRange } from './networking/dns-ports.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 import type { Watchdog } from './quarantine/watchdog.ts'
-import type { Replica, ReplicaOptions } from './replicas/replica.ts'
+import type { Coordinator, CoordinatorCallbacks } from './replicas/coordinator.ts'
 import type { SleepingClustersOptions } from './sleep/sleeping-clusters.ts'
 
 export interface ManagerOptions extends EscalationOptions {
@@ -22,8 +22,7 @@ export interface ManagerOptions extends EscalationOptions {
   readonly store: Store
   /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */
   readonly installation?: string
-  /** Makes this manager one of the replicas of a database. @default it is the only manager of its store */
-  createReplica?(callbacks: Pick<ReplicaOptions, 'onReturn' | 'onEnd'>): Replica
+  createCoordinator(callbacks: CoordinatorCallbacks): Coordinator
   readonly budget: MemoryBudget
   /** Bounds the connections and requests of sleeping clusters. */
   readonly fairShare: SleepingClustersOptions['fairShare']

@@ -36,6 +36,7 @@ import { registerQuarantineMetrics } from './quarantine/metrics.ts'
 import { Watchdog } from './quarantine/watchdog.ts'
 import { registerReplicaMetrics } from './replicas/metrics.ts'
 import { Replica } from './replicas/replica.ts'
+import { SoleManager } from './replicas/sole.ts'
 import type { Database } from './state/database.ts'
 import { DEDICATED_DIRECTORY, SeparateStates } from './state/dedicated-keyspaces.ts'
 import { getKeyspaceId } from './state/keyspaces.ts'
@@ -262,22 +263,12 @@ export function createManager({
       new SeparateStates(runtime.store, store === 'sqlite' ? dataDir : undefined),
     ),
     store: runtime.store,
-    ...(typeof store !== 'string' && {
-      installation: store.installation,
-      createReplica: (callbacks) =>
-        new Replica({
-          ...callbacks,
-          onPeerGone,
-          host,
-          database: store.backend,
-          address: address ?? '127.0.0.1',
-          advertised: advertised[0],
-          pod,
-          leaseSeconds,
-          clock: runtime.clock,
-          log,
-        }),
-    }),
+    ...(typeof store !== 'string' && { installation: store.installation }),
+    createCoordinator(callbacks) {
+      const common = { ...callbacks, host, address: address ?? '127.0.0.1', leaseSeconds, clock: runtime.clock, log }
+      if (typeof store === 'string') return new SoleManager({ ...common, store: runtime.store })
+      return new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
+    },
     incoming: join(dataDir, 'incoming'),
     ...(pod !== undefined && { pod }),
     volatile: store === 'memory',

@@ -10,7 +10,7 @@ import { Semaphore } from '../machinery/semaphore.ts'
 import type { StateId } from '../manager/api/ids.ts'
 import { Link } from '../manager/engine-pods/link.ts'
 import { POD_PORTS, type ManagerCalls, type PodCalls } from '../manager/engine-pods/protocol.ts'
-import { PeerServer, TCP_OPTIONS } from '../manager/replicas/peer-link.ts'
+import { PeerServer, TCP_OPTIONS } from '../manager/ports/peer-link.ts'
 import { ControlPlaneSession } from './control-plane-session.ts'
 
 export interface ControlPlaneServerOptions {

@@ -12,7 +12,6 @@ import type { IsolationDefaults } from '../isolation/profiles.ts'
 import type { ClusterOwnership } from '../leader-election/ownership.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
-import type { Replica } from '../replicas/replica.ts'
 import type { IdentifiedState } from '../state/identify.ts'
 import type { StateRegistry } from '../state/registry.ts'
 import type { ClassCatalog } from './classes/catalog.ts'
@@ -38,8 +37,6 @@ export interface ReconcileContext extends ClusterTrackerOptions {
   readonly egress?: EgressOptions | undefined
   /** Whether states are kept only in memory and are lost when this process exits. */
   readonly volatile: boolean
-  /** @default this is the only manager of its store */
-  readonly replica?: Replica | undefined
   readonly now: () => number
   /** Monotonic milliseconds. */
   steady(): number

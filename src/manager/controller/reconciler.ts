@@ -99,7 +99,8 @@ export class Reconciler {
       // Another writer has changed the object, and the retry reads the new version.
       if (isReason(error, 'Conflict') || error instanceof OwnershipLostError) throw error
       if (error instanceof PodPendingError) return reportPodPending(context, object, error).then(() => 'done')
-      context.sleeping.releaseUnusedPort(context.states.identify(object).id)
+      if ((this.tracker.findPlane(keyOf(object)) ?? this.tracker.findSleepingEndpoint(keyOf(object))) === undefined)
+        context.coordinator.ports.refuse(keyOf(object))
       if (error instanceof RecoveryRequiredError) {
         await reportWaiting(context, object, error)
         // The manager that has the state may return and disappear again.
@@ -135,7 +136,7 @@ export class Reconciler {
     // The writes of the publication overlap with the sync step, which shortens the creation of a cluster.
     const publication = publishEndpoint(context, current, addresses, controlPlane.plane)
     await step(ensureSync(context, current, settings, addresses, controlPlane))
-    context.replica?.router.wake()
+    context.coordinator.ports.router.wake()
     context.sleeping.handOver(state.id, controlPlane.plane)
     current.init = await step(
       ensureInit(context, current, { ...addresses, ...publication }, controlPlane.plane, backup !== undefined),
@@ -145,7 +146,7 @@ export class Reconciler {
     await step(cloneVolumes(context, current, controlPlane.plane))
     // The requests of Helm may be far apart, and a sleep would interrupt it.
     if (!context.initializer.isBusy(state.id)) await step(sleepIfDue(context, current, controlPlane.plane))
-    await unloadIfIdle(context, current, controlPlane.plane, publication)
+    await unloadIfIdle(context, current, controlPlane.plane)
   }
 
   /** Returns a function that awaits a step, and attributes the next one to the cluster, so that each can earn a strike. */

@@ -9,7 +9,7 @@ import type { ClusterTracker } from './tracker.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
 import type { Workload } from '../replicas/held-shards.ts'
-import type { Route } from '../replicas/router.ts'
+import type { Route } from '../ports/router.ts'
 import { getShard } from '../replicas/shards.ts'
 
 /** The holder of this shard runs what an installation needs once. */
@@ -26,6 +26,7 @@ export interface ShardWorkloadOptions {
   readonly transfers: Transfers
   /** Finishes what earlier holders of the selected clusters left behind. */
   resume(selects: (cluster: string) => boolean): void
+  reopenPort(object: VirtualCluster): Promise<void>
   startSingletons(): void
   stopSingletons(): Promise<void>
 }
@@ -42,8 +43,10 @@ export class ShardWorkload implements Workload {
     return this.#options.virtualClusters.byIndex(SHARD_INDEX, String(shard)).map(keyOf)
   }
 
-  load(): Promise<void> {
-    return this.#options.states.loadStoredIds()
+  async load(shards: readonly number[]): Promise<void> {
+    const { states, virtualClusters, reopenPort } = this.#options
+    await states.loadStoredIds()
+    await Promise.all(shards.flatMap((shard) => virtualClusters.byIndex(SHARD_INDEX, String(shard))).map(reopenPort))
   }
 
   start(shards: readonly number[]): void {

@@ -5,9 +5,10 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { labels } from '../../syncer/identity.ts'
 import { MANAGER_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
-import type { SleepingClusters } from '../sleep/sleeping-clusters.ts'
+import type { Coordinator } from '../replicas/coordinator.ts'
+import { findPublishedPort } from './steps/expose.ts'
 import { keyOf, type StateRegistry, type Tombstone } from '../state/registry.ts'
-import { toOwner, type ReconcileQueue, type RunIfHeld } from './queue.ts'
+import type { ReconcileQueue, RunIfHeld } from './queue.ts'
 import type { Reconciler } from './reconciler.ts'
 
 export interface StartupContext {
@@ -23,24 +24,15 @@ export function enqueueExisting(queue: ReconcileQueue, services: ControlPlaneSer
   for (const owner of [...inUse, ...idle]) queue.addExisting(owner)
 }
 
-/** Listens on the ports of the clusters that were being served, so that a client can have its cluster started first. */
-export async function holdPorts(
-  { virtualClusters, states }: StartupContext,
+/** Listens on the port of a cluster that was being served, so that a client can have it started first. */
+export async function reopenPort(
+  object: VirtualCluster,
   services: ControlPlaneServices,
-  sleeping: SleepingClusters,
-  leaseNamespace: string,
+  { ports, leadership }: Coordinator,
 ): Promise<void> {
-  const hold = async (object: VirtualCluster): Promise<void> => {
-    const { metadata, spec, status } = object
-    if (metadata.annotations?.[MANAGER_ANNOTATION] !== leaseNamespace || !isServed(object)) return
-    const owner = toOwner(object)
-    const { id, state } = states.identify(object)
-    // An exposed endpoint has a port of the host.
-    const own = spec.expose === undefined && status?.class?.defaults?.expose === undefined
-    const port = services.getApiPort(owner) ?? Number(own && URL.parse(status?.endpoint ?? '')?.port)
-    if (state === 'kept' && port > 0) await sleeping.holdPort(id, owner, port)
-  }
-  await Promise.all(virtualClusters.list().map(hold))
+  if (object.metadata.annotations?.[MANAGER_ANNOTATION] !== leadership.namespace || !isServed(object)) return
+  // The reconciliation tries again, and reports a failure.
+  await ports.reopen(keyOf(object), findPublishedPort(services, object)).catch(() => undefined)
 }
 
 const isServed = ({ status }: VirtualCluster): boolean => status?.phase === 'Running' || status?.phase === 'Sleeping'

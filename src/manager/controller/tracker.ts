@@ -6,6 +6,7 @@ import type { ControlPlane, Engine, StopKind } from '../engines/engine.ts'
 import type { DedicatedUnloader } from '../memory/dedicated-unloader.ts'
 import type { DnsServers } from '../networking/dns-servers.ts'
 import type { ExposureMonitor } from '../networking/exposure-monitor.ts'
+import type { Coordinator } from '../replicas/coordinator.ts'
 import type { Trials } from '../quarantine/trials.ts'
 import type { SleepingClusters, SleepingEndpoint } from '../sleep/sleeping-clusters.ts'
 import { keyOf } from '../state/registry.ts'
@@ -27,6 +28,7 @@ export interface RunningCluster {
 export interface ClusterTrackerOptions {
   readonly engine: Engine
   readonly syncer: Syncer
+  readonly coordinator: Coordinator
   readonly dns: DnsServers
   readonly references: ConfigReferences
   readonly exposures: ExposureMonitor
@@ -131,6 +133,7 @@ export class ClusterTracker {
     this.forgetUid(known.uid)
     await this.stop(known.id)
     this.#options.sleeping.release(known.id)
+    this.#options.coordinator.ports.refuse(key)
     return known.id
   }
 }

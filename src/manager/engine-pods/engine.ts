@@ -7,7 +7,7 @@ import type { DedicatedOptions } from '../engines/dedicated.ts'
 import type { ControlPlane, ControlPlaneSpec, ExternalEngine, PodChoice, StopKind } from '../engines/engine.ts'
 import { RunningPlanes } from '../engines/running.ts'
 import { measureWithBackup } from '../memory/restore.ts'
-import { Router } from '../replicas/router.ts'
+import { Router } from '../ports/router.ts'
 import { getKeyspaceId } from '../state/keyspaces.ts'
 import { HostPods, type HostPodsOptions } from './host-pods.ts'
 import { Link } from './link.ts'
@@ -47,6 +47,7 @@ export class PodEngine implements ExternalEngine {
     this.#options = options
     this.#router = new Router({
       id: '',
+      isShared: true,
       address: options.address ?? '127.0.0.1',
       route: (stateId) => {
         const plane = this.#serving.get(stateId as StateId)?.plane

@@ -7,7 +7,7 @@ import { connect, type TLSSocket } from 'node:tls'
 import type { KubeObject } from '../../machinery/object.ts'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
 import type { StateId } from '../api/ids.ts'
-import { TCP_OPTIONS } from '../replicas/peer-link.ts'
+import { TCP_OPTIONS } from '../ports/peer-link.ts'
 import { POD_PORTS } from './protocol.ts'
 
 /** The keys of the Secret that the pod mounts. */

@@ -7,7 +7,7 @@
  */
 import { pause, type Clock } from '../../client/clock.ts'
 import type { Log } from '../../controllers/contract.ts'
-import type { Route } from './router.ts'
+import type { Route } from '../ports/router.ts'
 import { getShard } from './shards.ts'
 
 const RETRY_DELAY_MS = 1000
@@ -15,8 +15,8 @@ const RETRY_DELAY_MS = 1000
 /** The virtual clusters of a manager. A cluster is named by `namespace/name`. */
 export interface Workload {
   listClusters(shard: number): readonly string[]
-  /** Reads what the previous holders of shards have stored. */
-  load(): Promise<void>
+  /** Reads what the previous holders of shards have stored, and listens on their ports. */
+  load(shards: readonly number[]): Promise<void>
   start(shards: readonly number[]): void
   enqueue(cluster: string): void
   /** Resolves when no reconciliation of the cluster is due or in progress. */
@@ -126,7 +126,7 @@ export class HeldShards {
     const { clock, log, signal } = this.#options
     while (!signal.aborted) {
       try {
-        await this.workload.load()
+        await this.workload.load(shards)
         for (const shard of shards) this.#held.get(shard)!.phase = 'running'
         if (!signal.aborted) this.workload.start(shards)
         return

@@ -3,7 +3,7 @@ import { parseJson } from '../../machinery/codec/json.ts'
 import type { Connection } from '../../store/postgres/connection.ts'
 import { SETTINGS } from '../../store/postgres/statements.ts'
 import { REGISTRY_KEYSPACE } from '../state/registry.ts'
-import type { PeerAddress } from './peer-link.ts'
+import type { PeerAddress } from '../ports/peer-link.ts'
 import { SHARD_COUNT, type Move } from './shards.ts'
 
 /** What a replica publishes about itself. Releases run side by side, so fields are only ever added. */

@@ -6,8 +6,6 @@ import type { Socket } from 'node:net'
 import { every, pause, type Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { toDialAddress } from '../../cluster/listener.ts'
-import type { ApiProxy } from '../../cluster/contract.ts'
-import { candidatePorts } from '../../cluster/startup/ports.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { PostgresBackend } from '../../store/postgres.ts'
 import type { Connection } from '../../store/postgres/connection.ts'
@@ -16,9 +14,10 @@ import { Coalesced } from './coalesced.ts'
 import { HeldShards, type Workload } from './held-shards.ts'
 import type { Member, MemberView } from './member-table.ts'
 import { Membership } from './membership.ts'
-import { callPeer, PeerServer, type PeerRequest } from './peer-link.ts'
-import { PortClaims } from './port-claims.ts'
-import { Router, type Route } from './router.ts'
+import { callPeer, PeerServer, type PeerRequest } from '../ports/peer-link.ts'
+import { ApiPorts } from '../ports/api-ports.ts'
+import type { Coordinator, CoordinatorCallbacks } from './coordinator.ts'
+import type { Route, Router } from '../ports/router.ts'
 import { getShard, planMoves, type Move } from './shards.ts'
 import { SharedRegistry } from './shared-registry.ts'
 
@@ -34,9 +33,8 @@ const LEAVE_TIMEOUT_MS = 40_000
 const ENDPOINT_SPREAD_MS = 5000
 const FORWARDED_CLOSE_TIMEOUT_MS = 5000
 const POLL_INTERVAL_MS = 100
-const MAX_PORT_ATTEMPTS = 10_000
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends CoordinatorCallbacks {
   readonly host: Client
   readonly database: PostgresBackend
   /** The address to listen on. */
@@ -48,20 +46,15 @@ export interface ReplicaOptions {
   readonly leaseSeconds?: number | undefined
   readonly clock: Clock
   readonly log: Log
-  /** See MembershipOptions. */
-  onReturn(): Promise<void>
-  /** Called when this replica has stopped serving, because it was evicted or has resigned. */
-  onEnd(reason: string): void
   /** Called when a replica has left or was evicted. */
   readonly onPeerGone?: (() => void) | undefined
 }
 
-export class Replica {
-  /** The value of `status.replica`. */
+export class Replica implements Coordinator {
   readonly name: string
   readonly membership: Membership
   readonly registry: SharedRegistry
-  readonly ports: PortClaims
+  readonly ports: ApiPorts
   readonly shards: HeldShards
   readonly router: Router
   /** The addresses of replicas outside pods. Clients may connect to any of them, so every certificate names them. */
@@ -100,19 +93,23 @@ export class Replica {
       onReturn: () => options.onReturn(),
       onEnd: (reason) => this.#onEnd(reason),
     })
-    this.router = new Router({
+    this.registry = new SharedRegistry(this.#connection, id)
+    this.ports = new ApiPorts({
       id,
+      isShared: true,
+      registry: this.registry,
+      announce: () => this.#announcement.run(),
       address,
       route: (cluster) => this.#route(cluster),
       refresh: () => this.membership.sync().catch(() => undefined),
       mayServe: () => this.membership.mayServe,
     })
     this.shards = new HeldShards({ clock, log, signal: this.membership.signal })
-    this.registry = new SharedRegistry(this.#connection, id)
-    this.ports = new PortClaims(this.registry, (port, cluster) => {
-      if (cluster === undefined) this.router.closePort(port)
-      else void this.router.listen(port, cluster)
-    })
+    this.router = this.ports.router
+  }
+
+  get leadership(): Membership {
+    return this.membership
   }
 
   /** Becomes a member that holds no shard yet. @throws LeaseHeldError */
@@ -128,7 +125,6 @@ export class Replica {
     await this.#waitForConflictingMembers(AbortSignal.any([signal, this.membership.signal]))
   }
 
-  /** Starts taking shards. Resolves when the virtual clusters of the first ones are queued. */
   async activate(workload: Workload): Promise<void> {
     this.#workload = workload
     this.shards.workload = workload
@@ -141,10 +137,6 @@ export class Replica {
     void this.#announcement.run()
   }
 
-  /**
-   * Hands all shards over, and waits until no client needs this replica. Does nothing if no other replica can take them.
-   * @param isInEndpoints whether clients reach this replica through EndpointSlices
-   */
   async leave(isInEndpoints: boolean): Promise<void> {
     const { membership } = this
     if (membership.state !== 'active') return
@@ -164,7 +156,6 @@ export class Replica {
     }, FORWARDED_CLOSE_TIMEOUT_MS)
   }
 
-  /** Frees the remaining shards. Their virtual clusters must have been stopped. */
   async close(): Promise<void> {
     this.#stopWatchdog?.()
     this.router.closePorts()
@@ -172,22 +163,6 @@ export class Replica {
     this.#peers.close()
     await this.#release()
     await this.#connection.close()
-  }
-
-  /**
-   * Reserves a port for a virtual cluster's API server, on which all replicas then listen.
-   * @param previous the port that the cluster's clients know, or 0
-   */
-  async openApiPort(cluster: string, previous: number): Promise<ApiProxy> {
-    const { membership, ports, router } = this
-    const claimed = ports.getPort('api', cluster)
-    for (const port of candidatePorts(claimed ?? previous, Math.random, MAX_PORT_ATTEMPTS)) {
-      if (port !== claimed && ports.isClaimed(port)) continue
-      if (!(await ports.claim('api', cluster, port)) || !(await router.listen(port, cluster))) continue
-      if (port !== claimed) await this.#announcement.run()
-      return { port, mayServe: () => membership.mayServe }
-    }
-    throw new Error(`the API server of virtual cluster ${cluster} cannot start: no free port was found`)
   }
 
   #release(): Promise<void> {

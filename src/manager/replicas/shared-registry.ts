@@ -7,7 +7,7 @@
 import { Semaphore } from '../../machinery/semaphore.ts'
 import type { Connection } from '../../store/postgres/connection.ts'
 import { SETTINGS } from '../../store/postgres/statements.ts'
-import type { EntryChanges, EntryListener, RegistryEntries } from '../state/registry-entries.ts'
+import type { EntryChanges, EntryListener, RegistryEntries, Update } from '../state/registry-entries.ts'
 import { REGISTRY_KEYSPACE } from '../state/registry.ts'
 import { Coalesced } from './coalesced.ts'
 
@@ -51,9 +51,6 @@ interface Row {
   readonly key: string | null
   readonly value: string
 }
-
-/** Computes changes from the current entries. It runs again if another replica has written in the meantime. */
-export type Update = (read: (key: string) => string | undefined) => EntryChanges
 
 export class SharedRegistry implements RegistryEntries {
   readonly #connection: Connection

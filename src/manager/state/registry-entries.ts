@@ -7,35 +7,51 @@ export type EntryChanges = readonly (readonly [key: string, value: string | unde
 
 export type EntryListener = (key: string, value: string | undefined) => void
 
+/** Computes changes from the current entries. It runs again if another replica has written in the meantime. */
+export type Update = (read: (key: string) => string | undefined) => EntryChanges
+
 export interface RegistryEntries {
   /** Calls the listener with every entry, oldest first, and then with each change once it is durable. */
   follow(listener: EntryListener): void
   /** Applies all changes or none. */
   write(changes: EntryChanges): Promise<void>
+  /** Like `write`, but no other write comes between the reads and the changes. */
+  update(update: Update): Promise<void>
 }
 
 const NOTHING = { bytes: Buffer.alloc(0) }
 
 /** The entries of a keyspace that only this process writes. */
 export class KeyspaceEntries implements RegistryEntries {
-  readonly #range: Range
+  #range: Range | undefined
   readonly #listeners: EntryListener[] = []
 
-  constructor(range: Range) {
+  /** @param range @default there are no entries until {@link attach} is called */
+  constructor(range?: Range) {
     this.#range = range
   }
 
+  attach(range: Range): void {
+    this.#range = range
+    for (const listener of this.#listeners.splice(0)) this.follow(listener)
+  }
+
   follow(listener: EntryListener): void {
-    const entries = this.#range.list('').entries.toSorted((a, b) => a.revision - b.revision)
+    const entries = this.#range?.list('').entries.toSorted((a, b) => a.revision - b.revision) ?? []
     for (const { key, bytes } of entries) listener(key, bytes.toString())
     this.#listeners.push(listener)
   }
 
+  async update(update: Update): Promise<void> {
+    const changes = update((key) => this.#range!.latest(key)?.bytes.toString())
+    if (changes.length > 0) await this.write(changes)
+  }
+
   async write(changes: EntryChanges): Promise<void> {
-    await this.#range.write(
+    await this.#range!.write(
       changes.flatMap(([key, value]): Write[] => {
         if (value !== undefined) return [{ type: 'put', key, encode: () => ({ bytes: ownBytes(value) }) }]
-        return this.#range.latest(key) === undefined ? [] : [{ type: 'delete', key, encode: () => NOTHING }]
+        return this.#range!.latest(key) === undefined ? [] : [{ type: 'delete', key, encode: () => NOTHING }]
       }),
     )
     for (const [key, value] of changes) for (const listener of this.#listeners) listener(key, value)

@@ -7,7 +7,6 @@ import { computeDigest } from '../../init/content.ts'
 import { toApiServerAddress } from '../../networking/address.ts'
 import { listClusterDomains } from '../../networking/dns-settings.ts'
 import { RECOVERY_HINT, getRecoveryDecision, RecoveryRequiredError } from '../../state/recovery.ts'
-import { maySleep } from '../../sleep/timing.ts'
 import { keyOf } from '../../state/registry.ts'
 import { resolveAuthenticationAndAudit } from '../authentication-audit.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
@@ -15,7 +14,7 @@ import { listIssuerNames, resolveIssuer } from '../issuer.ts'
 import { listServerNames } from '../kubeconfig-formats.ts'
 import { getPauseStart } from '../pause-status.ts'
 import type { RunningCluster } from '../tracker.ts'
-import { listHostNames, type ApiAddresses } from './expose.ts'
+import { findPublishedPort, listHostNames, type ApiAddresses } from './expose.ts'
 import { placeControlPlane } from './place.ts'
 import type { ResolvedSettings } from './validate.ts'
 
@@ -124,7 +123,7 @@ function buildSpec(
 
 /** Starts a control plane, unless its state is older than a revision that the status or the host objects record. */
 async function start(
-  { engine, syncer, statusWriter, volatile, replica, services, sleeping }: ReconcileContext,
+  { engine, syncer, statusWriter, volatile, coordinator, services, now }: ReconcileContext,
   { object, owner, state: { id, state } }: Reconciliation,
   spec: ControlPlaneSpec,
 ): Promise<ControlPlane> {
@@ -134,19 +133,17 @@ async function start(
     spec.incoming !== undefined || volatile || state === 'lost' || getRecoveryDecision(object) !== undefined
   const older = mayBeOlder ? 'accept' : 'refuse'
   const pausedAt = object.spec.nodes === 'own' ? undefined : getPauseStart(statusWriter.getLatest(object))
-  // A cluster keeps the port that it had with a single manager.
-  const previousPort = services.getApiPort(owner) ?? Number(URL.parse(object.status?.endpoint ?? '')?.port ?? 0)
-  // A control plane that listens itself would fail the requests that arrive while it stops for a sleep.
-  if (replica === undefined && maySleep(object.spec.sleep) && (state === 'new' || previousPort > 0))
-    await sleeping.takePort(id, owner, previousPort)
-  const proxy = (await replica?.openApiPort(keyOf(object), previousPort)) ?? sleeping.getProxy(id)
+  const proxy = await coordinator.ports.open(keyOf(object), async () => {
+    const published = findPublishedPort(services, object)
+    if (published > 0 || state !== 'kept' || spec.incoming !== undefined) return published
+    return (await engine.readIdentity(id, { name: owner.name, addresses: [], now: now() }))?.port ?? 0
+  })
   try {
     const seen = revision > 0 && { seen: { revision, older } as const }
     return await engine.ensure({
       ...spec,
       ...seen,
-      previousPort,
-      ...(proxy && { proxy }),
+      proxy,
       ...(pausedAt !== undefined && { pausedAt }),
     })
   } catch (error) {

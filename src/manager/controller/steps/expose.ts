@@ -2,9 +2,14 @@
 import { withServer } from '../../../cluster/pki/kubeconfig.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { getUid } from '../../api/ids.ts'
+import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { expose, ExposeError, type Exposure } from '../../networking/exposure.ts'
-import { ServiceNameTakenError, type ControlPlaneService } from '../../networking/host-services.ts'
+import {
+  ServiceNameTakenError,
+  type ControlPlaneService,
+  type ControlPlaneServices,
+} from '../../networking/host-services.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { writeKubeconfig, type KubeconfigSecret } from '../kubeconfig-secret.ts'
@@ -48,13 +53,24 @@ export async function exposeApiServer(context: ReconcileContext, current: Reconc
   }
 }
 
+/** Returns the port that the host shows for the cluster, or 0. */
+export function findPublishedPort(services: ControlPlaneServices, { metadata, spec, status }: VirtualCluster): number {
+  // An exposed endpoint has a port of the host.
+  const isOwn = spec.expose === undefined && status?.class?.defaults?.expose === undefined
+  const published = services.getApiPort({ namespace: metadata.namespace!, name: metadata.name! })
+  return published ?? (isOwn ? Number(URL.parse(status?.endpoint ?? '')?.port ?? 0) : 0)
+}
+
 /** Lists the names and addresses at which the host serves the API server. */
-export function listHostNames({ services, replica }: ReconcileContext, { service, exposure }: ApiAddresses): string[] {
+export function listHostNames(
+  { services, coordinator }: ReconcileContext,
+  { service, exposure }: ApiAddresses,
+): string[] {
   return [
     ...service.names,
     ...service.addresses,
     ...services.endpoints,
-    ...(replica?.peerAddresses ?? []),
+    ...coordinator.peerAddresses,
     ...(exposure?.names ?? []),
   ]
 }
@@ -62,13 +78,12 @@ export function listHostNames({ services, replica }: ReconcileContext, { service
 /** Starts writing the kubeconfig Secret and the EndpointSlices concurrently, and returns without waiting for them. */
 export function publishEndpoint(
   context: ReconcileContext,
-  { object, owner, state }: Reconciliation,
+  { object, owner }: Reconciliation,
   { service, exposure }: ApiAddresses,
   plane: Pick<ControlPlane, 'endpoint' | 'kubeconfig' | 'kept'>,
 ): Publication {
-  const { host, services, replica } = context
-  const port =
-    replica?.ports.getPort('api', keyOf(object)) ?? context.sleeping.getProxy(state.id)?.port ?? plane.endpoint.port
+  const { host, services, coordinator } = context
+  const port = coordinator.ports.claims.getPort('api', keyOf(object))!
   const internal = services.reachable ? `https://${service.names[0]!}:443` : `https://${plane.endpoint.host}:${port}`
   const endpoint = exposure?.endpoint ?? internal
   const ports = { https: port }

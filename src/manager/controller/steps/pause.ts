@@ -2,6 +2,7 @@
 import type { StateId } from '../../api/ids.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { StopKind } from '../../engines/engine.ts'
+import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext } from '../context.ts'
 import { areAllStuck, describePausing, getPauseStart, getPollDelayMs, PAUSED, SYNC_PAUSED } from '../pause-status.ts'
 
@@ -11,7 +12,10 @@ export async function pause(context: ReconcileContext, object: VirtualCluster, i
   if (getPauseStart(statusWriter.getLatest(object)) === undefined)
     await statusWriter.updateStatus(object, 'Pausing', {}, [describePausing([], context.now()), SYNC_PAUSED])
   const hasStopped = await drain(context, object, id)
-  if (!context.tracker.running.has(id)) context.sleeping.release(id)
+  if (!context.tracker.running.has(id)) {
+    context.sleeping.release(id)
+    context.coordinator.ports.refuse(keyOf(object))
+  }
   if (!hasStopped) return
   if (statusWriter.getLatest(object).status?.phase !== 'Paused')
     context.event(object, 'Normal', 'Paused', 'the virtual cluster was paused')

@@ -5,15 +5,13 @@ import { digestContent } from '../../init/content.ts'
 import { maySleep } from '../../sleep/timing.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
-import type { Publication } from './expose.ts'
 
 export async function unloadIfIdle(
   context: ReconcileContext,
   current: Reconciliation,
   plane: ControlPlane,
-  { port }: Publication,
 ): Promise<void> {
-  const { unloader, tracker, engine, sleeping, transfers, replica } = context
+  const { unloader, tracker, engine, transfers } = context
   const { object, owner } = current
   const { id } = current.state
   // The packed engine unloads its clusters itself.
@@ -25,8 +23,6 @@ export async function unloadIfIdle(
   tracker.detach(id)
   // A pod stays, without the data: a new one would take seconds, and might find no node.
   await engine.handOver(id)
-  if (replica === undefined && (await sleeping.takePort(id, owner, port)).port !== port)
-    return context.requeue(object, 0)
   unloader.markUnloaded(id, owner, absenceMs)
   if (object.spec.init === undefined || isQuarantined(context.statusWriter.getLatest(object))) return
   // A change of what `spec.init` refers to must start the control plane, so the watches begin again.

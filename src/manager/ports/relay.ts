@@ -5,7 +5,7 @@ import type { Exchange } from '../../apiserver/exchange.ts'
 import { encodeCaller, RELAYED_HEADER } from '../../cluster/authentication/relayed.ts'
 import type { ClusterIdentity } from '../../cluster/pki/identity.ts'
 import { errors } from '../../machinery/status.ts'
-import type { ControlPlane } from '../engines/engine.ts'
+import type { RouteTarget } from './router.ts'
 
 const HOP_HEADERS = ['connection', 'keep-alive', 'transfer-encoding', 'te', 'expect']
 
@@ -17,7 +17,7 @@ function omitHeaders(headers: IncomingHttpHeaders, names: readonly string[]): Re
 /** @throws StatusError if no part of a response has been sent */
 export async function relay(
   exchange: Exchange,
-  endpoint: ControlPlane['endpoint'],
+  endpoint: RouteTarget['endpoint'],
   { ca }: Pick<ClusterIdentity, 'ca'>,
   now: number,
 ): Promise<void> {

@@ -1,6 +1,6 @@
-/** Gives each port to one virtual cluster on all replicas, so that a cluster keeps its ports when it moves. */
+/** Gives each port to one virtual cluster in the registry, so that a cluster keeps its ports when it stops or moves. */
 import type { ServiceRole } from '../networking/host-services.ts'
-import type { SharedRegistry } from './shared-registry.ts'
+import type { RegistryEntries } from '../state/registry-entries.ts'
 
 /** The key ends with the port, and the value is `ROLE NAMESPACE/NAME`. */
 const PREFIX = 'tenantry.internal/ports//'
@@ -9,12 +9,12 @@ const ROLES: readonly ServiceRole[] = ['api', 'dns']
 const toClaimant = (role: ServiceRole, cluster: string): string => `${role} ${cluster}`
 
 export class PortClaims {
-  readonly #registry: SharedRegistry
+  readonly #registry: RegistryEntries
   readonly #claimants = new Map<number, string>()
   readonly #ports = new Map<string, number>()
 
   /** @param onApiPort called when an API server's port is claimed, and without a cluster when it is released */
-  constructor(registry: SharedRegistry, onApiPort: (port: number, cluster: string | undefined) => void) {
+  constructor(registry: RegistryEntries, onApiPort: (port: number, cluster: string | undefined) => void) {
     this.#registry = registry
     registry.follow((key, claimant) => {
       if (!key.startsWith(PREFIX)) return

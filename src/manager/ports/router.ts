@@ -8,11 +8,13 @@ import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
-import type { ControlPlane } from '../engines/engine.ts'
 import { callPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
 
 /** A control plane, or the endpoint of a sleeping one. */
-export interface RouteTarget extends Pick<ControlPlane, 'endpoint'> {
+export interface RouteTarget {
+  readonly endpoint: { readonly host: string; readonly port: number }
+  /** Moves an unread connection to another process, out of the router's control. */
+  readonly adopt?: ((socket: Socket) => void) | undefined
   readonly connections?: (Pick<ProxiedConnections, 'accept'> & Partial<ProxiedConnections>) | undefined
 }
 
@@ -28,6 +30,8 @@ export interface RouterOptions {
   /** The id of this replica. */
   readonly id: string
   readonly address: string
+  /** Whether other replicas may take a cluster over. */
+  readonly isShared: boolean
   /** @param cluster `namespace/name` */
   route(cluster: string): Route
   /** Reads the holders again. Never rejects. */
@@ -104,6 +108,11 @@ export class Router {
     })
     this.#ports.set(port, { cluster, server, bound })
     return bound
+  }
+
+  /** Returns the cluster for which the port is bound or being bound. */
+  getCluster(port: number): string | undefined {
+    return this.#ports.get(port)?.cluster
   }
 
   closePort(port: number): void {
@@ -202,6 +211,11 @@ export class Router {
 
   /** Resolves with false if the control plane has stopped. */
   async #serveLocally(socket: Socket, plane: RouteTarget, client?: string, accept?: () => void): Promise<boolean> {
+    // The traffic then bypasses this event loop. A replica must stay able to end it.
+    if (plane.adopt !== undefined && !this.#options.isShared) {
+      plane.adopt(socket)
+      return true
+    }
     if (plane.connections !== undefined) {
       accept?.()
       plane.connections.accept(socket, client)

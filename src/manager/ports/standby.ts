@@ -14,7 +14,7 @@ import { pause, type Clock } from '../../client/clock.ts'
 import { getTlsCredentials } from '../../cluster/listener.ts'
 import { ProxiedListener, rejectMoved } from '../../cluster/proxied.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
-import type { ControlPlane } from '../engines/engine.ts'
+import type { RouteTarget } from './router.ts'
 import { classifyCaller, type Trust } from './callers.ts'
 import { relay } from './relay.ts'
 
@@ -42,7 +42,7 @@ export class Standby {
   /** Aborted when the cluster is awake, or is no longer served here. */
   readonly #ended = new AbortController()
   #trust: Trust
-  #endpoint: ControlPlane['endpoint'] | undefined
+  #endpoint: RouteTarget['endpoint'] | undefined
 
   constructor(options: StandbyOptions, trust: Trust) {
     this.#options = options
@@ -66,7 +66,7 @@ export class Standby {
   }
 
   /** Relays the waiting requests, moves the clients to new connections, and closes. */
-  async handOver(endpoint: ControlPlane['endpoint']): Promise<void> {
+  async handOver(endpoint: RouteTarget['endpoint']): Promise<void> {
     this.#endpoint = endpoint
     this.#ended.abort()
     await this.#listener.drain(WAKE_TIMEOUT_MS)
