@@ -6,7 +6,7 @@ import { isUnavailable } from '../client/errors.ts'
 import { HttpsClient } from '../client/https.ts'
 import { kubeconfigPaths, loadContext, type Context, type LoadOptions } from '../client/kubeconfig.ts'
 import { Transport } from '../client/transport.ts'
-import type { Host } from '../operations/virtual-clusters.ts'
+import type { LabeledHost } from '../operations/virtual-clusters.ts'
 import { readString, type Input } from './command.ts'
 import { readMark } from '../operations/connect/contexts.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
@@ -15,9 +15,7 @@ import { readState } from './state.ts'
 import { TenantCheckWire } from '../operations/tenant-check.ts'
 import { SlowRequestWire } from '../operations/slow-request-notice.ts'
 
-export interface OpenHost extends Host, AsyncDisposable {
-  /** `https://127.0.0.1:7443 (tenantry up, /home/me/.local/share/tenantry)` */
-  readonly label: string
+export interface OpenHost extends LabeledHost, AsyncDisposable {
   /** The kubeconfig and context by which another command finds this host. */
   readonly contextSource: ContextSource
   /** The virtual cluster, `namespace/name`, whose context pointed to this host. */

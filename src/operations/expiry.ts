@@ -1,8 +1,10 @@
-/** Describes the expiry of a virtual cluster. */
+/** Describes and postpones the expiry of a virtual cluster. */
 import { humanDuration } from '../machinery/duration.ts'
-import { getCurrentExpiry, parseTtl } from '../manager/api/ttl.ts'
+import { isReason } from '../machinery/status.ts'
+import { getCurrentExpiry, parseTtl, extendExpiry } from '../manager/api/ttl.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import type { Host } from './virtual-clusters.ts'
+import { CliError, toCliError } from './errors.ts'
+import { getVirtualCluster, type Host } from './virtual-clusters.ts'
 
 export const hasTtl = ({ spec }: VirtualCluster): boolean => parseTtl(spec.ttl) !== undefined
 
@@ -29,4 +31,28 @@ export function printExpiryNotice(host: Host, object: VirtualCluster): void {
   const time = getCurrentExpiry(object)?.time
   const when = time === undefined ? `in ${object.spec.ttl!}` : `at ${time}`
   host.notify(`virtual cluster "${name}" will be deleted ${when}; to keep it longer, run "${host.again(`extend ${name} 24h`)}"`) // prettier-ignore
+}
+
+const MAX_ATTEMPTS = 10
+
+/** Postpones the expiry. @throws CliError */
+export async function extendCluster(host: Host, namespace: string, name: string, durationMs: number): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      host.notify(await extend(host, namespace, name, durationMs))
+      return
+    } catch (error) {
+      if (!isReason(error, 'Conflict') || attempt === MAX_ATTEMPTS)
+        throw toCliError(error, `cannot extend virtual cluster "${name}"`)
+    }
+  }
+}
+
+/** Returns the message for the user. */
+async function extend(host: Host, namespace: string, name: string, durationMs: number): Promise<string> {
+  const object = await getVirtualCluster(host, namespace, name)
+  if (object.metadata.deletionTimestamp !== undefined)
+    throw new CliError(`cannot extend virtual cluster "${name}": it is already being deleted`)
+  if (!hasTtl(object)) return `virtual cluster "${name}" has no time to live and does not expire; nothing was changed`
+  return `virtual cluster "${name}" is kept until ${await extendExpiry(host.client, object, durationMs, Date.now())}`
 }

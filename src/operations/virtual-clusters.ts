@@ -19,6 +19,12 @@ export interface Host {
   notify(line: string): void
 }
 
+/** A host that messages name. */
+export interface LabeledHost extends Host {
+  /** `https://127.0.0.1:7443 (tenantry up, /home/me/.local/share/tenantry)` */
+  readonly label: string
+}
+
 /**
  * @param formatOption returns the option that selects the cluster in another namespace
  * @throws CliError with the exit code `notFound`; its hint names other namespaces that have a cluster of this name

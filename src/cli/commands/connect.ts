@@ -1,29 +1,28 @@
 import { mkdtempSync, rmSync } from 'node:fs'
-import { isIP } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Connection } from '../../client/connection.ts'
-import { HttpsClient } from '../../client/https.ts'
-import { formatKubeconfig, kubeconfigPaths, parseKubeconfig } from '../../client/kubeconfig.ts'
-import type { LimitedAccess } from '../../client/limited-access.ts'
-import { isAsleep } from '../../manager/api/sleep.ts'
-import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { formatKubeconfig, kubeconfigPaths } from '../../client/kubeconfig.ts'
+import {
+  readCluster,
+  getToken,
+  overrideServer,
+  replaceCredentials,
+  type ClusterAccess,
+} from '../../operations/connect/access.ts'
 import { openPortForward } from '../../operations/connect/port-forward.ts'
 import { runInBackground } from '../background.ts'
 import { hostOptions, readInteger, readString, formatArguments, type Command, type Input } from '../command.ts'
 import { addContext, ContextTakenError, type ContextTarget } from '../../operations/connect/contexts.ts'
-import { limitedAccessOptions, readLimitedAccess, replaceCredentials, requestToken } from '../connect/limited-access.ts'
+import { limitedAccessOptions, readLimitedAccess } from '../connect/limited-access.ts'
 import { keepContext } from '../connect/port-forward.ts'
-import { probeEndpoint, resolveConnection, type Service } from '../../operations/connect/route.ts'
-import { openTenant } from '../../operations/connect/tenant.ts'
-import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
+import { resolveConnection, type Service } from '../../operations/connect/route.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
 import { logFile } from '../../operations/paths.ts'
 import { runProgram } from '../program.ts'
-import { getVirtualCluster, readAdminKubeconfig, waitFor } from '../../operations/virtual-clusters.ts'
-import { hostOf } from '../../client/url-host.ts'
 
 export const command: Command = {
   name: 'connect',
@@ -145,64 +144,10 @@ interface Target {
   readonly destination: ContextTarget
 }
 
-interface ClusterAccess {
-  readonly cluster: VirtualCluster
-  /** The connection from the virtual cluster's kubeconfig. */
-  readonly own: Connection
-}
-
-/** Reads a virtual cluster and its kubeconfig, waiting while it is Pending. @throws CliError */
-async function readCluster(host: OpenHost, namespace: string, name: string): Promise<ClusterAccess> {
-  try {
-    let cluster = await getVirtualCluster(host, namespace, name)
-    if ((cluster.status?.phase ?? 'Pending') === 'Pending')
-      cluster = await waitFor(host, {
-        namespace,
-        name,
-        seconds: 60,
-        subject: `virtual cluster "${name}"`,
-        done: (now) => ((now?.status?.phase ?? 'Pending') === 'Pending' ? undefined : now),
-      })
-    if (isAsleep(cluster)) printMessage(`virtual cluster "${name}" is asleep; the first request wakes it`)
-    return { cluster, own: parseKubeconfig(await readAdminKubeconfig(host, cluster)) }
-  } catch (error) {
-    throw toCliError(error, `cannot connect to virtual cluster "${name}"`)
-  }
-}
-
-/** @param direct the admin's connection, if it needs no port-forward @throws CliError */
-async function getToken(
-  host: OpenHost,
-  cluster: VirtualCluster,
-  access: LimitedAccess,
-  direct?: Connection,
-): Promise<string> {
-  await using cleanup = new AsyncDisposableStack()
-  try {
-    const admin = direct === undefined ? await openTenant(host, cluster, cleanup) : new HttpsClient(direct)
-    cleanup.defer(() => admin.close())
-    return await requestToken(admin, access)
-  } catch (error) {
-    throw toCliError(error, `cannot get a token for virtual cluster "${cluster.metadata.name!}"`)
-  }
-}
-
 function readServerOption(input: Input): string | undefined {
   const server = readString(input, 'server')
   if (server === undefined || (URL.canParse(server) && new URL(server).protocol === 'https:')) return server
   throw new CliError(`--server is "${server}", it must be a URL such as https://team-a.example.com`, exitCodes.usage)
-}
-
-/** Returns a connection to the same cluster at another address, which its certificate may not cover. */
-async function overrideServer(own: Connection, server: string): Promise<Connection> {
-  const overridden = { ...own, server }
-  const found = await probeEndpoint(overridden)
-  // If an IP address does not respond yet, assume that the certificate does not cover it, unless it is 127.0.0.1.
-  const host = hostOf(new URL(server))
-  const unnamed = found === 'no' && isIP(host) !== 0 && host !== '127.0.0.1'
-  return found === 'other name' || unnamed
-    ? { ...overridden, tlsServerName: own.tlsServerName ?? 'kubernetes' }
-    : overridden
 }
 
 interface Forwarding extends ClusterAccess {

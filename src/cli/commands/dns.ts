@@ -1,18 +1,12 @@
-import { setTimeout as delay } from 'node:timers/promises'
-import { systemClock } from '../../client/clock.ts'
-import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
+import { serveDnsPod } from '../../serving/dns-pod.ts'
 import { readInteger, readSeconds, readString, readStrings, type Command } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
-import { createStderrLog, printMessage } from '../output.ts'
-import { readCgroupLimit } from '../../serving/heap.ts'
+import { createStderrLog } from '../output.ts'
 import { POD_PROBE_PORT, readOwnPod } from '../../serving/pod.ts'
-import { serveProbes, type Check } from '../../serving/probes.ts'
 import { waitForSignal } from '../signals.ts'
 
 const DEFAULT_SHUTDOWN_DELAY_SECONDS = 30
-/** Bounds the zones of a pod without a memory limit. */
-const DEFAULT_MEMORY_LIMIT_BYTES = 2 ** 31
 
 export const command: Command = {
   name: 'dns',
@@ -64,41 +58,16 @@ export const command: Command = {
       )
     const address = readString(input, 'address') ?? (pod.ips.some((ip) => ip.includes(':')) ? '::' : '0.0.0.0')
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
-    const { DnsPod } = await import('../../manager/networking/dns-pod/dns-pod.ts')
-    const [first, ...others] = readStrings(input, 'namespace')
-    const server = new DnsPod({
-      host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
+    await serveDnsPod(host, {
       pod,
       address,
-      memoryLimitBytes: readCgroupLimit() ?? DEFAULT_MEMORY_LIMIT_BYTES,
-      clock: systemClock,
-      log: createStderrLog('info'),
-    })
-    // No probe depends on the host or the manager, because the pod must keep answering without them.
-    const zones: Check = {
-      name: 'zones',
-      problem: () => (server.hasZones ? undefined : 'waiting for the host, or for the zones of another DNS pod'),
-    }
-    const probes = await serveProbes(
       probePort,
-      address,
-      { '/startupz': [], '/livez': [], '/readyz': [zones] },
-      systemClock.steady,
-    )
-    try {
-      if (await Promise.race([server.start().then(() => true), ended])) {
-        process.stdout.write(`dns is ready: host ${host.label}\n`)
-        await ended
-        printMessage(`stopping in ${shutdownDelaySeconds} s …`)
-        server.drain()
-        await delay(shutdownDelaySeconds * 1000)
-      }
-    } catch (error) {
-      throw toCliError(error, 'cannot serve DNS')
-    } finally {
-      await server.stop()
-      probes.close()
-    }
+      shutdownDelaySeconds,
+      namespaces: readStrings(input, 'namespace'),
+      log: createStderrLog('info'),
+      ended,
+      onReady: () => process.stdout.write(`dns is ready: host ${host.label}\n`),
+    })
     return exitCodes.ok
   },
 }

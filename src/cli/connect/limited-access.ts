@@ -1,11 +1,8 @@
 /** The options of `connect` that replace the admin certificate with a service account token. */
-import type { Connection } from '../../client/connection.ts'
-import type { Client } from '../../client/contract.ts'
-import { issueToken, type LimitedAccess } from '../../client/limited-access.ts'
+import type { LimitedAccess } from '../../client/limited-access.ts'
 import { parseTtl } from '../../manager/api/ttl.ts'
 import { readString, type Input, type Option } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
-import { printMessage } from '../output.ts'
 
 /** The limits of a TokenRequest. */
 const MIN_EXPIRATION_SECONDS = 600
@@ -61,20 +58,4 @@ function readExpiration(input: Input): number | undefined {
     `--token-expiration is "${text}", it must be a time from 10 minutes to 136 years, such as 1h, 7d or 3600`,
     exitCodes.usage,
   )
-}
-
-/** Issues the token and reports what it grants. */
-export async function requestToken(admin: Client, access: LimitedAccess): Promise<string> {
-  const { token, expires, namespace, name, isNewAccount } = await issueToken(admin, access)
-  const role = access.clusterRole === undefined ? '' : ` with the ClusterRole ${access.clusterRole}`
-  printMessage(`using the service account ${namespace}/${name}${role}; the token expires at ${expires}`)
-  if (isNewAccount && access.clusterRole === undefined)
-    printMessage('warning: the service account did not exist and was created; to bind a role to it, add --cluster-role')
-  return token
-}
-
-export function replaceCredentials(connection: Connection, token: string | undefined): Connection {
-  if (token === undefined) return connection
-  const { clientCertificate: _certificate, clientKey: _key, ...rest } = connection
-  return { ...rest, token }
 }

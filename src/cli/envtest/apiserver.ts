@@ -1,19 +1,14 @@
 /** The program that envtest starts as kube-apiserver: an embedded cluster with envtest's port and certificates. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { startCluster } from '../../cluster/cluster.ts'
 import { ENVTEST_OPTIONS } from '../../cluster/envtest.ts'
-import { Runtime } from '../../cluster/runtime/runtime.ts'
-import { simulatedNodes } from '../../cluster/simulated.ts'
-import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
-import { hostControllers } from '../../controllers/controller-sets.ts'
+import { ONLY_CLUSTER } from '../../cluster/storage/store.ts'
+import { runApiServer } from '../../serving/envtest/apiserver.ts'
 import { readInteger, readString } from '../command.ts'
 import { createStderrLog } from '../output.ts'
-import { makeDataDir } from '../../operations/paths.ts'
 import { readAuditFlags } from '../flags/audit.ts'
 import { readAuthenticationFlags } from '../flags/authentication.ts'
 import { parseServiceRange } from '../flags/service-range.ts'
-import { fetchDataDir } from '../../serving/envtest/etcd.ts'
 import { parseApiServerFlags, readDisabledPlugins } from './flags.ts'
 
 /** Serves until `ended` resolves. @throws CliError */
@@ -38,21 +33,13 @@ export async function serveApiServer(args: readonly string[], ended: Promise<voi
   }
   const log = createStderrLog('warn')
   const audit = await readAuditFlags(input, log)
-  const dataDir = await fetchDataDir(readString(input, 'etcd-servers')!)
-  makeDataDir(dataDir)
-  const runtime = new Runtime({ log, store: await openStore({ store: 'sqlite', dataDir }) })
-  try {
-    await using cluster = await startCluster({
-      ...options,
-      runtime,
-      audit,
-      controllers: (facts) => hostControllers({ ...facts, nodes: 0 }, 'none'),
-      ...simulatedNodes(runtime.now),
-    })
-    process.stdout.write(`cluster is ready: ${cluster.url}\n`)
-    await ended
-  } finally {
-    await runtime.close()
-    await audit?.output.close()
-  }
+  await runApiServer(
+    { ...options, audit },
+    {
+      etcdServers: readString(input, 'etcd-servers')!,
+      log,
+      ended,
+      onReady: (url) => process.stdout.write(`cluster is ready: ${url}\n`),
+    },
+  )
 }
