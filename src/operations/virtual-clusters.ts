@@ -3,11 +3,12 @@ import type { Connection } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
+import { DEFAULT_INSTALLATION_NAMESPACE } from '../manager/api/deletion.ts'
 import { isAsleep } from '../manager/api/sleep.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
 
-export const DEFAULT_NAMESPACE = 'tenantry'
+export const DEFAULT_NAMESPACE = DEFAULT_INSTALLATION_NAMESPACE
 
 /** What an operation needs of a host. The commands, the dashboard and the library each provide it. */
 export interface Host {

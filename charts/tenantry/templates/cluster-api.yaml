@@ -171,6 +171,9 @@ spec:
                     paused:
                       type: boolean
                       description: Stops the pods and then the API server. All objects and volumes are kept.
+                    deletionProtection:
+                      type: boolean
+                      description: Keeps the virtual cluster from being deleted and from expiring. false overrides the default of a class.
                     credentialsVersion:
                       type: string
                       maxLength: 63
@@ -1115,6 +1118,9 @@ spec:
                             paused:
                               type: boolean
                               description: Stops the pods and then the API server. All objects and volumes are kept.
+                            deletionProtection:
+                              type: boolean
+                              description: Keeps the virtual cluster from being deleted and from expiring. false overrides the default of a class.
                             credentialsVersion:
                               type: string
                               maxLength: 63

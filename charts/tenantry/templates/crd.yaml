@@ -223,6 +223,9 @@ spec:
                   maxLength: 32
                   pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
                   description: The time after which the virtual cluster is deleted with all its data, such as 72h, 7d or 1h30m, or never. The time counts from the creation, or from the last change of this field. A class supplies it only to new virtual clusters.
+                deletionProtection:
+                  type: boolean
+                  description: Keeps the virtual cluster from being deleted and from expiring. false overrides the default of a class.
                 credentialsVersion:
                   type: string
                   maxLength: 63
@@ -1169,6 +1172,19 @@ spec:
                           type: integer
                           format: int64
                           description: The value that the counter must reach.
+                deletionBlocked:
+                  type: object
+                  description: Why the manager keeps the virtual cluster although the object was deleted.
+                  required:
+                    - reason
+                    - message
+                  properties:
+                    reason:
+                      type: string
+                      description: Protected, CrdDeleted or NamespaceDeleted.
+                    message:
+                      type: string
+                      description: The cause, and how to keep or delete the virtual cluster.
                 credentialsVersion:
                   type: string
                   description: The last spec.credentialsVersion that was applied.
@@ -1452,6 +1468,9 @@ spec:
                       maxLength: 32
                       pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
                       description: The time after which the virtual cluster is deleted with all its data, such as 72h, 7d or 1h30m, or never. The time counts from the creation, or from the last change of this field. A class supplies it only to new virtual clusters.
+                    deletionProtection:
+                      type: boolean
+                      description: Keeps the virtual cluster from being deleted and from expiring. false overrides the default of a class.
                     credentialsVersion:
                       type: string
                       maxLength: 63

@@ -1,5 +1,7 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
+import { isDeletionConfirmed, type DeletionBlock } from '../../manager/api/deletion.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { runForEach } from '../batch.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
 import { removeContextsOf } from '../../operations/connect/contexts.ts'
@@ -110,12 +112,20 @@ export async function deleteOne(
     printMessage(`virtual cluster "${name}" is being deleted`)
     return
   }
-  await waitFor(host, {
+  const outcome = await waitFor(host, {
     namespace,
     name,
     seconds,
     subject: `deletion of virtual cluster "${name}"`,
-    done: (now) => (now === undefined || now.metadata.uid !== uid ? true : undefined),
+    done: (now) => (now === undefined || now.metadata.uid !== uid ? true : findBlock(now)),
   })
+  if (outcome !== true) throw new CliError(`virtual cluster "${name}" was not deleted: ${outcome.message}`)
   printMessage(`virtual cluster "${name}" deleted (${Math.round(performance.now() - started)} ms)`)
+}
+
+/** Ignores a block that a user has lifted, and that the manager has yet to remove from the status. */
+function findBlock({ metadata, spec, status }: VirtualCluster): DeletionBlock | undefined {
+  const block = status?.deletionBlocked
+  const isLifted = block?.reason === 'Protected' ? spec.deletionProtection === false : isDeletionConfirmed(metadata)
+  return isLifted ? undefined : block
 }

@@ -54,6 +54,8 @@ export const command: Command = {
           ...(object.status?.backup ? [`Backup:     ${object.status.backup.lastSuccessTime}`] : []),
           `Age:        ${age(object)}`,
           ...(hasTtl(object) ? [`TTL:        ${describeExpiry(object)}`] : []),
+          ...(getEffectiveSpec(object).deletionProtection === true ? ['Protected:  against deletion and expiry'] : []),
+          ...(object.status?.deletionBlocked ? [`Deleted:    ${object.status.deletionBlocked.message}`] : []),
           `On host:    ${onHost === undefined ? 'unknown: no permission to list objects in all namespaces' : formatFootprint(onHost)}`,
           '',
           ...(quota.length === 0 ? [] : [formatQuota(quota)]),

@@ -1,6 +1,7 @@
 /** The VirtualCluster CRD, with the schema that the host's API server validates. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { CREDENTIALS_VERSION_SCHEMA } from './credentials.ts'
+import { DELETION_BLOCK_SCHEMA, DELETION_PROTECTION_SCHEMA } from './deletion.ts'
 import { DNS_SCHEMA, DNS_STATUS_SCHEMA } from './dns.ts'
 import { selectFields, type SpecField } from './fields.ts'
 import { FORK_STATUS_SCHEMA, FROM_RULE, FROM_SCHEMA } from './fork.ts'
@@ -102,6 +103,7 @@ const SPEC_SCHEMAS = {
     description: 'Stops the pods and then the API server. All objects and volumes are kept.',
   },
   ttl: TTL_SCHEMA,
+  deletionProtection: DELETION_PROTECTION_SCHEMA,
   credentialsVersion: CREDENTIALS_VERSION_SCHEMA,
   backup: BACKUP_SCHEMA,
   authentication: {
@@ -288,6 +290,7 @@ export const virtualClusterCrd: KubeObject = {
                   quarantine: QUARANTINE_SCHEMA,
                   backup: BACKUP_STATUS_SCHEMA,
                   expiry: EXPIRY_SCHEMA,
+                  deletionBlocked: DELETION_BLOCK_SCHEMA,
                   credentialsVersion: {
                     type: 'string',
                     description: 'The last spec.credentialsVersion that was applied.',

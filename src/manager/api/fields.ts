@@ -54,6 +54,7 @@ export const FIELDS = {
   weight:                { mutable: 'always',      class: 'replace',  escalation: 'granted',  fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },
   ttl:                   { mutable: 'always',      class: 'creation', escalation: 'free',     fork: false, restoreAsCopy: true,  clusterApi: false, effect: 'none' },
   credentialsVersion:    { mutable: 'always',      class: 'replace',  escalation: 'free',     fork: false, restoreAsCopy: true,  clusterApi: true,  effect: 'restart' },
+  deletionProtection:    { mutable: 'always',      class: 'replace',  escalation: 'free',     fork: false, restoreAsCopy: false, clusterApi: true,  effect: 'none' },
   isolation:             { mutable: 'always',      class: 'merge',    escalation: 'compared', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'resync' },
   rules:                 { mutable: 'always',      class: 'merge',    escalation: 'compared', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'resync' },
   storeLimit:            { mutable: 'always',      class: 'replace',  escalation: 'compared', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'configure' },

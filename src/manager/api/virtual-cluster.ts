@@ -4,6 +4,7 @@ import type { HostRules } from '../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 import type { WithdrawnRules } from '../../syncer/policy/withdrawn-rules.ts'
 import type { BackupSpec, BackupStatus } from './backup.ts'
+import type { DeletionBlock } from './deletion.ts'
 import type { DnsSpec, DnsStatus } from './dns.ts'
 import type { ForkSource, ForkStatus } from './fork.ts'
 import type { InitSpec, InitStatus } from './init.ts'
@@ -35,6 +36,8 @@ export interface VirtualClusterSpec {
   readonly weight: number
   /** The time after which the virtual cluster is deleted, such as `72h` or `7d`. @default 'never' */
   readonly ttl?: string
+  /** Keeps the virtual cluster from being deleted and from expiring. @default that of the class, else false */
+  readonly deletionProtection?: boolean
   /** Each new value replaces the admin kubeconfig and revokes the earlier ones. */
   readonly credentialsVersion?: string
   /** How much data the virtual cluster may store, as a quantity. @default the manager's `--store-limit` */
@@ -176,6 +179,8 @@ export interface VirtualClusterStatus {
     readonly volatile?: boolean
   }
   readonly expiry?: ExpiryStatus
+  /** Why the manager keeps the virtual cluster although the object was deleted. */
+  readonly deletionBlocked?: DeletionBlock
   /** The last `spec.credentialsVersion` that was applied. */
   readonly credentialsVersion?: string
   /** The version of the class that is in force. */

@@ -1,6 +1,7 @@
 /** The inputs of the reconcile steps in steps/. */
 import type { EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { Client } from '../../client/contract.ts'
+import type { Log } from '../../controllers/contract.ts'
 import type { Store } from '../../store/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { InitStatus } from '../api/init.ts'
@@ -31,6 +32,7 @@ export interface ReconcileContext extends ClusterTrackerOptions {
   readonly statusWriter: StatusWriter
   readonly copies: CopyAdmission
   readonly transfers: Transfers
+  readonly log: Log
   readonly classes: ClassCatalog
   readonly kubeconfigs: KubeconfigExports
   readonly isolation?: IsolationDefaults

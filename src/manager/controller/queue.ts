@@ -4,6 +4,7 @@ import type { FairQueue, Taken } from '../../client/queue.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import { isDeletionConfirmed } from '../api/deletion.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { CLUSTER_NAME_LABEL, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Reconciler } from './reconciler.ts'
@@ -162,6 +163,7 @@ export function needsReconcile(
     !equalJson(old.status?.quarantine, now.status?.quarantine) ||
     old.metadata.labels?.[CLUSTER_NAME_LABEL] !== now.metadata.labels?.[CLUSTER_NAME_LABEL] ||
     old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp ||
+    isDeletionConfirmed(old.metadata) !== isDeletionConfirmed(now.metadata) ||
     Object.keys(own).some((key) => after?.[key] !== before?.[key] && after?.[key] !== own[key])
   )
 }

@@ -10,6 +10,7 @@ import type { IdentifiedState } from '../state/identify.ts'
 import { getRecoveryDecision, isLost, RecoveryRequiredError } from '../state/recovery.ts'
 import { keyOf, type Tombstone } from '../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from './context.ts'
+import { reviewDeletion } from './deletion/review.ts'
 import { Initializer, type InitializerOptions } from './initializer.ts'
 import { OwnershipLostError } from './status-writer.ts'
 import { assignDefaultClass, chooseClass, requireClassIfNew, runWithClass, stopIfClassOutdated } from './steps/class.ts'
@@ -64,7 +65,8 @@ export class Reconciler {
       return 'requeue-after-lease'
     }
     this.#context.trials.beginStep(this.tracker.getStateId(getUid(object)))
-    if (deletionTimestamp === undefined) return this.#reconcileLive(object)
+    if (deletionTimestamp === undefined || (await reviewDeletion(this.#context, object)) === 'keep')
+      return this.#reconcileLive(object)
     await finalize(this.#context, object, signal)
     return 'done'
   }

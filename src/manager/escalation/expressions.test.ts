@@ -49,6 +49,7 @@ const HARMLESS = {
     "it answers the tenant's own pods, and the manager checks each name server against the egress rules",
   credentialsVersion: 'it only revokes access',
   ttl: 'it only deletes the virtual cluster itself',
+  deletionProtection: 'it only keeps the virtual cluster itself, and an administrator can turn it off',
   'init.helmImage': 'the Job is a pod of the tenant',
   'expose.names': "the tenant's own CA signs the certificate",
   version: 'it is compared with the version of the manager',

@@ -115,7 +115,7 @@ export class BackupScheduler {
       type !== 'delete' &&
       // The first status must be the reconciler's, because only a VirtualCluster without one gets the default class.
       status !== undefined &&
-      metadata.deletionTimestamp === undefined &&
+      (metadata.deletionTimestamp === undefined || status.deletionBlocked !== undefined) &&
       this.#options.isOwn(object)
     if (!isTracked) return void this.#entries.delete(uid)
     const known = this.#entries.get(uid)

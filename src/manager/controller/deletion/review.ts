@@ -1,0 +1,107 @@
+/**
+ * Decides whether the data of a deleted VirtualCluster may be purged. The decision needs no admission policy, and no
+ * manager at the time of the deletion. A blocked cluster keeps its finalizer, because the rescue needs its spec.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Client, Resource } from '../../../client/contract.ts'
+import { resources } from '../../../client/resources.ts'
+import type { Log } from '../../../controllers/contract.ts'
+import { parseJson } from '../../../machinery/codec/json.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { ObjectMeta } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import { kinds } from '../../api/cluster-api-kinds.ts'
+import { CONFIRM_DELETION_ANNOTATION, isDeletionConfirmed, type DeletionBlock } from '../../api/deletion.ts'
+import { CLUSTER_NAME_LABEL, STATE_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { keyOf, type StateRegistry } from '../../state/registry.ts'
+import type { ClassCatalog } from '../classes/catalog.ts'
+import { isInInstallationNamespace, isProtected } from './protection.ts'
+
+/** An API server updates its discovery documents while it already deletes the objects of a CRD. */
+const DISCOVERY_LAG_MS = 1000
+
+export interface DeletionContext {
+  readonly host: Client
+  readonly classes: Pick<ClassCatalog, 'informer'>
+  readonly states: Pick<StateRegistry, 'tombstones'>
+  readonly log: Log
+}
+
+/**
+ * Keeps `status.deletionBlocked` up to date. After `keep`, the caller treats the cluster as if it were not deleted.
+ * @param object has a deletion timestamp
+ */
+export async function reviewDeletion(context: DeletionContext, object: VirtualCluster): Promise<'purge' | 'keep'> {
+  const { name = '', namespace = '', uid } = object.metadata
+  const reason = await findReason(context, object)
+  const block = reason && { reason, message: explainBlock(reason, object.metadata) }
+  if (!equalJson(block, object.status?.deletionBlocked)) {
+    const body = { metadata: { uid }, status: { deletionBlocked: block ?? null } }
+    const query = { namespace, subresource: 'status' }
+    await context.host.patch(resources.virtualclusters, name, { type: 'merge', body }, query)
+    if (block !== undefined) context.log.warn(`virtual cluster ${keyOf(object)}: ${block.message}`)
+  }
+  return block === undefined ? 'purge' : 'keep'
+}
+
+async function findReason(
+  { host, classes, states }: DeletionContext,
+  object: VirtualCluster,
+): Promise<DeletionBlock['reason'] | undefined> {
+  const { metadata, status } = object
+  // A purge that has started cannot be undone.
+  if (states.tombstones.some(({ id }) => id === metadata.annotations?.[STATE_ANNOTATION])) return undefined
+  if (!isDeletionConfirmed(metadata)) {
+    const recorded = status?.deletionBlocked?.reason
+    // The evidence of an accident can disappear during its repair.
+    if (recorded !== undefined && recorded !== 'Protected') return recorded
+    if (await wasCrdDeleted(host, metadata)) return 'CrdDeleted'
+    if (isInInstallationNamespace(object) && (await wasNamespaceDeleted(host, metadata))) return 'NamespaceDeleted'
+  }
+  return isProtected(object, classes) ? 'Protected' : undefined
+}
+
+function explainBlock(reason: DeletionBlock['reason'], { name, namespace, deletionTimestamp }: ObjectMeta): string {
+  const confirm = `run "kubectl annotate virtualcluster ${name!} -n ${namespace!} --overwrite ${CONFIRM_DELETION_ANNOTATION}=${deletionTimestamp!}"`
+  const [cause, action] = {
+    Protected: ['it has deletionProtection', 'set spec.deletionProtection to false'],
+    CrdDeleted: ['it was deleted together with a CRD', confirm],
+    NamespaceDeleted: [`it was deleted together with the namespace ${namespace!}`, confirm],
+  }[reason]
+  return `the virtual cluster and its data are kept, because ${cause!}. To undo the deletion, see docs/operations/disaster-recovery.md. To delete the data, ${action!}`
+}
+
+/**
+ * Whether a CRD or a namespace has taken an object with it. If its finalizers were removed by force, the object stays in
+ * etcd, and reappears in a CRD or namespace that is newer than the object.
+ */
+function wasDeletedWith(container: ObjectMeta, { creationTimestamp, deletionTimestamp }: ObjectMeta): boolean {
+  const created = container.creationTimestamp!
+  return container.deletionTimestamp !== undefined || (created > creationTimestamp! && created >= deletionTimestamp!)
+}
+
+async function wasNamespaceDeleted(host: Client, object: ObjectMeta): Promise<boolean> {
+  try {
+    return wasDeletedWith((await host.get(resources.namespaces, object.namespace!)).metadata, object)
+  } catch (error) {
+    if (isReason(error, 'NotFound')) return true
+    throw error
+  }
+}
+
+async function wasCrdDeleted(host: Client, object: ObjectMeta): Promise<boolean> {
+  // The Cluster API provider deletes the VirtualCluster of a deleted control plane.
+  if (object.labels?.[CLUSTER_NAME_LABEL] !== undefined && (await isTerminating(host, kinds.controlPlanes))) return true
+  const { virtualclusters, customresourcedefinitions: crds } = resources
+  if (host.namespaces !== undefined) return isTerminating(host, virtualclusters)
+  return wasDeletedWith((await host.get(crds, `${virtualclusters.resource}.${virtualclusters.group}`)).metadata, object)
+}
+
+/** For a CRD that the manager may not read: discovery lists no verb `create` for a CRD that is being deleted. */
+async function isTerminating(host: Client, { group, version, resource }: Resource): Promise<boolean> {
+  await delay(DISCOVERY_LAG_MS)
+  const served = parseJson(await host.raw('GET', `/apis/${group}/${version}`)) as {
+    readonly resources: readonly { readonly name: string; readonly verbs: readonly string[] }[]
+  }
+  return served.resources.some(({ name, verbs }) => name === resource && !verbs.includes('create'))
+}
