@@ -1,5 +1,6 @@
 /** Builds queries and formats responses for tests, using an independent third-party codec. */
 import { decode, encode, type Answer, type DecodedPacket, type RecordType } from 'dns-packet'
+import { splitLabels, type Name } from './name.ts'
 
 export interface QueryOptions {
   readonly id?: number
@@ -43,4 +44,12 @@ export function formatMessage(message: Buffer): string[] {
     ...(packet.authorities ?? []).map((record) => `authority ${formatRecord(record)}`),
     ...(packet.additionals ?? []).map((record) => `additional ${formatRecord(record)}`),
   ]
+}
+
+/** Formats a name for display. Bytes other than letters, digits, `-`, `_` and `*` are escaped as `\DDD`. */
+export function formatName(name: Name): string {
+  const escaped = splitLabels(name).map((label) =>
+    label.replace(/[^-_*0-9a-z]/g, (byte) => `\\${String(byte.charCodeAt(0)).padStart(3, '0')}`),
+  )
+  return `${escaped.join('.')}.`
 }

@@ -11,8 +11,8 @@ import { resources } from '../client/resources.ts'
 import { createZoneCluster, type ZoneCluster } from './fixture.ts'
 import type { ListenOptions } from './name-server.ts'
 import { NameServers, type NameServersOptions } from './name-servers.ts'
-import { formatName, type Name } from './name.ts'
-import { buildQuery, formatMessage, type QueryOptions } from './message-fixture.ts'
+import type { Name } from './name.ts'
+import { buildQuery, formatMessage, formatName, type QueryOptions } from './message-fixture.ts'
 
 let cluster: ZoneCluster
 const http = { name: 'http', port: 80, protocol: 'TCP' }

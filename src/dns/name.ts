@@ -46,11 +46,3 @@ export function isWithin(name: Name, parent: Name): boolean {
   while (at < start) at += name.charCodeAt(at) + 1
   return at === start
 }
-
-/** Formats a name for display. Bytes other than letters, digits, `-`, `_` and `*` are escaped as `\DDD`. */
-export function formatName(name: Name): string {
-  const escaped = splitLabels(name).map((label) =>
-    label.replace(/[^-_*0-9a-z]/g, (byte) => `\\${String(byte.charCodeAt(0)).padStart(3, '0')}`),
-  )
-  return `${escaped.join('.')}.`
-}

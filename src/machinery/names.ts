@@ -10,7 +10,6 @@ const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
 const SUBDOMAIN = `${LABEL}(\\.${LABEL})*`
 const LABEL_1035 = '[a-z]([-a-z0-9]*[a-z0-9])?'
 const QUALIFIED = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]'
-const ENV_VAR = '[-._a-zA-Z][-._a-zA-Z0-9]*'
 const CONFIG_KEY = '[-._a-zA-Z0-9]+'
 const PERCENT = '[0-9]+%'
 const HTTP_HEADER = '[-A-Za-z0-9]+'
@@ -22,7 +21,6 @@ const wildcardPattern = whole(`\\*\\.${SUBDOMAIN}`)
 const label1035Pattern = whole(LABEL_1035)
 const qualifiedPattern = whole(QUALIFIED)
 const labelValuePattern = whole(`(${QUALIFIED})?`)
-const envVarPattern = whole(ENV_VAR)
 const configKeyPattern = whole(CONFIG_KEY)
 const percentPattern = whole(PERCENT)
 const httpHeaderPattern = whole(HTTP_HEADER)
@@ -189,22 +187,6 @@ export function isConfigMapKey(value: string): string[] {
   if (!configKeyPattern.test(value)) {
     const text = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'"
     out.push(mismatch(text, CONFIG_KEY, 'key.name', 'KEY_NAME', 'key-name'))
-  }
-  out.push(...parentDirectory(value))
-  return out
-}
-
-/**
- * Names of environment variables before RelaxedEnvironmentVariableValidation.
- *
- * @public
- */
-export function isEnvVarName(value: string): string[] {
-  const out: string[] = []
-  if (!envVarPattern.test(value)) {
-    const text =
-      "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', and must not start with a digit"
-    out.push(mismatch(text, ENV_VAR, 'my.env-name', 'MY_ENV.NAME', 'MyEnvName1'))
   }
   out.push(...parentDirectory(value))
   return out

@@ -134,7 +134,7 @@ export function limitDecoded(most: number): void {
   maxBytes = Math.min(most, DEFAULT_BYTES)
 }
 
-/** Returns the number of occupied slots, including dropped entries. For tests. */
+/** Returns the number of occupied slots, including dropped entries. @internal A test of the bound reads it. */
 export function countHeldEntries(): number {
   return count
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { after, before, suite, test } from 'node:test'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { Forwarder, forward, type ForwardTarget } from '../../src/client/port-forward/forward.ts'
+import { Forwarder, type ForwardTarget } from '../../src/client/port-forward/forward.ts'
 import { listenForward, type ListenOptions } from '../../src/client/port-forward/listen.ts'
 import { Streams, type StreamRequest } from '../../src/client/streams/streams.ts'
 import { StatusError } from '../../src/machinery/status.ts'
@@ -211,3 +211,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     await assert.rejects(once(connect(port, '127.0.0.1'), 'connect'), { code: 'ECONNREFUSED' })
   })
 })
+
+function forward(connection, target, options?) {
+  return new Forwarder(new Streams(connection)).open(target, options)
+}

@@ -110,7 +110,6 @@ func evaluate(q request, tables *printers.HumanReadableGenerator) (out map[strin
 			"isQualifiedName":            content.IsLabelKey,
 			"isLabelValue":               content.IsLabelValue,
 			"isConfigMapKey":             validation.IsConfigMapKey,
-			"isEnvVarName":               validation.IsEnvVarName,
 			"isRelaxedEnvVarName":        validation.IsRelaxedEnvVarName,
 			"isPortName":                 validation.IsValidPortName,
 			"isPercent":                  validation.IsValidPercent,

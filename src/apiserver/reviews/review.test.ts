@@ -9,7 +9,7 @@ import { ServiceAccountTokens } from '../authn/tokens.ts'
 import { rbacAuthorizer } from '../authz/rbac.ts'
 import { bootstrapEntries } from '../bootstrap/entries.ts'
 import { rbacObjects } from '../bootstrap/rbac.ts'
-import { isReview, review } from './review.ts'
+import { review } from './review.ts'
 import { requestToken } from './token-request.ts'
 
 const now = Date.UTC(2026, 0, 1)
@@ -32,7 +32,6 @@ const user = { name: 'bob', groups: ['system:authenticated'], extra: { k: ['v'] 
 
 function submitReview(resource: string, object: object, namespace = ''): KubeObject | string {
   const [name, ...group] = resource.split('.')
-  assert.ok(isReview(group.join('.'), name!))
   try {
     const full = { metadata: {}, ...object } as KubeObject
     // Only external tokens need an outbound call.

@@ -32,11 +32,6 @@ const reviews: ReadonlyMap<string, Review> = new Map<string, Review>([
   ['tokenreviews.authentication.k8s.io', (o, c) => reviewToken(o, c.tokens)],
 ])
 
-/** Whether a resource is a review: it has `create` only and {@link review} evaluates it. */
-export function isReview(group: string, resource: string): boolean {
-  return reviews.has(`${resource}.${group}`)
-}
-
 /** The object with its status. @throws StatusError; TypeError for a kind that is not a review */
 export function review(
   group: string,

@@ -6,11 +6,10 @@
 import { randomBytes } from 'node:crypto'
 import { addAbortSignal, type Duplex } from 'node:stream'
 import { errors, isReason, StatusError } from '../../machinery/status.ts'
-import type { Connection } from '../connection.ts'
 import { toStatusError, parseRetryAfter } from '../errors.ts'
 import { resourcePath } from '../path.ts'
 import { resources } from '../resources.ts'
-import { Streams, readTextUpTo, type Streamed } from '../streams/streams.ts'
+import { type Streams, readTextUpTo, type Streamed } from '../streams/streams.ts'
 import { computeAcceptKey } from '../streams/websocket-frames.ts'
 import { ForwardedStream } from './stream.ts'
 import { Tunnel } from './tunnel.ts'
@@ -33,19 +32,6 @@ const TUNNELLED = `SPDY/3.1+${PROTOCOL}`
 /** The maximum size of an error response that is read. */
 const MAX_ERROR_BYTES = 64 * 1024
 
-/**
- * Resolves when the stream is established. If nothing listens on the port, the stream then fails with a ForwardError.
- *
- * @throws StatusError if the request is rejected, Error if the cluster is unreachable
- */
-export function forward(
-  connection: Connection,
-  target: ForwardTarget,
-  options: ForwardOptions = {},
-): Promise<ForwardedStream> {
-  return new Forwarder(new Streams(connection)).open(target, options)
-}
-
 type UpgradeProtocol = 'websocket' | 'spdy'
 type Upgraded = Extract<Streamed, { readonly socket: Duplex }>
 
@@ -58,7 +44,11 @@ export class Forwarder {
     this.#streams = streams
   }
 
-  /** See {@link forward}. */
+  /**
+   * Resolves when the stream is established. If nothing listens on the port, the stream then fails with a ForwardError.
+   *
+   * @throws StatusError if the request is rejected, Error if the cluster is unreachable
+   */
   async open(
     { namespace, pod, port }: ForwardTarget,
     { signal = NEVER, ping }: ForwardOptions = {},

@@ -8,9 +8,9 @@ import { parseApiVersion } from '../object.ts'
 import type { SchemaProps } from '../schema/index.ts'
 import { StatusError } from '../status.ts'
 import { typeTable } from '../types/index.ts'
-import type { FieldFilter, Ignored, Managers, Schema, Tracking, Typed } from './index.ts'
+import { ONE_VERSION } from './fixture.ts'
+import type { FieldFilter, Managers, Schema, Tracking, Typed } from './index.ts'
 import {
-  ONE_VERSION,
   applyConfig,
   builtinSchema,
   customSchema,
@@ -21,6 +21,7 @@ import {
   updateManagers,
   without,
 } from './index.ts'
+import type { Ignored } from './ownership.ts'
 
 /** Compares results with those of the published Go libraries: see tools/oracle-apply. */
 

@@ -8,11 +8,11 @@ import { builtinSchema } from './builtin.ts'
 import { compare } from './compare.ts'
 import { createdManagers } from './created.ts'
 import { encodeFields } from './fieldset/fields-v1.ts'
+import { ONE_VERSION } from './fixture.ts'
 import { managersText } from './managed.ts'
 import { DEDUCED, type Schema } from './schema.ts'
 import { hasShape, shapeOf } from './shape.ts'
 import { stripServerFields } from './update.ts'
-import { ONE_VERSION } from './versions.ts'
 
 const POD = 'io.k8s.api.core.v1.Pod'
 const schema = builtinSchema(POD)

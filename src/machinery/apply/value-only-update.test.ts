@@ -5,11 +5,12 @@ import { normalize } from '../codec/normalize.ts'
 import type { KubeObject } from '../object.ts'
 import { typeTable } from '../types/index.ts'
 import { builtinSchema } from './builtin.ts'
+import { ONE_VERSION } from './fixture.ts'
 import type { Managers } from './managed.ts'
 import { encodeManagers, managerId, NO_MANAGERS } from './managed.ts'
 import { removeOwnership } from './ownership.ts'
 import { nameOf, stripServerFields, updateManagers, type Tracking } from './update.ts'
-import { ONE_VERSION, type Typed } from './versions.ts'
+import type { Typed } from './versions.ts'
 
 const POD = 'io.k8s.api.core.v1.Pod'
 const schema = builtinSchema(POD)

@@ -14,8 +14,3 @@ export interface Versions {
   /** Returns undefined if the version no longer exists, in which case its managed fields are dropped. */
   convert(typed: Typed, apiVersion: string): Typed | undefined
 }
-
-/** A kind with one version. */
-export const ONE_VERSION: Versions = {
-  convert: (typed, apiVersion) => (typed.apiVersion === apiVersion ? typed : undefined),
-}

@@ -2,14 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../object.ts'
 import {
-  defaultTokenRequest,
   prepareEphemeralContainers,
   rulesFor,
   validateBinding,
   validateEphemeralContainers,
   validateNamespaceFinalize,
-  validateScale,
-  validateTokenRequest,
 } from './index.ts'
 import type { Json } from './json.ts'
 
@@ -66,22 +63,6 @@ test('bindings name a node', () => {
   assert.deepEqual(lines(validateBinding({ target: { kind: 'Pod' } })), [
     'target.kind: Unsupported value: "Pod": supported values: "Node", "<empty>"',
     'target.name: Required value',
-  ])
-})
-
-test('scales are not negative', () => {
-  assert.deepEqual(lines(validateScale({ spec: { replicas: -1 } })), [
-    'spec.replicas: Invalid value: -1: must be greater than or equal to 0',
-  ])
-})
-
-test('tokens live for ten minutes at least, an hour by default', () => {
-  const request: Json = {}
-  defaultTokenRequest(request)
-  assert.equal(request.spec.expirationSeconds, 3600)
-  assert.deepEqual(validateTokenRequest(request), [])
-  assert.deepEqual(lines(validateTokenRequest({ spec: { expirationSeconds: 599 } })), [
-    'spec.expirationSeconds: Invalid value: 599: may not specify a duration less than 10 minutes',
   ])
 })
 

@@ -57,7 +57,6 @@ export {
   validateMetadata,
   validateMetadataUpdate,
 } from './metadata.ts'
-export { defaultTokenRequest, validateScale, validateTokenRequest } from './requests.ts'
 export {
   prepareEphemeralContainers,
   prepareResize,

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect, createServer } from 'node:tls'
 import fc from 'fast-check'
-import { createCa, issueCertificate, loadCa, periodIn, spkiHash, subjectOf } from './certificate.ts'
+import { createCa, issueCertificate, loadCa, periodIn, subjectOf } from './certificate.ts'
 import { derOf } from './pem.ts'
 
 const now = Date.UTC(2026, 0, 1)
@@ -51,7 +51,7 @@ test('a loaded CA signs like the original', () => {
   const again = loadCa({ certificate: ca.certificate, key: ca.key })
   const leaf = new X509Certificate(issueCertificate(again, { commonName: 'x', usage: 'client', now }).certificate)
   assert.ok(leaf.verify(new X509Certificate(ca.certificate).publicKey))
-  assert.equal(spkiHash(derOf(again.certificate)), spkiHash(derOf(ca.certificate)))
+  assert.ok(new X509Certificate(again.certificate).publicKey.equals(new X509Certificate(ca.certificate).publicKey))
 })
 
 test('the expiry of a certificate agrees with OpenSSL in any century', () => {

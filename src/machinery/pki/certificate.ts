@@ -254,11 +254,6 @@ function timeOf({ tag, content }: Read): number {
   return Date.parse(full.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z'))
 }
 
-/** SHA-256 of the public key (SubjectPublicKeyInfo) in hex, used for certificate pinning. */
-export function spkiHash(der: Buffer): string {
-  return hash('sha256', tbsOf(der).spki)
-}
-
 /**
  * Reads a certificate's subject from its DER, so that attributes stay separate regardless of their content. The last
  * common name wins, as in Go's crypto/x509.

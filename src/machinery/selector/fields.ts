@@ -48,11 +48,6 @@ function unescape(text: string): string {
   return out
 }
 
-/** The form of a value inside a selector text. */
-export function escapeFieldValue(value: string): string {
-  return value.replace(/[\\,=]/g, String.raw`\$&`)
-}
-
 /**
  * Parses the requirements, all of which must hold, in the sorted order of their strings. `==` is read as `=`. The
  * caller checks which fields exist.
@@ -72,15 +67,4 @@ export function parseFieldSelector(text: string): readonly FieldRequirement[] {
     if (field !== '' || value !== '') out.push({ field, operator, value })
   }
   return out
-}
-
-/** Whether an object with these field values matches. A field that `read` does not know counts as ''. */
-export function matchesFields(
-  requirements: readonly FieldRequirement[],
-  read: (field: string) => string | undefined,
-): boolean {
-  for (const { field, operator, value } of requirements) {
-    if (((read(field) ?? '') === value) !== (operator === '=')) return false
-  }
-  return true
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { compile } from '../../cel/compile.ts'
 import type { FieldError } from '../../field.ts'
 import { finish } from '../../schema/steps.ts'
-import { compileSelector, selectors } from './selector.ts'
+import { selectors, SELECTOR_OPTIONS } from './selector.ts'
 
 function wrong(expression: string, stored = false): string[] {
   const out: FieldError[] = []
@@ -24,7 +25,7 @@ test("the worst-case cost of selectors matches upstream's estimate", () => {
     ['device.attributes["dra.example.com"].exists_one(x, x == "services")', 133],
   ]
   for (const [text, cost] of costs) {
-    const compiled = compileSelector(text)
+    const compiled = compile(text, SELECTOR_OPTIONS)
     assert.ok(compiled.ok, text)
     assert.equal(compiled.program.worstCost, cost, text)
     assert.deepEqual(wrong(text), [])

@@ -1,7 +1,7 @@
 /** Expressions that select devices: CEL over `device`. */
 import { child, forbidden, index, invalid, required, tooLong } from '../../field.ts'
-import { compile, compileInSteps } from '../../cel/compile.ts'
-import type { CelType, CompileOptions, Compiled } from '../../cel/contract.ts'
+import { compileInSteps } from '../../cel/compile.ts'
+import type { CelType, CompileOptions } from '../../cel/contract.ts'
 import { typeText } from '../../cel/types.ts'
 import type { Steps } from '../../schema/steps.ts'
 import type { Errors } from '../checks.ts'
@@ -31,11 +31,7 @@ const VARIABLES: ReadonlyMap<string, CelType> = new Map([
   ['device', { kind: 'object', name: 'kubernetes.DRADevice', field: (name) => FIELDS.get(name) }],
 ])
 
-const OPTIONS: CompileOptions = { profile: 'devices', variables: VARIABLES }
-
-export function compileSelector(expression: string): Compiled {
-  return compile(expression, OPTIONS)
-}
+export const SELECTOR_OPTIONS: CompileOptions = { profile: 'devices', variables: VARIABLES }
 
 /** Validates a list of selectors. `stored` means that the expressions were accepted before. */
 export function* selectors(list: Json, stored: boolean, path: string, out: Errors): Steps<void> {
@@ -52,7 +48,7 @@ function* expression(written: string, path: string, out: Errors): Steps<void> {
     out.push(tooLong(path, MAX_EXPRESSION))
     return
   }
-  const compiled = yield* compileInSteps(written, OPTIONS)
+  const compiled = yield* compileInSteps(written, SELECTOR_OPTIONS)
   if (!compiled.ok) {
     const what = compiled.stage === 'program' ? 'program instantiation failed' : 'compilation failed'
     out.push(invalid(path, written, `${what}: ${compiled.issues}`))
