@@ -1,7 +1,7 @@
 /** The VirtualCluster that `tenantry create` builds from its files and options. */
 import { SetError, type Values } from '../install/set.ts'
 import { mergeSources } from '../install/values.ts'
-import { isRecord } from '../machinery/codec/user-file.ts'
+import { isObject } from '../machinery/json-value.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readInteger, readString, readStrings, type Input } from './command.ts'
@@ -95,14 +95,14 @@ function readObject(file: string): Values {
   const reject = (problem: string, hint?: string): CliError =>
     new CliError(`${describeFile(file)} ${problem}`, exitCodes.usage, hint)
   if (documents.length > 1) {
-    const kinds = documents.map((one) => (isRecord(one) && typeof one['kind'] === 'string' ? one['kind'] : 'no kind'))
+    const kinds = documents.map((one) => (isObject(one) && typeof one['kind'] === 'string' ? one['kind'] : 'no kind'))
     throw reject(
       `has ${documents.length} documents (${[...new Set(kinds)].join(', ')}), but "tenantry create" reads one ${KIND}`,
       `To create several objects, run "kubectl apply -f ${file}" against the host cluster.`,
     )
   }
   const [document = {}] = documents
-  if (!isRecord(document)) throw reject(`must contain a ${KIND} or the fields of its spec`)
+  if (!isObject(document)) throw reject(`must contain a ${KIND} or the fields of its spec`)
   if (!OBJECT_FIELDS.some((field) => field in document)) return { spec: document as Values }
   const { apiVersion = API_VERSION, kind = KIND, metadata, spec } = document
   if (kind !== KIND) throw reject(`has a ${JSON.stringify(kind)}, not a ${KIND}`)
@@ -118,6 +118,6 @@ function readObject(file: string): Values {
     )
   const object = { metadata: metadata ?? {}, spec: spec ?? {} }
   for (const [field, value] of Object.entries(object))
-    if (!isRecord(value)) throw reject(`has a ${field} that is not a mapping of fields`)
+    if (!isObject(value)) throw reject(`has a ${field} that is not a mapping of fields`)
   return object as unknown as Values
 }

@@ -1,9 +1,9 @@
 /** The options that `install` and `uninstall` share: the cluster, the namespace and the values. */
-import { isRecord } from '../machinery/codec/user-file.ts'
 import { parseImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
 import { resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
+import { isObject } from '../machinery/json-value.ts'
 import { readString, readStrings, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { describeFile, readSettings } from './user-file.ts'
@@ -69,7 +69,7 @@ export function readInstallOptions(input: Input): Options {
 /** The values in a file, or on standard input for `-`. @throws CliError */
 export function readValuesFile(file: string): Values {
   const values = readSettings(file)
-  if (isRecord(values)) return values as Values
+  if (isObject(values)) return values as Values
   throw new CliError(
     `cannot read the options in ${describeFile(file)}: it is not a mapping of options`,
     exitCodes.usage,

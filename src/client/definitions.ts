@@ -1,11 +1,12 @@
 /** Reads CustomResourceDefinitions from files and folders, and installs them. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isObject } from '../machinery/json-value.ts'
 import type { Connection } from './connection.ts'
 import { HttpsClient } from './https.ts'
 import { waitForObjects, isTrue } from './informer/wait.ts'
 import { resources } from './resources.ts'
-import { decodeUserFile, isRecord } from '../machinery/codec/user-file.ts'
+import { decodeUserFile } from '../machinery/codec/user-file.ts'
 import { equalJson } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { StatusError } from '../machinery/status.ts'
@@ -70,7 +71,7 @@ async function readManifest(file: string, skipped: string[]): Promise<Definition
     throw new Error(`cannot read ${file}: ${(error as Error).message}`, { cause: error })
   }
   const kindOf = (document: unknown): string =>
-    isRecord(document) && typeof document['kind'] === 'string' ? document['kind'] : 'a document without a kind'
+    isObject(document) && typeof document['kind'] === 'string' ? document['kind'] : 'a document without a kind'
   const others = new Set(documents.map(kindOf).filter((kind) => kind !== KIND))
   if (documents.length === 0) skipped.push(`${file} (empty)`)
   if (others.size > 0) skipped.push(`${[...others].join(', ')} in ${file} (not a ${KIND})`)

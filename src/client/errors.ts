@@ -118,3 +118,10 @@ export function parseRetryAfter(header: string | string[] | undefined, now: numb
   const until = /^[A-Z][a-z]{2}, .* GMT$/.test(text) ? Date.parse(text) : Number.NaN
   return Number.isNaN(until) ? undefined : Math.max(0, Math.ceil((until - now) / 1000))
 }
+
+/** Returns a handler for `catch` that rethrows every error but a StatusError with one of these reasons. */
+export function ignoreReasons(...reasons: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!reasons.some((reason) => isReason(error, reason))) throw error
+  }
+}

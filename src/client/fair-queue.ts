@@ -1,4 +1,5 @@
 /** The fair work queue: deficit round robin over flows, with one heap and one timer for all delayed keys. */
+import { computeBackoffMs } from '../machinery/backoff.ts'
 import { systemClock, type Clock } from './clock.ts'
 import type { FairQueue, Taken } from './queue.ts'
 import { DeficitRoundRobin, type RoundsFlow, type RoundsKey } from './round-robin.ts'
@@ -134,7 +135,7 @@ class DeficitQueue<K> implements FairQueue<K> {
   retry(flow: string, name: string, item: K): void {
     if (this.#closed) return
     const key = this.#key(flow, name, item)
-    const backOff = Math.min(this.#baseDelay * 2 ** Math.min(key.failures, 40), this.#maxDelay)
+    const backOff = computeBackoffMs(key.failures, this.#baseDelay, this.#maxDelay)
     key.failures++
     this.addAfter(flow, name, item, Math.max(backOff, this.#reserve(key.flow)))
   }

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
 import { dump } from 'js-yaml'
 import { decodeUserFile } from '../machinery/codec/user-file.ts'
+import { readNonEmptyString } from '../machinery/json-value.ts'
 import type { Connection } from './connection.ts'
 import { homeDirectory } from './credentials/home.ts'
 import { KubeconfigError } from './kubeconfig-error.ts'
@@ -59,14 +60,9 @@ function findEntry(
   return (found[part] ?? {}) as Record<string, unknown>
 }
 
-function stringOf(fields: Record<string, unknown>, name: string): string | undefined {
-  const value = fields[name]
-  return typeof value === 'string' && value !== '' ? value : undefined
-}
-
 /** Returns the path of the file that holds a field's value, or undefined if the value is inline. */
 function fileOf(fields: Record<string, unknown>, name: string, directory: string): string | undefined {
-  const file = stringOf(fields, `${name}-data`) === undefined ? stringOf(fields, name) : undefined
+  const file = readNonEmptyString(fields, `${name}-data`) === undefined ? readNonEmptyString(fields, name) : undefined
   return file === undefined ? undefined : resolve(directory, file)
 }
 
@@ -74,7 +70,7 @@ const BASE64 = /^[A-Za-z0-9+/\r\n]*={0,2}[\r\n]*$/
 
 /** Inline base64 data, or the content of a file. */
 function dataOf(fields: Record<string, unknown>, name: string, directory: string): string | undefined {
-  const inline = stringOf(fields, `${name}-data`)
+  const inline = readNonEmptyString(fields, `${name}-data`)
   if (inline !== undefined) {
     if (!BASE64.test(inline)) throw new KubeconfigError(`${name}-data is not valid base64: illegal base64 data`)
     return Buffer.from(inline, 'base64').toString('utf8')
@@ -99,25 +95,25 @@ function buildConnection(config: Config, { context, directory = '.' }: ParseOpti
   const chosen = context ?? config['current-context']
   if (chosen === undefined || chosen === '') throw new KubeconfigError('no current context is set')
   const fields = findEntry(config.contexts, chosen, 'context', 'context')
-  const cluster = findEntry(config.clusters, stringOf(fields, 'cluster') ?? '', 'cluster', 'cluster')
-  const userName = stringOf(fields, 'user')
+  const cluster = findEntry(config.clusters, readNonEmptyString(fields, 'cluster') ?? '', 'cluster', 'cluster')
+  const userName = readNonEmptyString(fields, 'user')
   const user = userName === undefined ? {} : findEntry(config.users, userName, 'user', 'user')
   rejectUnsupported(user, cluster, `user ${JSON.stringify(userName)}`)
-  const server = stringOf(cluster, 'server')
+  const server = readNonEmptyString(cluster, 'server')
   if (server === undefined || !URL.canParse(server)) {
     throw new KubeconfigError(`the cluster of context ${JSON.stringify(chosen)} has no server address`)
   }
-  const tokenFile = stringOf(user, 'tokenFile')
+  const tokenFile = readNonEmptyString(user, 'tokenFile')
   const fieldsOf = {
     ca: dataOf(cluster, 'certificate-authority', directory),
-    tlsServerName: stringOf(cluster, 'tls-server-name'),
+    tlsServerName: readNonEmptyString(cluster, 'tls-server-name'),
     clientCertificate: dataOf(user, 'client-certificate', directory),
     clientKey: dataOf(user, 'client-key', directory),
-    token: stringOf(user, 'token'),
+    token: readNonEmptyString(user, 'token'),
     tokenFile: tokenFile === undefined || isAbsolute(tokenFile) ? tokenFile : join(directory, tokenFile),
-    username: stringOf(user, 'username'),
-    password: stringOf(user, 'password'),
-    namespace: stringOf(fields, 'namespace'),
+    username: readNonEmptyString(user, 'username'),
+    password: readNonEmptyString(user, 'password'),
+    namespace: readNonEmptyString(fields, 'namespace'),
   }
   const files = defined({
     ca: fileOf(cluster, 'certificate-authority', directory),
@@ -147,7 +143,7 @@ function rejectUnsupported(user: Record<string, unknown>, cluster: Record<string
   if ((user['auth-provider'] ?? null) !== null) throw of('uses an auth-provider')
   if (['as', 'as-uid', 'as-groups', 'as-user-extra'].some((field) => (user[field] ?? null) !== null))
     throw of('uses impersonation (as)')
-  if (stringOf(cluster, 'proxy-url') !== undefined) throw of('uses a proxy (proxy-url)')
+  if (readNonEmptyString(cluster, 'proxy-url') !== undefined) throw of('uses a proxy (proxy-url)')
 }
 
 /** Returns the connection of a context in a kubeconfig. @throws KubeconfigError */
@@ -195,7 +191,7 @@ function resolvePaths(config: Config, directory: string): Config {
     (list ?? []).map((one) => {
       const fields = { ...(one[part] as Record<string, unknown>) }
       for (const name of names) {
-        const value = stringOf(fields, name)
+        const value = readNonEmptyString(fields, name)
         if (value !== undefined && !isAbsolute(value)) fields[name] = join(directory, value)
       }
       return { ...one, [part]: fields }
@@ -203,7 +199,7 @@ function resolvePaths(config: Config, directory: string): Config {
   const users = fix(config.users, 'user', ['client-certificate', 'client-key', 'tokenFile'])
   for (const { user } of users as unknown as { user: Record<string, unknown> }[]) {
     const exec = user['exec'] as Record<string, unknown> | null | undefined
-    const command = stringOf(exec ?? {}, 'command')
+    const command = readNonEmptyString(exec ?? {}, 'command')
     if (command !== undefined) user['exec'] = { ...exec, command: resolveCommand(command, directory) }
   }
   return { ...config, clusters: fix(config.clusters, 'cluster', ['certificate-authority']), users }

@@ -1,5 +1,5 @@
 /** Builds resource URLs. Names and namespaces are escaped. */
-import { apiVersionOf } from '../machinery/object.ts'
+import { apiVersionOf, type KubeObject } from '../machinery/object.ts'
 import type { Resource } from './contract.ts'
 
 /** `/api/v1`, `/apis/apps/v1` */
@@ -36,4 +36,8 @@ export function queryString(values: Readonly<Record<string, string | number | bo
   }
   const text = query.toString()
   return text === '' ? '' : `?${text}`
+}
+
+export function getNamespaceQuery({ metadata }: KubeObject): { namespace?: string } {
+  return metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
 }

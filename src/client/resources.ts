@@ -1,7 +1,7 @@
 /** Every built-in resource in its preferred version, and VirtualCluster, keyed by plural name. */
 import type { Resource } from './contract.ts'
 
-function resource(group: string, version: string, plural: string, kind: string, namespaced = true): Resource {
+export function resource(group: string, version: string, plural: string, kind: string, namespaced = true): Resource {
   return { group, version, resource: plural, kind, namespaced }
 }
 

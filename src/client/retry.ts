@@ -1,5 +1,6 @@
 /** Retries for transient errors. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { computeBackoffMs } from '../machinery/backoff.ts'
 import { StatusError } from '../machinery/status.ts'
 import { isUnavailable } from './errors.ts'
 
@@ -25,7 +26,7 @@ export async function retryTransient<T>(run: () => Promise<T>, options: RetryOpt
       return await run()
     } catch (error) {
       if (!(error instanceof StatusError) || !isUnavailable(error) || attempt >= attempts) throw error
-      await sleep(100 * 2 ** attempt * (0.5 + random()))
+      await sleep(computeBackoffMs(attempt, 100) * (0.5 + random()))
     }
   }
 }

@@ -77,3 +77,7 @@ export function sameValue(a: unknown, b: unknown): boolean {
 function isNothing(value: unknown): boolean {
   return value === undefined || value === null || (Array.isArray(value) && value.length === 0)
 }
+
+export function sameLabels(slice: KubeObject, planned: KubeObject): boolean {
+  return sameValue(slice.metadata.labels, planned.metadata.labels)
+}

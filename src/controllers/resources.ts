@@ -1,9 +1,6 @@
 /** Resources that only controllers use. The others are in client/resources.ts. */
 import type { Resource } from '../client/contract.ts'
-
-function resource(group: string, version: string, plural: string, kind: string, namespaced = true): Resource {
-  return { group, version, resource: plural, kind, namespaced }
-}
+import { resource } from '../client/resources.ts'
 
 export const workloads = {
   replicationcontrollers: resource('', 'v1', 'replicationcontrollers', 'ReplicationController'),

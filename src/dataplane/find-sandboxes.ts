@@ -2,7 +2,8 @@
  * Finds pod sandboxes among the processes of a node. Runtimes and kubelets keep their files in different places, but
  * all of them put a pod's processes in a cgroup whose name contains the pod's uid.
  */
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readlinkSync } from 'node:fs'
+import { readOrEmpty } from '../cluster/jobs/cgroup-memory.ts'
 import { KataGuest, SHIM_SOCKET } from './kata-guest.ts'
 import type { StringMap } from '../machinery/object.ts'
 import { NetworkNamespace } from './network-namespace.ts'
@@ -107,11 +108,11 @@ function listKataGuests(host: string): Map<string, GuestEntry> {
  * directory with the sandbox's config.json. A container can fake its command line, but not the host's PID namespace.
  */
 function assignGuestPod(process: string, guests: Map<string, GuestEntry>): void {
-  const words = tryReadFile(`/proc/${process}/cmdline`).split('\0')
+  const words = readOrEmpty(`/proc/${process}/cmdline`).split('\0')
   const guest = words[0]?.includes('containerd-shim-kata') === true && guests.get(words[words.indexOf('-id') + 1] ?? '')
   if (!guest || tryReadLink(`/proc/${process}/ns/pid`) !== tryReadLink('/proc/self/ns/pid')) return
   try {
-    const { annotations } = parseJson(tryReadFile(`/proc/${process}/cwd/config.json`)) as { annotations?: StringMap }
+    const { annotations } = parseJson(readOrEmpty(`/proc/${process}/cwd/config.json`)) as { annotations?: StringMap }
     guest.pod = annotations?.['io.kubernetes.cri.sandbox-uid'] ?? annotations?.['io.kubernetes.pod.uid'] ?? ''
   } catch {
     // The sandbox is still starting.
@@ -119,12 +120,12 @@ function assignGuestPod(process: string, guests: Map<string, GuestEntry>): void 
 }
 
 function readPodUid(process: string): string | undefined {
-  return POD_UID_PATTERN.exec(tryReadFile(`/proc/${process}/cgroup`))?.[1]?.replaceAll('_', '-')
+  return POD_UID_PATTERN.exec(readOrEmpty(`/proc/${process}/cgroup`))?.[1]?.replaceAll('_', '-')
 }
 
 /** Returns the start time of a process in clock ticks since boot. */
 function readStartTime(process: string): number {
-  const stat = tryReadFile(`/proc/${process}/stat`)
+  const stat = readOrEmpty(`/proc/${process}/stat`)
   // The second field is the command name, which may contain spaces and parentheses.
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? Infinity)
 }
@@ -135,15 +136,6 @@ function tryOpen(open: () => Sandbox): Sandbox | undefined {
     return open()
   } catch {
     return undefined
-  }
-}
-
-/** Returns an empty string on failure, because a process can exit during the scan. */
-function tryReadFile(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
   }
 }
 

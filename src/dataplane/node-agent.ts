@@ -7,6 +7,7 @@ import type { Clock } from '../client/clock.ts'
 import { Reflector } from '../client/informer/reflector.ts'
 import { resources } from '../client/resources.ts'
 import type { Log } from '../controllers/contract.ts'
+import { computeBackoffMs } from '../machinery/backoff.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { annotations } from '../syncer/identity.ts'
 import { WAIT_CONTAINER_NAME, SERVICE_ROUTING_LABEL, ROUTED_BY_NODE_AGENT } from '../syncer/resources/pod/node-agent.ts'
@@ -225,7 +226,7 @@ export class NodeAgent {
           error: (error as Error).message,
         })
       const [initialMs, maxMs] = RETRY_BACKOFF_MS
-      clock.after(Math.min(maxMs, initialMs * 2 ** pod.failures++), () => {
+      clock.after(computeBackoffMs(pod.failures++, initialMs, maxMs), () => {
         pod.busy = false
         this.#syncSandboxes()
       })

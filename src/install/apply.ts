@@ -1,6 +1,7 @@
 /** Applies the objects of an installation and removes obsolete ones. Objects of other owners are never changed. */
 import type { Client } from '../client/contract.ts'
 import { ignoreNotFound } from '../client/errors.ts'
+import { getNamespaceQuery } from '../client/path.ts'
 import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
@@ -170,8 +171,4 @@ function rejectForeign(object: KubeObject, namespace: string, shares: boolean): 
   }
   if (isWrittenByManagers(object) || home !== undefined) return
   throw new ForeignObjectError(`${title} exists and is not managed by Tenantry`, 'Delete or rename it.')
-}
-
-function getNamespaceQuery({ metadata }: KubeObject): { namespace?: string } {
-  return metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
 }

@@ -1,4 +1,5 @@
 /** Parses `--set` as Helm does: `a.b=c,list[0].x=1,names={a,b}`. A backslash escapes the next character. */
+import { isObject } from '../machinery/json-value.ts'
 import type { Json } from './json.ts'
 
 /** A mutable tree of values. */
@@ -121,10 +122,6 @@ class Reader {
 /** Returns an object without a prototype, so that `__proto__` is an ordinary key. */
 function createEmpty(): Values {
   return Object.create(null) as Values
-}
-
-function isObject(value: Json | undefined): value is Values {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function getObject(values: Values, key: string): Values {

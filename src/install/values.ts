@@ -1,4 +1,5 @@
 /** Merges the user's values as Helm does, and validates them as the options of an installation. */
+import { isObject } from '../machinery/json-value.ts'
 import { OPTIONS, optionNames, type OptionName, type OptionSpec } from './options.ts'
 import { setInto, type Values } from './set.ts'
 import type { Json } from './json.ts'
@@ -149,10 +150,6 @@ function validateValue(spec: OptionSpec, value: Json | undefined): string | unde
       return undefined
     }
   }
-}
-
-function isObject(value: Json | undefined): value is Values {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isList(value: Json): value is readonly Json[] {

@@ -122,3 +122,8 @@ export function limitErrorText(list: readonly FieldError[]): FieldError[] {
     ({ field, message }, i) => (characters += field.length + message.length) <= MAX_ERROR_CHARACTERS || i === 0,
   )
 }
+
+/** An invalid value that the message does not show. */
+export function invalidWithoutValue(field: string, detail: string): FieldError {
+  return { type: 'FieldValueInvalid', field, message: `Invalid value: ${detail}` }
+}

@@ -204,3 +204,5 @@ export function isGlobalUnicast(address: string): boolean {
   if (head && bytes[15]! <= 1) return false
   return a !== 0xff && !(a === 0xfe && (b & 0xc0) === 0x80)
 }
+
+export const toHostCidr = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`

@@ -76,11 +76,7 @@ export function isDns1123SubdomainOfAnyCase(value: string): string[] {
   return out
 }
 
-/**
- * A subdomain under `*.` (an Ingress host).
- *
- * @public
- */
+/** A subdomain under `*.` (an Ingress host). */
 export function isWildcardDns1123Subdomain(value: string): string[] {
   const out: string[] = []
   if (longer(value, 253)) out.push(maxCharacters(253))

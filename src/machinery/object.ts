@@ -80,3 +80,6 @@ export function parseApiVersion(apiVersion: string): { group: string; version: s
   if (parts.length === 2 && parts[0] !== '' && parts[1] !== '') return { group: parts[0]!, version: parts[1]! }
   return undefined
 }
+
+export const getNamespacedName = ({ metadata }: Pick<KubeObject, 'metadata'>): string =>
+  `${metadata.namespace!}/${metadata.name!}`

@@ -205,3 +205,5 @@ export function success(d: StatusDetails): Omit<Status, 'code'> {
 export function isReason(error: unknown, reason: string): error is StatusError {
   return error instanceof StatusError && error.reason === reason
 }
+
+export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,5 +1,6 @@
 /** Separates the Secrets and Helm values of `spec.init` from a VirtualCluster that no host has validated yet. */
-import { decodeUserFile, isRecord } from '../machinery/codec/user-file.ts'
+import { decodeUserFile } from '../machinery/codec/user-file.ts'
+import { isObject } from '../machinery/json-value.ts'
 import type { StringMap } from '../machinery/object.ts'
 import { MAX_INIT_ENTRIES, type InitChart, type InitManifest, type InitSpec } from '../manager/api/init.ts'
 import type { TextSource } from '../manager/api/key-reference.ts'
@@ -22,7 +23,7 @@ const toList = <T>(list: readonly T[] | undefined): readonly T[] => (Array.isArr
 /** An object of another kind may embed a Secret, as a template. */
 function containsSecret(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
-  if (isRecord(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)) return true
+  if (isObject(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)) return true
   return Object.values(value).some(containsSecret)
 }
 

@@ -1,6 +1,6 @@
 /** Computes what `create --upgrade` changes in an existing VirtualCluster. */
 import { parseJson } from '../machinery/codec/json.ts'
-import { isRecord } from '../machinery/codec/user-file.ts'
+import { isObject } from '../machinery/json-value.ts'
 import { listFields } from '../manager/api/fields.ts'
 import { OWN_FIELDS_ANNOTATION } from '../manager/api/effective-spec.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -66,7 +66,7 @@ function readRecordedKeys({ metadata }: VirtualCluster): Fields {
   }
 }
 
-const toFields = (value: unknown): Fields => (isRecord(value) ? value : {})
+const toFields = (value: unknown): Fields => (isObject(value) ? value : {})
 
 /** Returns the keys of a value, in addition to those of `before`. */
 function collectKeys(value: unknown, before: Fields = {}): Fields {
@@ -84,7 +84,7 @@ function addRemovals(wanted: Fields, recorded: Fields, current: Fields, prefix: 
     if (wanted[key] === undefined && !holdsOthers) {
       changes[key] = null
       removed.push(path)
-    } else if (isRecord(value) && isRecord(wanted[key] ?? {}))
+    } else if (isObject(value) && isObject(wanted[key] ?? {}))
       changes[key] = addRemovals(toFields(wanted[key]), inner, value, `${path}.`, removed)
   }
   return changes

@@ -2,6 +2,7 @@
  * Keys are `<group or core>/<resource>/<namespace or empty>/<name>`, ordered by their UTF-8 bytes. A key's bucket is
  * its prefix up to and including the second slash.
  */
+import { rankCodeUnit } from '../machinery/text.ts'
 
 const HIGH = /[\ud800-\uffff]/
 /** Caches the last right-hand key, and whether it is free of the code units in `HIGH`. */
@@ -19,14 +20,9 @@ export function compareKeys(a: string, b: string): number {
   for (let i = 0; i < length; i++) {
     const x = a.charCodeAt(i)
     const y = b.charCodeAt(i)
-    if (x !== y) return rank(x) < rank(y) ? -1 : 1
+    if (x !== y) return rankCodeUnit(x) < rankCodeUnit(y) ? -1 : 1
   }
   return a.length === b.length ? 0 : a.length < b.length ? -1 : 1
-}
-
-/** Surrogates encode code points above all other units. */
-function rank(unit: number): number {
-  return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit
 }
 
 /** Returns -1, 0 or 1 if the key sorts before, among or after the keys that start with `prefix`. */

@@ -3,7 +3,7 @@
  * permissions and never writes.
  */
 import type { Client, Informer } from '../client/contract.ts'
-import type { KubeObject } from '../machinery/object.ts'
+import { getNamespacedName, type KubeObject } from '../machinery/object.ts'
 import { quantities } from '../machinery/pod-resources.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -140,12 +140,12 @@ export class LiveState {
       // The warnings of a pod that has started are history.
       const why = (pod['status']?.phase ?? 'Pending') === 'Pending' ? tenant.findWarning(pod) : undefined
       const problem = why && `${String(why['reason'])}: ${String(why['message'])}`
-      rows.set(idOf(pod), { ...namesOf(pod), ...stateOf(pod), ...(problem !== undefined && { problem }) })
+      rows.set(getNamespacedName(pod), { ...namesOf(pod), ...stateOf(pod), ...(problem !== undefined && { problem }) })
     }
     for (const pod of this.#pods.byIndex(CLUSTER_INDEX, cluster)) {
       const identity = identityOf(pod)
       if (identity === undefined) continue
-      const used = this.#measured?.get(idOf(pod))
+      const used = this.#measured?.get(getNamespacedName(pod))
       const key = `${identity.namespace}/${identity.name}`
       const own = { namespace: identity.namespace, name: identity.name }
       // The host pod takes precedence, because the tenant pod's status is copied from it.
@@ -182,7 +182,7 @@ export class LiveState {
   }
 
   #clusterRow(object: VirtualCluster): ClusterRow {
-    const id = idOf(object)
+    const id = getNamespacedName(object)
     const pods = this.#pods.byIndex(CLUSTER_INDEX, id)
     const count = (...phases: string[]) =>
       pods.filter((pod) => phases.includes(pod['status']?.phase ?? 'Pending')).length
@@ -224,7 +224,7 @@ export class LiveState {
   #usedBy(pods: readonly KubeObject[]): Used | undefined {
     const all = this.#measured
     if (all === undefined) return undefined
-    return sumAmounts(pods.map((pod) => all.get(idOf(pod))))
+    return sumAmounts(pods.map((pod) => all.get(getNamespacedName(pod))))
   }
 
   /** The current warnings about virtual clusters and their pods. */
@@ -244,7 +244,7 @@ export class LiveState {
     if (kind === 'VirtualCluster') {
       const object = this.#clusters.get(namespace, name)
       if (object === undefined || !isInvolved(object) || isResolved(String(reason), object)) return undefined
-      return { about: `VirtualCluster ${name}`, cluster: idOf(object) }
+      return { about: `VirtualCluster ${name}`, cluster: getNamespacedName(object) }
     }
     const pod = kind === 'Pod' ? this.#pods.get(namespace, name) : undefined
     const identity = pod && isInvolved(pod) ? identityOf(pod) : undefined
@@ -289,10 +289,6 @@ async function isReachable(host: Client): Promise<boolean> {
   } catch (error) {
     return error instanceof StatusError
   }
-}
-
-function idOf({ metadata }: KubeObject): string {
-  return `${metadata.namespace!}/${metadata.name!}`
 }
 
 function namesOf({ metadata }: KubeObject): { readonly namespace: string; readonly name: string } {

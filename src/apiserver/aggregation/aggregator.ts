@@ -5,6 +5,7 @@
  * is checked every 30 seconds and when APIServices, Services or EndpointSlices change. Remote discovery and OpenAPI are
  * refreshed every minute.
  */
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Range } from '../../store/contract.ts'
@@ -304,7 +305,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   #again(name: string, documents: boolean): void {
     const failures = (this.#failures.get(name) ?? 0) + 1
     this.#failures.set(name, failures)
-    const pause = RETRY * 2 ** Math.min(failures - 1, 16)
+    const pause = computeBackoffMs(failures - 1, RETRY)
     // The periodic check follows soon enough.
     if (pause < PERIOD) this.#later(pause, () => this.#scheduleCheck(name, documents))
   }

@@ -1,5 +1,6 @@
 /** HTTP to the servers behind remote APIServices: short calls, and requests whose bodies stream in both directions. */
 import type { Duplex } from 'node:stream'
+import { toByteString } from '../../machinery/text.ts'
 import type { CallResponse, Dialer } from '../dial/contract.ts'
 import { DialedAgent, openStreamed, type StreamedResponse, type StreamedRequest } from '../dial/streamed.ts'
 import type { UserInfo } from '../contract.ts'
@@ -94,9 +95,6 @@ export class Backends {
   }
 }
 
-/** Header values are bytes, so strings are sent as UTF-8. */
-const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1')
-
 const TOKEN = /[A-Za-z0-9!#$&'*+.^_`|~-]/
 
 /** Percent-encodes characters that are invalid in a header name. */
@@ -111,11 +109,11 @@ function headerKey(key: string): string {
 
 /** The headers in which a front proxy passes the caller's identity. */
 export function identityHeaders(user: UserInfo): Record<string, string | string[]> {
-  const headers: Record<string, string | string[]> = { 'x-remote-user': bytesOf(user.name) }
-  if (user.uid !== undefined && user.uid !== '') headers['x-remote-uid'] = bytesOf(user.uid)
-  if (user.groups.length > 0) headers['x-remote-group'] = user.groups.map(bytesOf)
+  const headers: Record<string, string | string[]> = { 'x-remote-user': toByteString(user.name) }
+  if (user.uid !== undefined && user.uid !== '') headers['x-remote-uid'] = toByteString(user.uid)
+  if (user.groups.length > 0) headers['x-remote-group'] = user.groups.map(toByteString)
   for (const [key, values] of Object.entries(user.extra ?? {})) {
-    headers[`x-remote-extra-${headerKey(key)}`] = values.map(bytesOf)
+    headers[`x-remote-extra-${headerKey(key)}`] = values.map(toByteString)
   }
   return headers
 }

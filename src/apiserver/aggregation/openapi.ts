@@ -1,10 +1,9 @@
 /** Merges the OpenAPI documents of aggregated API servers into the cluster's own. */
-import { createHash } from 'node:crypto'
 import { encodeMembersV2, encodeV2 } from '../../machinery/openapi/index.ts'
 import type { Document, Documents } from '../http/contract.ts'
 import { Query } from '../http/query.ts'
 import { serveV3, type OpenApiDocuments } from '../openapi/documents.ts'
-import type { AdditionalV2, RenderedDocument } from '../openapi/rendered.ts'
+import { hashOf, type AdditionalV2, type RenderedDocument } from '../openapi/rendered.ts'
 import type { RemoteService } from './apiservice.ts'
 import type { SpecV2 } from './remote-openapi.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -96,12 +95,6 @@ export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Do
       return respond(v3 ? indexNow() : specNow(), own, headers)
     },
   }
-}
-
-const hashOf = (...parts: readonly (Buffer | string)[]): string => {
-  const hash = createHash('sha512')
-  for (const part of parts) hash.update(part)
-  return hash.digest('hex').toUpperCase()
 }
 
 function* behind(own: Document['body'], more: Buffer): Generator<Buffer> {

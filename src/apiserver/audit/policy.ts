@@ -2,6 +2,7 @@
 import { decodeUserDocument } from '../../machinery/codec/user-file.ts'
 import { DecodeError } from '../../machinery/codec/error.ts'
 import { child, index, invalid, notSupported, required, type FieldError } from '../../machinery/field.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import { isDns1123Subdomain } from '../../machinery/names.ts'
 import type { Attributes } from '../contract.ts'
 import { DecodedSizeError } from '../../machinery/codec/decoded-size.ts'
@@ -67,7 +68,7 @@ export function readAuditPolicy(text: string | Uint8Array): AuditPolicy {
 
 /** @throws AuditPolicyError */
 export function checkedAuditPolicy(value: unknown): AuditPolicy {
-  if (!isMap(value)) throw new AuditPolicyError('failed decoding: the policy is not an object')
+  if (!isObject(value)) throw new AuditPolicyError('failed decoding: the policy is not an object')
   const { apiVersion, kind } = value
   if (apiVersion !== 'audit.k8s.io/v1' || kind !== 'Policy') {
     const which = `${JSON.stringify(apiVersion ?? '')}, Kind=${JSON.stringify(kind ?? '')}`
@@ -112,15 +113,11 @@ export function unknownIn(policy: AuditPolicy): readonly string[] {
   ]
 }
 
-function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
 const isStrings = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((entry) => typeof entry === 'string')
 
 function isRuleShape(rule: unknown): rule is PolicyRule {
-  if (!isMap(rule)) return false
+  if (!isObject(rule)) return false
   const { resources = [], level } = rule
   const lists = ['users', 'userGroups', 'verbs', 'namespaces', 'nonResourceURLs', 'omitStages']
   if (level !== undefined && typeof level !== 'string') return false
@@ -129,7 +126,7 @@ function isRuleShape(rule: unknown): rule is PolicyRule {
     Array.isArray(resources) &&
     resources.every(
       (each) =>
-        isMap(each) &&
+        isObject(each) &&
         typeof (each['group'] ?? '') === 'string' &&
         isStrings(each['resources'] ?? []) &&
         isStrings(each['resourceNames'] ?? []),

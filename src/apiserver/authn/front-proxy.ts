@@ -1,6 +1,8 @@
 /** Upstream's request-header authentication, for requests that an authenticating front proxy forwards. */
 import { subjectOf } from '../../machinery/pki/certificate.ts'
+import { fromByteString } from '../../machinery/text.ts'
 import type { UserInfo } from '../contract.ts'
+import { extraKey } from './impersonation.ts'
 import { AUTHENTICATED } from './username.ts'
 
 /** As kube-apiserver's `--requestheader-*` flags. Header names in lower case. */
@@ -61,25 +63,14 @@ function isAllowed(certificate: Buffer, names: readonly string[]): boolean {
   }
 }
 
-/** Header values are bytes; names are UTF-8. */
-const textOf = (value: string): string => Buffer.from(value, 'latin1').toString('utf8')
-
 function first(headers: Headers, names: readonly string[]): string {
   for (const name of names) {
     const value = headers[name]
-    if (value !== undefined && value !== '') return textOf(value)
+    if (value !== undefined && value !== '') return fromByteString(value)
   }
   return ''
 }
 
 /** Repeated headers arrive joined with `, `. */
 const values = (header: string | undefined): string[] =>
-  header === undefined || header === '' ? [] : header.split(', ').map(textOf)
-
-function extraKey(encoded: string): string {
-  try {
-    return decodeURIComponent(encoded)
-  } catch {
-    return encoded
-  }
-}
+  header === undefined || header === '' ? [] : header.split(', ').map(fromByteString)

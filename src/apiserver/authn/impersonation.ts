@@ -111,7 +111,7 @@ function values(header: string | undefined): readonly string[] {
   return header === undefined ? [] : header.split(', ')
 }
 
-function extraKey(encoded: string): string {
+export function extraKey(encoded: string): string {
   try {
     return decodeURIComponent(encoded)
   } catch {

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
-import { errors, StatusError } from '../../machinery/status.ts'
+import { errors, StatusError, getErrorMessage } from '../../machinery/status.ts'
 import type { Dialer } from '../dial/contract.ts'
 import { DialedAgent, openStreamed, type StreamedResponse, type StreamedRequest } from '../dial/streamed.ts'
 import { filterResponseHeaders, requestedHost, forwardResponse, forwardedHeaders, splice } from '../http/forward.ts'
@@ -130,8 +130,6 @@ export async function withConnection(exchange: Exchange, work: (signal: AbortSig
   }
 }
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
-
 /** @throws StatusError as thrown by the connection; any other error as converted by `otherwise` */
 async function opened(
   agent: DialedAgent,
@@ -142,7 +140,7 @@ async function opened(
     return await openStreamed(agent, request)
   } catch (error) {
     if (error instanceof StatusError) throw error
-    throw otherwise(messageOf(error))
+    throw otherwise(getErrorMessage(error))
   }
 }
 

@@ -1,5 +1,6 @@
 /** Conversion of custom resources by webhook, with the checks and messages of upstream. */
 import { randomUUID } from 'node:crypto'
+import { isObject } from '../../machinery/json-value.ts'
 import { validateAnnotationMap, validateLabelMap } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { parseApiVersion } from '../../machinery/object.ts'
@@ -36,9 +37,6 @@ interface Stage {
 const versionOf = (apiVersion: string): string => apiVersion.slice(apiVersion.indexOf('/') + 1)
 
 type Json = Record<string, unknown>
-
-const isJson = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 
 /** `example.com/v1, Kind=Widget` */
 function kindOf({ apiVersion = '', kind = '' }: KubeObject): string {
@@ -144,18 +142,18 @@ const TAIL = Buffer.from(']}}')
 
 /** The objects of a ConversionReview. @throws Error with upstream's message */
 function convertedObjects(review: unknown, version: string, uid: string): unknown[] {
-  const { apiVersion, kind, response } = isJson(review) ? review : ({} as Json)
+  const { apiVersion, kind, response } = isObject(review) ? review : ({} as Json)
   if (version === 'v1') {
     const wanted = `${GROUP}/v1, Kind=ConversionReview`
     const got = `${typeof apiVersion === 'string' ? apiVersion : ''}, Kind=${typeof kind === 'string' ? kind : ''}`
     if (got !== wanted) throw new Error(`expected webhook response of ${wanted}, got ${got}`)
   }
-  if (!isJson(response)) throw new Error('no response provided')
+  if (!isObject(response)) throw new Error('no response provided')
   if (version === 'v1' && response['uid'] !== uid) {
     const got = typeof response['uid'] === 'string' ? response['uid'] : ''
     throw new Error(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(got)}`)
   }
-  const result = isJson(response['result']) ? response['result'] : {}
+  const result = isObject(response['result']) ? response['result'] : {}
   if (result['status'] !== 'Success') {
     if (typeof result['message'] === 'string' && result['message'] !== '') throw new Error(result['message'])
     const status = typeof result['status'] === 'string' ? result['status'] : ''
@@ -172,7 +170,7 @@ function checked(original: KubeObject, response: unknown, apiVersion: string, in
   }
   const listed = index !== undefined
   const invalid = (why: string): never => bad(listed ? `converted object at index ${index}` : 'object at index 0', why)
-  if (!isJson(response)) return invalid("Object 'Kind' is missing in 'null'")
+  if (!isObject(response)) return invalid("Object 'Kind' is missing in 'null'")
   const converted = response as KubeObject
   const gv = parseApiVersion(typeof converted.apiVersion === 'string' ? converted.apiVersion : '')
   const got = gv === undefined ? '/' : gv.group === '' ? gv.version : `${gv.group}/${gv.version}`
@@ -181,7 +179,7 @@ function checked(original: KubeObject, response: unknown, apiVersion: string, in
     invalid(`invalid kind (expected ${original.kind}, received ${String(converted.kind)})`)
   const whole = listed ? `converted object at index ${index}` : 'object'
   const before = original.metadata
-  const after: Json = isJson(converted.metadata) ? converted.metadata : {}
+  const after: Json = isObject(converted.metadata) ? converted.metadata : {}
   for (const [field, label] of [
     ['name', 'name'],
     ['namespace', 'namespace'],
@@ -199,7 +197,7 @@ function checked(original: KubeObject, response: unknown, apiVersion: string, in
 function restoreMetadata(original: KubeObject, converted: KubeObject): string | undefined {
   if (!Object.hasOwn(converted, 'metadata')) return 'missing metadata in converted object'
   const convertedMetadata: unknown = converted.metadata
-  if (!isJson(convertedMetadata)) return `invalid metadata of type ${goType(convertedMetadata)} in converted object`
+  if (!isObject(convertedMetadata)) return `invalid metadata of type ${goType(convertedMetadata)} in converted object`
   const metadata = copyJson(original.metadata)
   for (const field of ['labels', 'annotations'] as const) {
     const value = convertedMetadata[field]
@@ -207,7 +205,7 @@ function restoreMetadata(original: KubeObject, converted: KubeObject): string | 
       delete metadata[field]
       continue
     }
-    if (!isJson(value)) return `invalid metadata.${field} of type ${goType(value)} in converted object`
+    if (!isObject(value)) return `invalid metadata.${field} of type ${goType(value)} in converted object`
     for (const [name, item] of Object.entries(value)) {
       if (typeof item === 'string') continue
       return `metadata.${field}[${name}] must be a string, but is ${goType(item)} in converted object`

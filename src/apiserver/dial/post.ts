@@ -4,6 +4,7 @@
  */
 import { posix } from 'node:path'
 import { decodeJsonBytes, jsonTypeOf } from '../../machinery/codec/json.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Status } from '../../machinery/status.ts'
 import type { Destination, Dialer } from './contract.ts'
@@ -20,9 +21,6 @@ export interface PostOptions {
   /** Bytes. @default 8 MiB */
   readonly maxResponseBytes?: number
 }
-
-/** Numbers keep their exact text, so some are represented as objects. */
-const isObject = (value: unknown): value is Record<string, unknown> => jsonTypeOf(value) === 'object'
 
 /** Maximum bytes of a non-JSON response that an error quotes. */
 const MAX_ERROR_BODY_BYTES = 2048

@@ -1,4 +1,5 @@
 /** Warning headers: `299 - "text"`, escaped, without repeats, bounded. */
+import { toByteString } from '../../machinery/text.ts'
 
 const TOTAL = 4096
 const SHORT = 256
@@ -11,9 +12,6 @@ function quoted(text: string): string {
   const clean = text.replace(/[\u0000-\u001f\u007f]+/g, ' ')
   return `"${clean.replace(/[\\"]/g, (c) => `\\${c}`)}"`
 }
-
-/** Header values are latin-1 bytes to Node: UTF-8 goes out as its bytes. */
-const asHeader = (text: string): string => Buffer.from(text, 'utf8').toString('latin1')
 
 /**
  * The value of the Warning header, undefined for none. Beyond 4 KiB in all, warnings are cut to 256 characters, then
@@ -38,5 +36,5 @@ export function warningHeader(texts: readonly string[]): string | undefined {
     if (size > TOTAL && parts.length > 0) break
     parts.push(part)
   }
-  return asHeader(parts.join(', '))
+  return toByteString(parts.join(', '))
 }

@@ -28,7 +28,7 @@ export interface RenderedDocument {
   protobuf(): Buffer | Iterable<Buffer>
 }
 
-const hashOf = (...parts: readonly (Buffer | string)[]): string => {
+export const hashOf = (...parts: readonly (Buffer | string)[]): string => {
   const hash = createHash('sha512')
   for (const part of parts) hash.update(part)
   return hash.digest('hex').toUpperCase()

@@ -1,4 +1,5 @@
 /** Simple paths into objects, as CustomResourceDefinitions have them: `.spec.replicas`. */
+import { setEntry } from '../../machinery/kinds/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
 const parts = (path: string): string[] => path.split('.').filter((part) => part !== '')
@@ -18,12 +19,8 @@ export function writePath(object: KubeObject, path: string, value: unknown): voi
   let at: Record<string, unknown> = object
   for (const name of names.slice(0, -1)) {
     const inner = Object.hasOwn(at, name) ? at[name] : undefined
-    if (inner === null || typeof inner !== 'object' || Array.isArray(inner)) define(at, name, {})
+    if (inner === null || typeof inner !== 'object' || Array.isArray(inner)) setEntry(at, name, {})
     at = at[name] as Record<string, unknown>
   }
-  define(at, names.at(-1)!, value)
-}
-
-function define(at: object, name: string, value: unknown): void {
-  Object.defineProperty(at, name, { value, enumerable: true, configurable: true, writable: true })
+  setEntry(at, names.at(-1)!, value)
 }

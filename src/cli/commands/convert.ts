@@ -1,6 +1,6 @@
 import type { Values } from '../../install/set.ts'
 import { mergeSources } from '../../install/values.ts'
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
 import { hostOptions, readString, type Command } from '../command.ts'
@@ -66,7 +66,7 @@ export const command: Command = {
 
 function readValues(file: string): Values {
   const values = readSettings(file)
-  if (isRecord(values) && !('kind' in values)) return values as Values
+  if (isObject(values) && !('kind' in values)) return values as Values
   throw new CliError(
     `${describeFile(file)} is not a vcluster.yaml, which has keys such as sync and controlPlane`,
     exitCodes.usage,

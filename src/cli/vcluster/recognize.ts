@@ -1,7 +1,7 @@
 /** Recognizes the keys of a vcluster.yaml among the values of `-f` and `--set`. The converter is loaded only for them. */
 import type { Values } from '../../install/set.ts'
 import { mergeSources } from '../../install/values.ts'
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { Input } from '../command.ts'
 
@@ -13,7 +13,7 @@ const SECTIONS: ReadonlySet<string> = new Set([
 ]) // prettier-ignore
 
 export const isVclusterKey = (key: string, value: unknown): boolean =>
-  SECTIONS.has(key) || (key === 'sleep' && isRecord(value) && 'auto' in value)
+  SECTIONS.has(key) || (key === 'sleep' && isObject(value) && 'auto' in value)
 
 /**
  * Replaces the keys of a vcluster.yaml in a spec with their equivalents. The spec's own fields take precedence.

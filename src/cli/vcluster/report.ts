@@ -1,7 +1,7 @@
 /** Runs a conversion for a command, and reports every key. */
 import type { Resource } from '../../client/contract.ts'
 import { discover } from '../../controllers/discovery.ts'
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
 import type { Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
@@ -46,7 +46,7 @@ function formatVerdicts(verdicts: readonly Verdict[]): string[] {
 }
 
 function namesCustomResources({ sync }: Values): boolean {
-  return isRecord(sync) && Object.values(sync).some((side) => isRecord(side) && !isOff(side['customResources']))
+  return isObject(sync) && Object.values(sync).some((side) => isObject(side) && !isOff(side['customResources']))
 }
 
 async function listHostResources(input: Input): Promise<readonly Resource[]> {

@@ -1,12 +1,8 @@
 /** Parses the `exec` section of a kubeconfig user. */
 import { isAbsolute, join } from 'node:path'
+import { readNonEmptyString } from '../../machinery/json-value.ts'
 import type { ExecPlugin } from './plugin.ts'
 import { KubeconfigError } from '../kubeconfig-error.ts'
-
-function stringOf(fields: Record<string, unknown>, name: string): string | undefined {
-  const value = fields[name]
-  return typeof value === 'string' && value !== '' ? value : undefined
-}
 
 const EXEC_VERSIONS = ['client.authentication.k8s.io/v1', 'client.authentication.k8s.io/v1beta1']
 const EXEC_CONFIG = 'client.authentication.k8s.io/exec'
@@ -27,9 +23,10 @@ export function parseExecPlugin(
   if (value === undefined || value === null) return undefined
   const label = `the exec plugin of ${userName}`
   const fields = value as Record<string, unknown>
-  const command = stringOf(fields, 'command')
-  const apiVersion = stringOf(fields, 'apiVersion') ?? ''
-  const interactiveMode = stringOf(fields, 'interactiveMode') ?? (apiVersion === EXEC_VERSIONS[0] ? '' : 'IfAvailable')
+  const command = readNonEmptyString(fields, 'command')
+  const apiVersion = readNonEmptyString(fields, 'apiVersion') ?? ''
+  const interactiveMode =
+    readNonEmptyString(fields, 'interactiveMode') ?? (apiVersion === EXEC_VERSIONS[0] ? '' : 'IfAvailable')
   if (command === undefined) throw new KubeconfigError(`${label} has no command`)
   if (!EXEC_VERSIONS.includes(apiVersion))
     throw new KubeconfigError(
@@ -37,7 +34,7 @@ export function parseExecPlugin(
     )
   if (interactiveMode !== 'Never' && interactiveMode !== 'IfAvailable' && interactiveMode !== 'Always')
     throw new KubeconfigError(`${label}: interactiveMode must be Never, IfAvailable or Always`)
-  const installHint = stringOf(fields, 'installHint')
+  const installHint = readNonEmptyString(fields, 'installHint')
   const env = (fields['env'] ?? []) as { name: string; value: string }[]
   return {
     label,

@@ -1,6 +1,7 @@
 /** Runs exec credential plugins (client.authentication.k8s.io). */
 import { spawn } from 'node:child_process'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { isObject } from '../../machinery/json-value.ts'
 
 export interface ExecPlugin {
   /** Names the plugin in errors: `the exec plugin of user "x"`. */
@@ -97,8 +98,4 @@ function parseCredential({ label, apiVersion }: ExecPlugin, value: unknown): Exe
     ...(certificate === undefined || key === undefined ? {} : { certificate, key }),
     ...(expires === undefined ? {} : { expires }),
   }
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

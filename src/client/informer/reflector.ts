@@ -4,6 +4,7 @@
  * unavailable. A watch that a proxy closes is not a failure.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Client, InformerOptions, Resource, WatchEvent } from '../contract.ts'
@@ -171,7 +172,7 @@ export class Reflector<T extends KubeObject> {
   /** @param minMs the milliseconds that the server asked the client to wait */
   async #pause(signal: AbortSignal, minMs = 0): Promise<void> {
     const [first, maxMs] = this.#options.backoff
-    const base = Math.min(maxMs, first * 2 ** this.#failures)
+    const base = computeBackoffMs(this.#failures, first, maxMs)
     this.#failures = Math.min(this.#failures + 1, 30)
     // Jitter of 0.5 to 1.5 keeps clients from reconnecting at the same time.
     try {

@@ -5,6 +5,7 @@
 import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import { every, pause, type Clock } from '../clock.ts'
 import { type Streams, readTextUpTo } from '../streams/streams.ts'
@@ -47,7 +48,7 @@ const MAX_ERROR_BYTES = 2000
 
 /** Returns the milliseconds until the next attempt. `failures` is at least 1. */
 export function computeBackoff(failures: number, random: number): number {
-  return Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS * 2 ** Math.min(failures - 1, 16)) * (0.5 + random / 2)
+  return computeBackoffMs(failures - 1, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS) * (0.5 + random / 2)
 }
 
 /**

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Connection } from '../connection.ts'
 import { Streams } from '../streams/streams.ts'
@@ -82,7 +83,8 @@ class Listener {
     const { notice: noticeMs, giveUp } = this.#times
     const startedAt = performance.now()
     let reason = 'no response yet'
-    for (let pause: number = BACKOFF_MS[0]; !relay.isClosed; pause = Math.min(pause * 2, BACKOFF_MS[1])) {
+    for (let retries = 0; !relay.isClosed; retries++) {
+      const pause = computeBackoffMs(retries, BACKOFF_MS[0], BACKOFF_MS[1])
       const target = (this.#target ??= this.#options.resolve())
       try {
         const stream = await this.#open(

@@ -36,7 +36,7 @@ export function findCgroupGauge(
   }
 }
 
-function readOrEmpty(path: string): string {
+export function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {

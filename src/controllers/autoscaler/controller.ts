@@ -8,7 +8,7 @@
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { matchesLabels, parseLabelSelector, type LabelSelector } from '../../machinery/selector/labels.ts'
-import { isReason } from '../../machinery/status.ts'
+import { isReason, getErrorMessage } from '../../machinery/status.ts'
 import { parseQuantity } from '../../machinery/quantity.ts'
 import { findCondition } from '../conditions.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
@@ -177,7 +177,7 @@ class AutoscalerController implements Controller {
       pass.condition('AbleToScale', 'True', 'SucceededGetScale', text)
       return { resource, scale }
     } catch (error) {
-      const text = messageOf(error)
+      const text = getErrorMessage(error)
       pass.event('Warning', 'FailedGetScale', text)
       const conditionMessage = `the HPA controller was unable to get the target's current scale: ${text}`
       pass.condition('AbleToScale', 'False', 'FailedGetScale', conditionMessage)
@@ -251,7 +251,7 @@ class AutoscalerController implements Controller {
       selector = parseLabelSelector(text)
     } catch (error) {
       const what = "couldn't convert selector into a corresponding internal selector object"
-      return reject('InvalidSelector', 'InvalidSelector', `${what}: ${messageOf(error)}`)
+      return reject('InvalidSelector', 'InvalidSelector', `${what}: ${getErrorMessage(error)}`)
     }
     this.#selectors.set(key, selector)
     const { namespace } = splitKey(key)
@@ -289,7 +289,7 @@ class AutoscalerController implements Controller {
           latest = await this.#client.get<Scale>(resource, name, where)
           continue
         }
-        const text = messageOf(error)
+        const text = getErrorMessage(error)
         pass.event('Warning', 'FailedRescale', `New size: ${replicas}; reason: ${why}; error: ${text}`)
         const conditionMessage = `the HPA controller was unable to update the target scale: ${text}`
         pass.condition('AbleToScale', 'False', 'FailedUpdateScale', conditionMessage)
@@ -312,7 +312,7 @@ class AutoscalerController implements Controller {
       await this.#client.patch(workloads.horizontalpodautoscalers, name!, { type: 'merge', body }, where)
     } catch (error) {
       if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) return
-      event('Warning', 'FailedUpdateStatus', messageOf(error))
+      event('Warning', 'FailedUpdateStatus', getErrorMessage(error))
       throw error
     }
   }
@@ -364,5 +364,3 @@ function toleranceOf(behavior: Autoscaler['spec']['behavior']): Tolerance {
   }
   return { down: part(behavior?.scaleDown?.tolerance), up: part(behavior?.scaleUp?.tolerance) }
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

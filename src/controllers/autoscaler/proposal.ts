@@ -1,5 +1,6 @@
 /** Computes the replica recommendation of one metric, with upstream's messages. */
 import { formatQuantity } from '../../machinery/quantity.ts'
+import { getErrorMessage } from '../../machinery/status.ts'
 import type { LabelSelectorObject, Pod } from '../objects.ts'
 import type { MetricIdentifier, MetricSpec, MetricStatus, MetricTarget, ObjectRef } from './objects.ts'
 import {
@@ -53,14 +54,12 @@ export class MetricError extends Error {
   }
 }
 
-const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
-
 /** Runs `work` and prefixes any error message with `what`. */
 async function withErrorContext<T>(what: string, work: () => T | Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
-    throw new Error(`${what}: ${textOf(error)}`, { cause: error })
+    throw new Error(`${what}: ${getErrorMessage(error)}`, { cause: error })
   }
 }
 
@@ -126,7 +125,7 @@ async function ofResource(
     })
   } catch (error) {
     const what = type === 'Resource' ? `${name} resource` : `${container} container`
-    const text = textOf(error)
+    const text = getErrorMessage(error)
     throw new MetricError(`FailedGet${type}Metric`, text, `failed to get ${what} metric value: ${text}`)
   }
 }
@@ -146,7 +145,7 @@ async function ofPods(
     const status = { type: 'Pods', pods: { metric, current: { averageValue: amountOf(found.usage) } } }
     return { replicas: found.replicas, metric: `pods metric ${metric.name}`, status }
   } catch (error) {
-    const text = textOf(error)
+    const text = getErrorMessage(error)
     throw new MetricError('FailedGetPodsMetric', text, `failed to get pods metric value: ${text}`)
   }
 }
@@ -177,7 +176,7 @@ async function ofObject(
     }
     throw new Error('invalid object metric source: neither a value target nor an average value target was set')
   } catch (error) {
-    const text = textOf(error)
+    const text = getErrorMessage(error)
     const what = average === undefined ? text : `failed to get ${metric.name} object metric: ${text}`
     throw new MetricError('FailedGetObjectMetric', text, `failed to get object metric value: ${what}`)
   }
@@ -210,7 +209,7 @@ async function ofExternal(
     }
     throw new Error('invalid external metric source: neither a value target nor an average value target was set')
   } catch (error) {
-    const text = textOf(error)
+    const text = getErrorMessage(error)
     const what =
       average !== undefined
         ? `failed to get ${metric.name} external metric: ${text}`

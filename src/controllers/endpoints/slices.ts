@@ -1,7 +1,7 @@
 /** Computes the EndpointSlices of a Service and the fewest writes that produce them. Pure. */
 import { NODES_LABEL } from '../../apiserver/mixed-nodes.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { controllerReference, sameValue } from '../meta.ts'
+import { controllerReference, sameValue, sameLabels } from '../meta.ts'
 import type { Pod, Service } from '../objects.ts'
 import {
   addressTypes,
@@ -180,10 +180,6 @@ function newSlice(
     endpoints,
     ports,
   }
-}
-
-function sameLabels(slice: EndpointSlice, planned: EndpointSlice): boolean {
-  return sameValue(slice.metadata.labels, planned.metadata.labels)
 }
 
 function relabelled(slice: EndpointSlice, planned: EndpointSlice): EndpointSlice {

@@ -1,4 +1,5 @@
 /** The backoff before a failed pod is replaced. Pure. */
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import type { Pod } from '../objects.ts'
 import { absoluteFailureCount, finishedAt } from './pods.ts'
 
@@ -28,7 +29,7 @@ export function failuresAfter(known: Failures, succeeded: readonly Pod[], failed
 /** Milliseconds to wait. */
 export function remainingBackoff({ count, last }: Failures, now: number): number {
   if (count === 0) return 0
-  const wait = Math.min(FIRST * 2 ** Math.min(count - 1, 10), LONGEST)
+  const wait = computeBackoffMs(count - 1, FIRST, LONGEST)
   return Math.max(0, last + wait - now)
 }
 

@@ -5,7 +5,7 @@ import { resources } from '../../client/resources.ts'
 import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'
-import { keyOf, sameValue, splitKey } from '../meta.ts'
+import { keyOf, sameValue, splitKey, sameLabels } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { isTerminating } from '../errors.ts'
@@ -464,10 +464,6 @@ class Scheduler implements Controller {
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict') && !isReason(error, 'Invalid')) throw error
     }
   }
-}
-
-function sameLabels(a: Pod, b: Pod): boolean {
-  return sameValue(a.metadata.labels, b.metadata.labels)
 }
 
 /** Whether a node change may make a pod schedulable. Heartbeats do not. */

@@ -1,4 +1,5 @@
 /** The scheduling queue: pods that are ready to be scheduled, and unschedulable pods that wait for a cluster change. */
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import { parseTime } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 
@@ -16,7 +17,7 @@ export interface QueuedPod {
 /** Counts a failed attempt, and returns the backoff in milliseconds. */
 export function recordFailedAttempt(waiting: QueuedPod): number {
   waiting.attempts++
-  return Math.min(LAST_RETRY, FIRST_RETRY * 2 ** (waiting.attempts - 1))
+  return computeBackoffMs(waiting.attempts - 1, FIRST_RETRY, LAST_RETRY)
 }
 
 /** Invariant: a pod is queued at most once, by its uid. */

@@ -1,7 +1,7 @@
 /** Populates Secrets of type kubernetes.io/service-account-token, and deletes them with their ServiceAccount. */
+import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { isReason } from '../../machinery/status.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
 import type { ControllerFactory } from '../contract.ts'
 import { keyOf, splitKey } from '../meta.ts'
@@ -52,7 +52,7 @@ export function accountSecrets({ ca, sign }: AccountSecretsOptions): ControllerF
         const uid = account?.metadata.uid
         if (account === undefined || uid === undefined || (annotations[UID] ?? uid) !== uid) {
           const preconditions = { uid: secret.metadata.uid!, resourceVersion: secret.metadata.resourceVersion! }
-          await client.delete(resources.secrets, name, { namespace, preconditions }).catch(ignoreMissing)
+          await client.delete(resources.secrets, name, { namespace, preconditions }).catch(ignoreReasons('NotFound'))
           return
         }
         const authority = base64(ca.certificate)
@@ -70,14 +70,10 @@ export function accountSecrets({ ca, sign }: AccountSecretsOptions): ControllerF
         const metadata = { ...secret.metadata, annotations: { ...annotations, [UID]: uid } }
         await client
           .update(resources.secrets, { ...secret, metadata, data: filled }, { namespace })
-          .catch(ignoreMissing)
+          .catch(ignoreReasons('NotFound'))
       },
     }
   }
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
-
-function ignoreMissing(error: unknown): void {
-  if (!isReason(error, 'NotFound')) throw error
-}

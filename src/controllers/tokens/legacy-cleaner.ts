@@ -4,9 +4,9 @@
  */
 import { referencesOf } from '../../apiserver/authz/node/references.ts'
 import { dayOf, INVALID_SINCE, isOwnSecret, LAST_USED } from '../../apiserver/authn/legacy-token.ts'
+import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'
 import { isDay, NAMESPACE, TRACKING } from './tracking.ts'
 
@@ -83,7 +83,9 @@ class Scan {
 
   /** From the day after the one that the ConfigMap names. */
   async #isTrackedLongEnough(): Promise<boolean> {
-    const map = await this.#context.client.get(resources.configmaps, TRACKING, { namespace: NAMESPACE }).catch(ignore)
+    const map = await this.#context.client
+      .get(resources.configmaps, TRACKING, { namespace: NAMESPACE })
+      .catch(ignoreReasons('NotFound', 'Conflict'))
     const since =
       map === undefined ? undefined : (map['data'] as Readonly<Record<string, string>> | undefined)?.['since']
     return isDay(since) && this.#now >= Date.parse(since) + DAY + this.#period
@@ -111,13 +113,13 @@ class Scan {
     const marked = labels[INVALID_SINCE]
     if (!isDay(marked)) {
       const patch = { metadata: { uid, labels: { [INVALID_SINCE]: dayOf(this.#now) } } }
-      await client.patch(resources.secrets, name, { type: 'merge', body: patch }, { namespace }).catch(ignore)
+      await client
+        .patch(resources.secrets, name, { type: 'merge', body: patch }, { namespace })
+        .catch(ignoreReasons('NotFound', 'Conflict'))
     } else if (marked < this.#since) {
-      await client.delete(resources.secrets, name, { namespace, preconditions: { resourceVersion } }).catch(ignore)
+      await client
+        .delete(resources.secrets, name, { namespace, preconditions: { resourceVersion } })
+        .catch(ignoreReasons('NotFound', 'Conflict'))
     }
   }
-}
-
-function ignore(error: unknown): undefined {
-  if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
 }

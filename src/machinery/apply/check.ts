@@ -1,6 +1,7 @@
 /** Checks that a value fits its schema, with upstream's messages. */
+import { isObject } from '../json-value.ts'
 import { elementText, indexElement } from './element.ts'
-import { goPlain, goSyntax, goTypeName, isMap } from './go-format.ts'
+import { goPlain, goSyntax, goTypeName } from './go-format.ts'
 import type { ListSchema, MapSchema, Scalar, Schema } from './schema.ts'
 import { elementOf } from './schema.ts'
 import type { TypedProblem } from './walk.ts'
@@ -20,7 +21,7 @@ function visit(value: unknown, schema: Schema, path: string, out: TypedProblem[]
   if (value === null || value === undefined || out.length >= MAX_PROBLEMS) return
   switch (formOf(schema, value)) {
     case 'map':
-      if (isMap(value)) members(value, schema.map!, path, out)
+      if (isObject(value)) members(value, schema.map!, path, out)
       else out.push({ path, text: `expected map, got ${boxed(value)}` })
       break
     case 'list':

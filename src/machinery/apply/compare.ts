@@ -1,5 +1,6 @@
 /** Computes the differences between two values of one type, as field sets. */
 import { equalJson } from '../equality.ts'
+import { member } from '../json-value.ts'
 import { fieldElement } from './element.ts'
 import type { PathElement } from './element.ts'
 import type { FieldNode } from './fieldset/fieldset.ts'
@@ -8,7 +9,7 @@ import { isScalar } from './go-format.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, elementOf, fieldSchema } from './schema.ts'
 import type { Form } from './walk.ts'
-import { elementAt, formOf, hasForms, listOf, mapOf, member } from './walk.ts'
+import { elementAt, formOf, hasForms, listOf, mapOf } from './walk.ts'
 
 export interface Difference {
   /** Only in the new value. */

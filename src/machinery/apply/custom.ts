@@ -1,8 +1,8 @@
 /** Schemas of custom resources, from the structural schema of a version. */
+import { isObject } from '../json-value.ts'
 import type { SchemaProps } from '../schema/index.ts'
 import { builtinSchema } from './builtin.ts'
 import { fieldElement } from './element.ts'
-import { isMap } from './go-format.ts'
 import type { FieldSchema, ListSchema, MapSchema, Schema } from './schema.ts'
 import { ANY_SCALAR, BOOLEAN, DEDUCED, NUMERIC, STRING, UNTYPED, structSchema } from './schema.ts'
 
@@ -47,7 +47,7 @@ function objectOf(props: SchemaProps, preserving: boolean, resource: boolean): M
       if (name === 'apiVersion' || name === 'kind') return { schema: STRING, element }
     }
     const property = Object.hasOwn(properties, name) ? properties[name] : undefined
-    if (!isMap(property)) return undefined
+    if (!isObject(property)) return undefined
     const field = { schema: schemaOf(property, keeps), element }
     return property['default'] === undefined ? field : { ...field, default: property['default'] }
   }

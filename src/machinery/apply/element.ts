@@ -1,6 +1,7 @@
 /** One step of a field path: a field, the keys of a list item, a value of a set, or an index. */
+import { isObject } from '../json-value.ts'
 import { goQuote } from '../quote.ts'
-import { compareText, goJson, isMap, isScalar } from './go-format.ts'
+import { compareText, goJson, isScalar } from './go-format.ts'
 import { parseUntrustedJson } from '../codec/json.ts'
 
 /** The keys of a list item by name, in order. */
@@ -87,7 +88,7 @@ export function parseElement(text: string): PathElement | undefined {
       return valueElement(parseKey(rest))
     case 'k': {
       const keys = parseKey(rest)
-      if (!isMap(keys)) throw new SyntaxError(`no keys: ${text}`)
+      if (!isObject(keys)) throw new SyntaxError(`no keys: ${text}`)
       return keyElement(Object.entries(keys))
     }
     case 'i':
@@ -172,7 +173,7 @@ export function elementText(element: PathElement): string {
 function valueText(value: unknown): string {
   if (typeof value === 'string') return goQuote(value)
   if (Array.isArray(value)) return `[${value.map(valueText).join(',')}]`
-  if (isMap(value))
+  if (isObject(value))
     return Object.keys(value)
       .map((key) => `${key}=${valueText(value[key])}`)
       .join('')

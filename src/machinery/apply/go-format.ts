@@ -1,5 +1,7 @@
 /** Go's formatting and ordering of the values in field paths and messages. */
+import { isObject } from '../json-value.ts'
 import { goQuote } from '../quote.ts'
+import { rankCodeUnit } from '../text.ts'
 
 /** Bytewise order of the UTF-8 forms of two strings, as Go compares strings. */
 export function compareText(a: string, b: string): number {
@@ -9,13 +11,9 @@ export function compareText(a: string, b: string): number {
     const x = a.charCodeAt(i)
     const y = b.charCodeAt(i)
     // Surrogates encode code points above all other 16-bit code points.
-    if (x !== y) return rank(x) - rank(y)
+    if (x !== y) return rankCodeUnit(x) - rankCodeUnit(y)
   }
   return a.length - b.length
-}
-
-function rank(unit: number): number {
-  return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit
 }
 
 const ESCAPED = /[<>&\u2028\u2029]/g
@@ -30,18 +28,13 @@ export function goJson(value: unknown): string {
 
 function stable(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(stable).join(',')}]`
-  if (isMap(value)) {
+  if (isObject(value)) {
     const members = Object.keys(value)
       .sort(compareText)
       .map((key) => `${JSON.stringify(key)}:${stable(value[key])}`)
     return `{${members.join(',')}}`
   }
   return JSON.stringify(value) ?? 'null'
-}
-
-/** A JSON object; not a list, not a number that only raw JSON can hold. */
-export function isMap(value: unknown): value is { [key: string]: unknown } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 }
 
 /** A string, number or boolean. */
@@ -53,7 +46,7 @@ export function isScalar(value: unknown): boolean {
 export function goPlain(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(goPlain).join(' ')}]`
-  if (isMap(value)) {
+  if (isObject(value)) {
     const members = Object.keys(value)
       .sort(compareText)
       .map((key) => `${key}:${goPlain(value[key])}`)
@@ -66,7 +59,7 @@ export function goPlain(value: unknown): string {
 export function goSyntax(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[]interface {}{${value.map(goElement).join(', ')}}`
-  if (isMap(value)) {
+  if (isObject(value)) {
     const members = Object.keys(value)
       .sort(compareText)
       .map((key) => `${goQuote(key)}:${goElement(value[key])}`)
@@ -83,7 +76,7 @@ function goElement(value: unknown): string {
 export function goTypeName(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return '[]interface {}'
-  if (isMap(value)) return 'map[string]interface {}'
+  if (isObject(value)) return 'map[string]interface {}'
   if (typeof value === 'string') return 'string'
   if (typeof value === 'boolean') return 'bool'
   return /^-?\d+$/.test(JSON.stringify(value)) ? 'int64' : 'float64'

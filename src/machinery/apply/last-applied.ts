@@ -1,10 +1,11 @@
 /** Upgrade from client-side to server-side apply: kubectl owns the fields in its last-applied annotation. */
+import { isObject } from '../json-value.ts'
 import type { KubeObject } from '../object.ts'
 import { checkTyped } from './check.ts'
 import { compare } from './compare.ts'
 import { fieldsOf } from './fieldset/fields-of.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
-import { goJson, isMap } from './go-format.ts'
+import { goJson } from './go-format.ts'
 import { TypedError } from './walk.ts'
 import type { Typed } from './versions.ts'
 import { parseUntrustedJson } from '../codec/json.ts'
@@ -18,7 +19,7 @@ export const KUBECTL = 'kubectl'
 
 function annotationOf(object: KubeObject): string {
   const annotations: unknown = object.metadata?.annotations
-  const text = isMap(annotations) && Object.hasOwn(annotations, LAST_APPLIED) ? annotations[LAST_APPLIED] : ''
+  const text = isObject(annotations) && Object.hasOwn(annotations, LAST_APPLIED) ? annotations[LAST_APPLIED] : ''
   return typeof text === 'string' ? text : ''
 }
 
@@ -28,7 +29,7 @@ export function lastAppliedFields(live: Typed): FieldSet | undefined {
   if (text === '') return undefined
   try {
     const last: unknown = parseUntrustedJson(text)
-    if (!isMap(last) || last['apiVersion'] !== live.apiVersion) return undefined
+    if (!isObject(last) || last['apiVersion'] !== live.apiVersion) return undefined
     checkTyped(live.object, live.schema)
     checkTyped(last, live.schema)
     const { modified, added, removed } = compare(last, live.object, live.schema)

@@ -3,10 +3,11 @@
  * subresource. Its fields are named as in the entry's API version.
  */
 import { FIELDS_TEXT } from '../json-text-cache.ts'
+import { isObject } from '../json-value.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { FieldsV1 } from './fieldset/fields-v1.ts'
 import { decodeFields, encodeFields, fieldsText, sharedFields } from './fieldset/fields-v1.ts'
-import { compareText, isMap } from './go-format.ts'
+import { compareText } from './go-format.ts'
 
 export type Operation = 'Apply' | 'Update'
 
@@ -90,7 +91,7 @@ export function decodeManagers(list: readonly unknown[] | undefined): Managers {
 }
 
 function decodeEntry(entry: unknown, index: number): Manager {
-  if (!isMap(entry)) throw new SyntaxError('managed fields entry is not an object')
+  if (!isObject(entry)) throw new SyntaxError('managed fields entry is not an object')
   const { operation, apiVersion, fieldsType } = entry
   if (operation !== 'Apply' && operation !== 'Update') throw new SyntaxError('operation must be `Apply` or `Update`')
   if (typeof apiVersion !== 'string' || apiVersion === '') throw new SyntaxError('apiVersion must not be empty')
@@ -275,7 +276,7 @@ function decodeOrNone(list: readonly unknown[] | undefined): Managers {
 export function isReset(list: readonly unknown[] | undefined): boolean {
   if (list === undefined || list === null) return false
   if (list.length === 0) return true
-  return list.length === 1 && isMap(list[0]) && Object.values(list[0]).every(isNothing)
+  return list.length === 1 && isObject(list[0]) && Object.values(list[0]).every(isNothing)
 }
 
 function isNothing(value: unknown): boolean {

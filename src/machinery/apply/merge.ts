@@ -1,9 +1,9 @@
 /** Merges an applied configuration into a live object. */
-import { setOwn } from '../codec/exact.ts'
+import { put, member } from '../json-value.ts'
 import type { PathElement } from './element.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, fieldSchema } from './schema.ts'
-import { elementAt, formOf, listOf, mapOf, member } from './walk.ts'
+import { elementAt, formOf, listOf, mapOf } from './walk.ts'
 
 /**
  * Merges the applied value into the live one: maps field by field, map lists and sets item by item, and everything else
@@ -39,9 +39,9 @@ function members(a: Members | undefined, b: Members | undefined, map: MapSchema)
   const out: { [key: string]: unknown } = {}
   for (const key of Object.keys(a)) {
     const applied = member(b, key)
-    setOwn(out, key, applied === undefined ? a[key] : merge(a[key], applied, fieldSchema(map, key) ?? UNTYPED))
+    put(out, key, applied === undefined ? a[key] : merge(a[key], applied, fieldSchema(map, key) ?? UNTYPED))
   }
-  for (const key of Object.keys(b)) if (!Object.hasOwn(a, key)) setOwn(out, key, b[key])
+  for (const key of Object.keys(b)) if (!Object.hasOwn(a, key)) put(out, key, b[key])
   return out
 }
 

@@ -1,7 +1,6 @@
 /** Removes fields from a value, or extracts them. */
-import { setOwn } from '../codec/exact.ts'
+import { isObject, put } from '../json-value.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
-import { isMap } from './go-format.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, elementOf, fieldSchema } from './schema.ts'
 import { elementAt, formOf } from './walk.ts'
@@ -16,7 +15,7 @@ export function extractFields(value: unknown, fields: FieldSet, schema: Schema):
   switch (formOf(schema, value)) {
     case 'map':
       if (schema.map!.atomic) return value
-      return isMap(value) && Object.keys(value).length > 0 ? extractMembers(value, fields, schema.map!) : value
+      return isObject(value) && Object.keys(value).length > 0 ? extractMembers(value, fields, schema.map!) : value
     case 'list':
       if (schema.list!.atomic) return value
       return Array.isArray(value) && value.length > 0 ? extractItems(value, fields, schema.list!) : value
@@ -30,7 +29,7 @@ type Members = { readonly [key: string]: unknown }
 function remove(value: unknown, fields: FieldSet, schema: Schema): unknown {
   switch (formOf(schema, value)) {
     case 'map':
-      return schema.map!.atomic || !isMap(value) ? null : removeMembers(value, fields, schema.map!)
+      return schema.map!.atomic || !isObject(value) ? null : removeMembers(value, fields, schema.map!)
     case 'list':
       return schema.list!.atomic || !Array.isArray(value) ? null : removeItems(value, fields, schema.list!)
     default:
@@ -45,11 +44,7 @@ function removeMembers(value: Members, fields: FieldSet, map: MapSchema): Member
     const node = fields.node(elementOf(map, key))
     if (node?.member === true) continue
     const item = value[key]
-    setOwn(
-      out,
-      key,
-      node?.children === undefined ? item : remove(item, node.children, fieldSchema(map, key) ?? UNTYPED),
-    )
+    put(out, key, node?.children === undefined ? item : remove(item, node.children, fieldSchema(map, key) ?? UNTYPED))
     left = true
   }
   return left ? out : null
@@ -73,7 +68,7 @@ function extractMembers(value: Members, fields: FieldSet, map: MapSchema): Membe
     if (node === undefined) continue
     const below = fieldSchema(map, key) ?? UNTYPED
     // A member without descendants selects only leaf values.
-    setOwn(out, key, extractFields(value[key], node.member ? fields : node.children!, below))
+    put(out, key, extractFields(value[key], node.member ? fields : node.children!, below))
     left = true
   }
   return left ? out : null

@@ -9,10 +9,11 @@
  * service account get the same token volume name: their specs then serialize identically.
  */
 import { equalJson } from '../equality.ts'
-import { isMap, isScalar } from './go-format.ts'
+import { isObject, member } from '../json-value.ts'
+import { isScalar } from './go-format.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, fieldSchema } from './schema.ts'
-import { hasForms, listOf, mapOf, member } from './walk.ts'
+import { hasForms, listOf, mapOf } from './walk.ts'
 
 /** The shape of a value that is compared with `old`, the zero value of its kind. */
 export type Shape =
@@ -58,7 +59,7 @@ function mapShape(
   schema: MapSchema,
   budget: { left: number },
 ): Shape | undefined {
-  if (old !== undefined && !isMap(old) && old !== null) return undefined
+  if (old !== undefined && !isObject(old) && old !== null) return undefined
   const names = Object.keys(now)
   if (names.length > budget.left) return undefined
   const before = mapOf(old)
@@ -82,7 +83,7 @@ function listShape(now: readonly unknown[], schema: ListSchema, budget: { left: 
   const items: Shape[] = []
   const seen = new Set<string>()
   for (const item of now) {
-    const own = by.length === 0 ? [item] : isMap(item) ? by.map((name) => member(item, name)) : undefined
+    const own = by.length === 0 ? [item] : isObject(item) ? by.map((name) => member(item, name)) : undefined
     // A key that is left out may have a default; a number may be written in several ways.
     if (own === undefined || own.some((value) => typeof value === 'object')) return undefined
     if (by.length === 0 && !isScalar(item)) return undefined
@@ -107,7 +108,7 @@ export function hasShape(known: Shape, value: unknown): boolean {
     case 'unlike':
       return !equalJson(known.old, value)
     case 'map':
-      return isMap(value) && hasMembers(known.keys, known.members, value)
+      return isObject(value) && hasMembers(known.keys, known.members, value)
     default:
       return Array.isArray(value) && hasItems(known, value)
   }
@@ -136,7 +137,7 @@ function hasItems({ by, values, items }: Extract<Shape, { kind: 'list' }>, value
     if (by.length === 0) {
       if (item !== values[at++]) return false
     } else {
-      if (!isMap(item)) return false
+      if (!isObject(item)) return false
       for (let k = 0; k < by.length; k++) if (member(item, by[k]!) !== values[at++]) return false
     }
     if (!hasShape(items[i]!, item)) return false

@@ -3,12 +3,13 @@
  * controllers and kubelets qualify, and one walk detects them without building field sets.
  */
 import { equalJson } from '../equality.ts'
+import { member } from '../json-value.ts'
 import type { PathElement } from './element.ts'
 import type { FieldNode, FieldSet } from './fieldset/fieldset.ts'
 import { isScalar } from './go-format.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, elementOf, fieldSchema } from './schema.ts'
-import { hasForms, itemElement, listOf, mapOf, member } from './walk.ts'
+import { hasForms, itemElement, listOf, mapOf } from './walk.ts'
 
 type Members = { readonly [key: string]: unknown }
 

@@ -1,7 +1,8 @@
 /** Shared helpers for walking typed values: the form of a value, and the identity of list items. */
+import { isObject } from '../json-value.ts'
 import type { PathElement } from './element.ts'
 import { keyElement, valueElement } from './element.ts'
-import { isMap, isScalar } from './go-format.ts'
+import { isScalar } from './go-format.ts'
 import type { ListSchema, Schema } from './schema.ts'
 
 /** A value that does not fit its schema, at a path. */
@@ -58,7 +59,7 @@ export function itemElement(list: ListSchema, item: unknown): PathElement | stri
       : "associative list without keys has an element that's a map type"
   }
   if (item === null) return 'associative list with keys may not have a null element'
-  if (!isMap(item)) return 'associative list with keys may not have non-map elements'
+  if (!isObject(item)) return 'associative list with keys may not have non-map elements'
   const keys: (readonly [string, unknown])[] = []
   for (const name of list.keys) {
     const value = Object.hasOwn(item, name) ? item[name] : undefined
@@ -84,12 +85,7 @@ export function listOf(value: unknown): readonly unknown[] | undefined {
 
 /** As {@link listOf} for maps. */
 export function mapOf(value: unknown): { readonly [key: string]: unknown } | undefined {
-  if (!isMap(value)) return undefined
+  if (!isObject(value)) return undefined
   for (const _ in value) return value
   return undefined
-}
-
-/** A value's own member; absent is undefined. */
-export function member(map: { readonly [key: string]: unknown } | undefined, key: string): unknown {
-  return map !== undefined && Object.hasOwn(map, key) ? map[key] : undefined
 }

@@ -1,4 +1,5 @@
 /** Comprehensions over lists and maps, with fast paths that evaluate the standard macros without an accumulator. */
+import { noOverload } from './plan/steps.ts'
 import type { Comprehension, Expr } from './syntax/ast.ts'
 import { ACCU } from './syntax/ast.ts'
 import type { Context } from './context.ts'
@@ -76,10 +77,6 @@ export function shapeOf(e: Comprehension): { readonly kind: Shape; readonly body
   const [, list] = second.args
   const kept = list?.kind === 'list' ? list.elements[0] : undefined
   return kept?.kind === 'ident' && kept.name === e.iter ? { kind: 'filter', body: first! } : undefined
-}
-
-function noOverload(value: unknown): Failure {
-  return value instanceof Failure ? value : new Failure('no such overload')
 }
 
 /** The costs are those of the loop as the macro writes it. */

@@ -2,6 +2,7 @@
  * CEL types of custom resources, derived from a structural schema. Schemas without a CEL type and properties whose
  * names cannot be escaped are invisible to rules.
  */
+import { member } from '../json-value.ts'
 import { boundOf, type SchemaProps } from '../schema/props.ts'
 import type { CelType } from './contract.ts'
 import { isNameOf, unescapeField } from './escape.ts'
@@ -26,10 +27,6 @@ const RESOURCE: Readonly<Record<string, SchemaProps>> = {
 
 const MAX_TEXTS: Readonly<Record<string, number>> = { duration: 32, date: 12, 'date-time': 32 }
 const MIN_TEXTS: Readonly<Record<string, number>> = { duration: 3, date: 12, 'date-time': 21 }
-
-function own<T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
-  return record !== undefined && Object.hasOwn(record, name) ? record[name] : undefined
-}
 
 const sizes = new WeakMap<SchemaProps, { readonly size: number | undefined }>()
 
@@ -60,7 +57,7 @@ function measure(schema: SchemaProps, resource: boolean): number | undefined {
       return size
     }
     case 'string':
-      return own(MIN_TEXTS, schema.format ?? '') ?? 2
+      return member(MIN_TEXTS, schema.format ?? '') ?? 2
     case 'boolean':
       return 4
     case 'number':
@@ -76,13 +73,13 @@ function childSize(schema: SchemaProps): number | undefined {
 }
 
 function propertyOf(schema: SchemaProps, name: string, resource: boolean): SchemaProps | undefined {
-  return (resource ? own(RESOURCE, name) : undefined) ?? own(schema.properties, name)
+  return (resource ? member(RESOURCE, name) : undefined) ?? member(schema.properties, name)
 }
 
 function stringLength(schema: SchemaProps): number {
   const { format = '' } = schema
   const maxLength = boundOf(schema.maxLength)
-  const fixed = own(MAX_TEXTS, format)
+  const fixed = member(MAX_TEXTS, format)
   if (fixed !== undefined) return fixed
   if (maxLength !== undefined) return Math.max(maxLength, 0) * (format === 'byte' ? 1 : 4)
   if (format !== 'byte' && (schema.enum ?? []).length > 0) {
@@ -144,7 +141,7 @@ function convert(schema: SchemaProps, resource: boolean, name: string): CelType 
       return { kind: 'map', key: { kind: 'string' }, value, maxItems }
     }
     case 'string':
-      return { kind: own(STRING_KINDS, schema.format ?? '') ?? 'string', maxLength: stringLength(schema) }
+      return { kind: member(STRING_KINDS, schema.format ?? '') ?? 'string', maxLength: stringLength(schema) }
     case 'boolean':
       return { kind: 'bool' }
     case 'number':

@@ -1,22 +1,11 @@
 /** Strings as sequences of code points, which is how CEL counts and orders them. */
+import { countRunes } from '../text.ts'
 import type { Context } from './context.ts'
-
-/** Counts code points. A lone surrogate counts as one. */
-export function pointsIn(text: string): number {
-  let count = text.length
-  for (let i = 0; i < text.length - 1; i++) {
-    if ((text.charCodeAt(i) & 0xfc00) === 0xd800 && (text.charCodeAt(i + 1) & 0xfc00) === 0xdc00) {
-      count--
-      i++
-    }
-  }
-  return count
-}
 
 /** The same, charged as work. */
 export function runes(c: Context, text: string): number {
   if (text.length > 64) c.labour(text.length >> 2)
-  return pointsIn(text)
+  return countRunes(text)
 }
 
 /** Whether every code point is one unit: true for most strings. */

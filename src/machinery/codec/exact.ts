@@ -1,4 +1,5 @@
 /** A JSON parser for what JSON.parse cannot report: duplicate keys, exact integers and Go's error messages. */
+import { put } from '../json-value.ts'
 import { goEscape } from '../quote.ts'
 import { DecodeError, childPath, duplicateField, unknownField } from './error.ts'
 
@@ -87,7 +88,7 @@ export class ExactParser {
       if (skip) this.reportProblem(unknownField(where))
       else if (Object.hasOwn(out, key)) this.reportProblem(duplicateField(where))
       if (skip) this.skipping++
-      setOwn(out, key, this.value(where))
+      put(out, key, this.value(where))
       if (skip) this.skipping--
       this.space()
       const next = this.text[this.at]
@@ -232,12 +233,6 @@ export class ExactParser {
     const byte = c < 0x80 || this.bytes ? c : Buffer.from(String.fromCodePoint(c))[0]!
     return new DecodeError(`invalid character ${quoteCharacter(String.fromCharCode(byte))} ${where}`)
   }
-}
-
-/** Assigns also `__proto__` as an own property. */
-export function setOwn(target: Record<string, unknown>, key: string, value: unknown): void {
-  if (key !== '__proto__') target[key] = value
-  else Object.defineProperty(target, key, { value, writable: true, enumerable: true, configurable: true })
 }
 
 function quoteCharacter(c: string): string {

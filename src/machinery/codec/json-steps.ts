@@ -3,8 +3,8 @@
  * the event loop. Only the output format of `JSON.stringify` is supported: valid JSON without whitespace or duplicate
  * keys.
  */
+import { put } from '../json-value.ts'
 import type { Steps } from '../schema/steps.ts'
-import { setOwn } from './exact.ts'
 import { WIDE_OBJECT_KEYS, sealWithKeys, keysOf } from './key-cache.ts'
 
 /** Values or members per step, which takes about 0.05 ms. */
@@ -114,7 +114,7 @@ export function* parseInSteps(text: string): Steps<unknown> {
       const list = Array.isArray(container)
       if (list) container.push(value)
       else {
-        setOwn(container, name, value)
+        put(container, name, value)
         if (++frame.count === WIDE_OBJECT_KEYS) frame.keys = Object.keys(container)
         else frame.keys?.push(name)
       }

@@ -4,9 +4,9 @@
  * struct and map keys are sorted. Lists and maps that are empty count as absent, as they do after upstream's storage
  * (protobuf cannot tell them apart).
  */
+import { isObject, put } from '../json-value.ts'
 import type { TypeInfo } from '../types/table.ts'
 import { DecodeError, childPath } from './error.ts'
-import { setOwn } from './exact.ts'
 import { isRawNumber, jsonTypeOf } from './json.ts'
 import { type Plan, type Slot, elementPlan, goTypeOf, planOf } from './plan.ts'
 import { canonicalBase64, cutToInt32, isInt32, isInt64, normalQuantity } from './scalars.ts'
@@ -113,7 +113,7 @@ function replaced(holder: object, path: Emptied['path'], at: number, value: unkn
   copies.add(copy)
   const name = path[at]!
   const own = at === path.length - 1 ? value : replaced(member(holder, name) as object, path, at + 1, value, copies)
-  setOwn(copy as JsonObject, name as string, own)
+  put(copy as JsonObject, name as string, own)
   return copy
 }
 
@@ -131,10 +131,6 @@ export function weighStruct(plan: Plan): number {
 
 function zeroValue(slot: Slot): unknown {
   return slot.zero === undefined ? zeroStruct(elementPlan(slot)) : slot.zero
-}
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isRawNumber(value)
 }
 
 class Run {
@@ -254,7 +250,7 @@ class Run {
     for (let i = 0; i < keys.length; i++) {
       const key = keys[i]!
       if (structs) this.path.push(key)
-      setOwn(out, key, slot.info.wrapped ? this.wrapped(value[key], slot) : this.element(value[key], slot))
+      put(out, key, slot.info.wrapped ? this.wrapped(value[key], slot) : this.element(value[key], slot))
       if (structs) this.path.pop()
     }
     if (structs) this.path.pop()

@@ -2,10 +2,10 @@
  * Decodes protobuf request bodies by the type table. The result equals that of Go's decoding followed by its JSON
  * encoding, as in normalize.ts. Unknown fields are skipped, as upstream does.
  */
+import { put } from '../json-value.ts'
 import { typeTable } from '../types/index.ts'
 import type { TypeInfo } from '../types/table.ts'
 import { DecodeError } from './error.ts'
-import { setOwn } from './exact.ts'
 import { decodeJsonBytes } from './json.ts'
 import { type JsonObject, zeroStruct, weighStruct } from './normalize.ts'
 import { type Plan, type Slot, elementPlan } from './plan.ts'
@@ -161,7 +161,7 @@ function readEntry(reader: MessageReader, slot: Slot, map: JsonObject): void {
   }
   reader.leave(outer)
   reader.budget.charge(SCALAR_BYTES)
-  setOwn(map, key, value ?? missingValue(slot))
+  put(map, key, value ?? missingValue(slot))
 }
 
 /** A map entry without a value. */

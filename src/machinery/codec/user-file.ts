@@ -3,6 +3,7 @@
  * kubectl accepts: UTF-8 and UTF-16, JSON and YAML 1.1, several documents, and lists of objects. Unlike kubectl, it
  * rejects a key that appears twice, because one of the two values would be lost.
  */
+import { isObject } from '../json-value.ts'
 import { DecodeError } from './error.ts'
 import { decodeJson, type Decoded } from './json.ts'
 import { decodeText } from './text.ts'
@@ -11,11 +12,6 @@ import { DecodedSizeError, MAX_DECODED_BYTES, checkDecodedSize } from './decoded
 
 /** A local file, such as a bundle of CRDs, can be longer than any input of a tenant. Its limit grows with its length. */
 export const MAX_FILE_EXPANSION = 4
-
-/** Whether a decoded value is a mapping. Large integers are objects too, so they are excluded. */
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
-}
 
 /** The non-empty documents of a file, with each `kind: List` replaced by its items. @throws DecodeError, DecodedSizeError */
 export function decodeUserFile(content: string | Uint8Array, { allowsDuplicates = false } = {}): unknown[] {
@@ -55,10 +51,10 @@ function decodeAsJson(text: string, limitBytes: number): Decoded[] | undefined {
 
 function expandList(document: unknown): unknown[] {
   if (document === null) return []
-  if (!isRecord(document)) return [document]
+  if (!isObject(document)) return [document]
   const { apiVersion, kind, items } = document
   if (typeof kind !== 'string' || !kind.endsWith('List') || !(items === null || Array.isArray(items))) return [document]
   // The API omits the type of each item in a typed list, such as a CustomResourceDefinitionList.
   const type = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) }
-  return (items ?? []).flatMap((item: unknown) => expandList(isRecord(item) ? { ...type, ...item } : item))
+  return (items ?? []).flatMap((item: unknown) => expandList(isObject(item) ? { ...type, ...item } : item))
 }

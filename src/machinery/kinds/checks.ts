@@ -2,7 +2,7 @@
 import { duplicate, invalid, notSupported, required } from '../field.ts'
 import type { FieldError } from '../field.ts'
 import { isDns1123Label, isDns1123Subdomain, isInRange, isQualifiedName } from '../names.ts'
-import { same } from './json.ts'
+import { same, isSet } from './json.ts'
 import type { Json } from './json.ts'
 
 /** Validation errors, in upstream's order. */
@@ -77,4 +77,8 @@ export function isDnsSubdomainWithUnderscore(value: string): string[] {
     )
   }
   return errors
+}
+
+export function unixId(value: Json, path: string, out: Errors): void {
+  if (isSet(value)) each(isUnixId(value), path, value, out)
 }

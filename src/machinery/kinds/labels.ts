@@ -1,8 +1,8 @@
 /** Labels and label selectors in objects: `k8s.io/apimachinery/pkg/apis/meta/v1/validation`'s rules and messages. */
 import { child, forbidden, index, invalid, required } from '../field.ts'
 import type { FieldError } from '../field.ts'
-import { isLabelValue, isQualifiedName } from '../names.ts'
-import { each } from './checks.ts'
+import { isLabelValue } from '../names.ts'
+import { each, qualifiedName } from './checks.ts'
 import type { Errors } from './checks.ts'
 import { entriesOf, entry, isSet, listOf } from './json.ts'
 import type { Json } from './json.ts'
@@ -13,15 +13,10 @@ export interface SelectorRules {
   readonly allowInvalidValues?: boolean
 }
 
-/** One label key. */
-export function labelName(name: Json, path: string, out: Errors): void {
-  each(isQualifiedName(String(name ?? '')), path, name ?? '', out)
-}
-
 /** A map of labels; every problem is reported at `path` itself. */
 export function labels(map: Json, path: string, out: Errors): void {
   for (const [name, value] of entriesOf(map)) {
-    labelName(name, path, out)
+    qualifiedName(name, path, out)
     each(isLabelValue(String(value)), path, value, out)
   }
 }
@@ -50,7 +45,7 @@ export function validateLabelSelector(selector: Json, path: string, rules: Selec
       default:
         out.push(invalid(child(at, 'operator'), requirement.operator ?? '', 'not a valid selector operator'))
     }
-    labelName(requirement.key, child(at, 'key'), out)
+    qualifiedName(requirement.key, child(at, 'key'), out)
     if (rules.allowInvalidValues !== true) {
       values.forEach((value, j) => each(isLabelValue(String(value)), index(child(at, 'values'), j), value, out))
     }

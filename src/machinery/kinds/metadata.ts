@@ -10,6 +10,7 @@ import {
   isLongName,
   isPathSegmentName,
   isQualifiedName,
+  maskTrailingDash,
 } from '../names.ts'
 import type { KubeObject, ObjectMeta, OwnerReference } from '../object.ts'
 import { parseApiVersion } from '../object.ts'
@@ -44,11 +45,6 @@ const NAME_CHECKS: Readonly<Record<NameRule, (name: string) => string[]>> = {
   dns1123label: isDns1123Label,
   dns1035label: isDns1035Label,
   path: isPathSegmentName,
-}
-
-/** A generateName is validated as a name whose trailing dash is a placeholder for the suffix. */
-function maskTrailingDash(name: string): string {
-  return name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name
 }
 
 /** Validates the metadata of a new object. A requested name has already been generated. */

@@ -1,6 +1,6 @@
 /** OpenAPI schemas of custom resources. */
+import { put } from '../json-value.ts'
 import type { GroupVersionKind } from '../object.ts'
-import { setOwn } from '../codec/exact.ts'
 import type { SchemaProps } from '../schema/index.ts'
 import { fieldDescription } from './descriptions.ts'
 import type { Dialect, Schema } from './schemas.ts'
@@ -74,7 +74,7 @@ function published(schema: SchemaProps, dialect: Dialect): Schema {
   if (typeof additionalProperties === 'object') out['additionalProperties'] = published(additionalProperties, dialect)
   if (schema.properties !== undefined && !closed) {
     const inner: Schema = {}
-    for (const [name, value] of Object.entries(properties)) setOwn(inner, name, published(value, dialect))
+    for (const [name, value] of Object.entries(properties)) put(inner, name, published(value, dialect))
     out['properties'] = inner
   }
   if (schema[EMBEDDED] === true && !(old && open)) {

@@ -5,6 +5,7 @@
  */
 import { ReverseWriter } from '../codec/reverse-writer.ts'
 import { WireType } from '../codec/wire.ts'
+import { isContainer } from '../json-value.ts'
 
 type Value = Readonly<Record<string, unknown>>
 type Scalar = 'string' | 'bool' | 'int' | 'double' | 'yaml'
@@ -20,8 +21,7 @@ type Choice = (value: unknown) => Field | undefined
 type Message = Readonly<Record<string, Field>>
 
 const SCALARS: ReadonlySet<string> = new Set<Scalar>(['string', 'bool', 'int', 'double', 'yaml'])
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
-const isReference = (value: unknown): boolean => isObject(value) && Object.hasOwn(value, '$ref')
+const isReference = (value: unknown): boolean => isContainer(value) && Object.hasOwn(value, '$ref')
 const LIMITS = ['maxLength', 'minLength', 'maxItems', 'minItems', 'uniqueItems', 'maxProperties', 'minProperties']
 const BOUNDS = ['multipleOf', 'maximum', 'exclusiveMaximum', 'minimum', 'exclusiveMinimum']
 
@@ -230,7 +230,7 @@ function encode(w: ReverseWriter, messages: Messages, type: string, value: unkno
     writeField(w, messages, field, values, true)
     return
   }
-  if (!isObject(value)) return
+  if (!isContainer(value)) return
   const names = Object.keys(value)
   for (let i = names.length - 1; i >= 0; i--) {
     const name = names[i]!
@@ -283,18 +283,18 @@ function writeScalar(w: ReverseWriter, number: number, type: Scalar, value: unkn
       return
     }
     case 'string':
-      if (isObject(value) || (value === '' && !chosen)) return
+      if (isContainer(value) || (value === '' && !chosen)) return
       w.text(String(value))
       w.tag(number, WireType.bytes)
       return
     case 'double':
-      if (isObject(value)) return
+      if (isContainer(value)) return
       if (Number(value) === 0 && !chosen) return
       w.double(Number(value))
       w.tag(number, WireType.fixed64)
       return
     default: {
-      const whole = isObject(value) ? Number.NaN : Math.trunc(Number(value))
+      const whole = isContainer(value) ? Number.NaN : Math.trunc(Number(value))
       // Neither is infinity, of which a varint has no end.
       if (!(Math.abs(whole) <= 2 ** 63) || (whole === 0 && !chosen)) return
       w.varint(whole)

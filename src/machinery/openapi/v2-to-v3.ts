@@ -1,3 +1,5 @@
+import { isObject } from '../json-value.ts'
+
 /**
  * Converts OpenAPI v2 documents to v3, to the extent of Kubernetes' own conversion (k8s.io/kube-openapi, openapiconv):
  * definitions become schemas, and bodies and responses become content by media type. Unlike upstream, it keeps what v3
@@ -21,7 +23,7 @@ const METHODS = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch']
 export function headV3(document: Json): Json {
   const docs = externalDocs(document['externalDocs'])
   const { info } = document
-  return { openapi: '3.0.0', ...(isRecord(info) && { info }), ...(docs !== undefined && { externalDocs: docs }) }
+  return { openapi: '3.0.0', ...(isObject(info) && { info }), ...(docs !== undefined && { externalDocs: docs }) }
 }
 
 /**
@@ -57,15 +59,15 @@ class Conversion {
   constructor(document: Json, most: number) {
     this.produces = strings(document['produces'])
     this.#consumes = strings(document['consumes'])
-    this.#parameters = isRecord(document['parameters']) ? document['parameters'] : {}
+    this.#parameters = isObject(document['parameters']) ? document['parameters'] : {}
     this.#left = most
   }
 
   path(item: Json): Json {
     const out = new Map<string, unknown>(some(item, ['$ref']))
-    for (const method of METHODS) if (isRecord(item[method])) out.set(method, this.#operation(item[method]))
+    for (const method of METHODS) if (isObject(item[method])) out.set(method, this.#operation(item[method]))
     const { parameters } = item
-    if (Array.isArray(parameters)) out.set('parameters', parameters.filter(isRecord).map(parameterV3))
+    if (Array.isArray(parameters)) out.set('parameters', parameters.filter(isObject).map(parameterV3))
     return buildObject(out, item)
   }
 
@@ -75,7 +77,7 @@ class Conversion {
     if (docs !== undefined) out.set('externalDocs', docs)
     const { parameters } = operation
     const rest: Json[] = []
-    for (const parameter of Array.isArray(parameters) ? parameters.filter(isRecord) : []) {
+    for (const parameter of Array.isArray(parameters) ? parameters.filter(isObject) : []) {
       const body = this.#body(parameter)
       if (body === undefined) rest.push(parameterV3(parameter))
       else out.set('requestBody', this.#content(strings(operation['consumes']) ?? this.#consumes, body))
@@ -96,16 +98,16 @@ class Conversion {
       const name = $ref.replace('#/parameters/', '')
       found = Object.hasOwn(this.#parameters, name) ? this.#parameters[name] : undefined
     }
-    if (!isRecord(found) || found['in'] !== 'body') return undefined
+    if (!isObject(found) || found['in'] !== 'body') return undefined
     const { schema } = found
-    return isRecord(schema) ? schema : undefined
+    return isObject(schema) ? schema : undefined
   }
 
   response(response: Json, produces: readonly string[] | undefined): Json {
     const { $ref, schema } = response
     if (typeof $ref === 'string') return { $ref: $ref.replace('#/responses/', '#/components/responses/') }
     const out = new Map(some(response, ['description']))
-    if (!isRecord(schema)) return buildObject(out, response)
+    if (!isObject(schema)) return buildObject(out, response)
     return { ...buildObject(out, response), ...this.#content(produces, schema) }
   }
 
@@ -123,7 +125,7 @@ function parameterV3(parameter: Json): Json {
   if (typeof $ref === 'string') return { $ref: $ref.replace('#/parameters/', '#/components/parameters/') }
   const out = new Map(some(parameter, ['name', 'in', 'description', 'required', 'allowEmptyValue']))
   const simple = () => Object.fromEntries(some(parameter, ['type', 'format', 'uniqueItems']))
-  out.set('schema', isRecord(schema) ? schemaV3(schema) : simple())
+  out.set('schema', isObject(schema) ? schemaV3(schema) : simple())
   return buildObject(out, parameter)
 }
 
@@ -154,9 +156,9 @@ function schemaV3(schema: Json): Json {
     if (shape === 'map') {
       out.set(name, Object.fromEntries(records(value).map(([key, one]) => [key, schemaV3(one)])))
     } else if (Array.isArray(value) && (shape === 'list' || shape === 'schema')) {
-      out.set(name, value.filter(isRecord).map(schemaV3))
+      out.set(name, value.filter(isObject).map(schemaV3))
     } else if (shape === 'schema') {
-      if (isRecord(value)) out.set(name, schemaV3(value))
+      if (isObject(value)) out.set(name, schemaV3(value))
       else if (typeof value === 'boolean') out.set(name, value)
     } else if (shape !== 'list') out.set(name, value)
   }
@@ -173,7 +175,7 @@ function schemaV3(schema: Json): Json {
 }
 
 function externalDocs(docs: unknown): Json | undefined {
-  return isRecord(docs) ? Object.fromEntries(some(docs, ['description', 'url'])) : undefined
+  return isObject(docs) ? Object.fromEntries(some(docs, ['description', 'url'])) : undefined
 }
 
 /** The non-empty ones among these members. */
@@ -186,14 +188,12 @@ function some(from: Json, names: readonly string[]): [string, unknown][] {
 
 /** These members, plus the extensions of their source. */
 function buildObject(members: ReadonlyMap<string, unknown>, from: unknown): Json {
-  const extensions = isRecord(from) ? Object.entries(from).filter(([name]) => name.startsWith('x-')) : []
+  const extensions = isObject(from) ? Object.entries(from).filter(([name]) => name.startsWith('x-')) : []
   return Object.fromEntries([...members, ...extensions])
 }
 
-const isRecord = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value)
-
 const records = (value: unknown): [string, Json][] =>
-  Object.entries(isRecord(value) ? value : {}).filter((entry): entry is [string, Json] => isRecord(entry[1]))
+  Object.entries(isObject(value) ? value : {}).filter((entry): entry is [string, Json] => isObject(entry[1]))
 
 const strings = (value: unknown): string[] | undefined =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : undefined

@@ -2,8 +2,8 @@
 import { MAX_DEPTH } from '../codec/json.ts'
 import { equalJson } from '../equality.ts'
 import { PatchError } from './error.ts'
-import { isObject, own, put } from './value.ts'
-import type { JsonObject } from './value.ts'
+import { isObject, own, put } from '../json-value.ts'
+import type { JsonObject } from '../json-value.ts'
 
 const MAX_OPERATIONS = 10_000
 /** Maximum total size that a patch's copy operations may add, in bytes of JSON. */

@@ -1,7 +1,7 @@
 /** JSON merge patch, RFC 7386, as upstream's library applies it. */
 import { PatchError } from './error.ts'
-import { isObject, own, put } from './value.ts'
-import type { JsonObject } from './value.ts'
+import { isObject, own, put } from '../json-value.ts'
+import type { JsonObject } from '../json-value.ts'
 
 /** Whether some object in a value has a member that is null. */
 function hasNull(value: unknown): boolean {

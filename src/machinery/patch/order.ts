@@ -1,7 +1,7 @@
 /** The order of merged lists: the patch's order takes precedence over the live order. */
 import { PatchError } from './error.ts'
-import { goText, goType, isObject, jsonType, own } from './value.ts'
-import type { JsonObject } from './value.ts'
+import { goText, goType, isObject, jsonType, own } from '../json-value.ts'
+import type { JsonObject } from '../json-value.ts'
 
 /** An element's identity: the merge key's value for a map, or the scalar itself. */
 export function identity(item: unknown, mergeKey: string): unknown {

@@ -1,10 +1,10 @@
 /** Checks whether a write fits a namespace's ResourceQuotas, and computes the new usage. Pure. */
+import { put } from '../json-value.ts'
 import type { KubeObject } from '../object.ts'
 import { quantities, type Quantities } from '../pod-resources.ts'
 import type { Quantity } from '../quantity.ts'
 import { addQuantities, compareQuantities, formatQuantity, signOf, subtractQuantities } from '../quantity.ts'
 import { scopesOf } from './scopes.ts'
-import { setOwn } from '../codec/exact.ts'
 import { findNegativeNames, type Evaluator } from './usage.ts'
 
 export type Charge =
@@ -98,7 +98,7 @@ function chargeOne(quota: KubeObject, delta: Quantities): KubeObject | string | 
 function named(amounts: Readonly<Record<string, string>> | undefined, of: Quantities): Quantities {
   const found: Record<string, string> = {}
   if (amounts === undefined) return quantities(found)
-  for (const name of of.keys()) if (Object.hasOwn(amounts, name)) setOwn(found, name, amounts[name]!)
+  for (const name of of.keys()) if (Object.hasOwn(amounts, name)) put(found, name, amounts[name]!)
   return quantities(found)
 }
 

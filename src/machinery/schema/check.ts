@@ -3,11 +3,13 @@ import { goFloat } from '../cel/go-format.ts'
 import { equalJson } from '../equality.ts'
 import type { FieldError } from '../field.ts'
 import { invalid, notSupported, required, tooLong, tooMany, typeInvalid } from '../field.ts'
+import { isObject } from '../json-value.ts'
+import { countRunes } from '../text.ts'
 import { correlation, isValueUnchanged } from './correlate.ts'
 import { formatCheck, formatOf } from './formats.ts'
 import { bestOf } from './match-count.ts'
 import { compilePattern } from './pattern.ts'
-import { boundOf, isObject, own } from './props.ts'
+import { boundOf, own } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
 import { Report } from './report.ts'
 
@@ -101,17 +103,6 @@ function stringCheck(schema: SchemaProps): Part {
       errors.push(typeInvalid(field, text, body(path, `must be of type ${format}: ${JSON.stringify(text)}`)))
     }
   }
-}
-
-function countRunes(text: string): number {
-  let count = text.length
-  for (let i = 0; i < text.length - 1; i++) {
-    if ((text.charCodeAt(i) & 0xfc00) === 0xd800 && (text.charCodeAt(i + 1) & 0xfc00) === 0xdc00) {
-      count--
-      i++
-    }
-  }
-  return count
 }
 
 /** An error that upstream's validator reports without a field path. */

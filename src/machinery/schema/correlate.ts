@@ -3,7 +3,8 @@
  * nothing in sets and atomic lists (k8s.io/apiserver/pkg/cel/common).
  */
 import { equalJson } from '../equality.ts'
-import { isObject, own } from './props.ts'
+import { isObject } from '../json-value.ts'
+import { own } from './props.ts'
 import type { SchemaProps } from './props.ts'
 
 /** Finds an item's previous value; undefined if it cannot be correlated. */

@@ -1,5 +1,6 @@
 /** Defaulting by a structural schema. */
-import { copyJson, isObject, own, setOwn } from './props.ts'
+import { isObject } from '../json-value.ts'
+import { copyJson, own, setOwn } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
 import type { WorkBudget } from '../work-budget.ts'
 import { SCALAR_BYTES, measureJson } from '../codec/decoded-size.ts'

@@ -1,8 +1,9 @@
 /** Validates the type and metadata that every embedded resource needs. */
 import { child, index, invalid, key, required } from '../field.ts'
+import { isObject } from '../json-value.ts'
 import { validateEmbeddedMetadata } from '../kinds/metadata.ts'
 import { isDns1035Label } from '../names.ts'
-import { isObject, own } from './props.ts'
+import { own } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
 import type { Report } from './report.ts'
 

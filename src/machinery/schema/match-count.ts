@@ -1,5 +1,6 @@
 /** Picks the failed alternative that best explains a failure: upstream reports the one with the most checks. */
-import { isObject, own } from './props.ts'
+import { isObject } from '../json-value.ts'
+import { own } from './props.ts'
 import type { SchemaProps } from './props.ts'
 import type { WorkBudget } from '../work-budget.ts'
 

@@ -2,7 +2,8 @@
  * The JSONPath that printer columns, scale paths and selectable fields are written in: `.spec.a`, `['b']`, `[0]`,
  * `[-1]`, `[1:3]`, `[*]`, `..name`, and filters such as `[?(@.type=="Ready")]`.
  */
-import { isObject, own } from './props.ts'
+import { isObject } from '../json-value.ts'
+import { own } from './props.ts'
 import { WorkBudget } from '../work-budget.ts'
 
 /** Yields what a step finds in one value. */

@@ -1,3 +1,5 @@
+import { isObject } from '../json-value.ts'
+
 /** A rule of `x-kubernetes-validations`. */
 export interface ValidationRule {
   readonly rule: string
@@ -67,11 +69,6 @@ export function setOwn(data: Data, name: string, value: unknown): void {
   } else {
     data[name] = value
   }
-}
-
-/** A JSON object; not a list, not an integer that only raw JSON can hold. */
-export function isObject(value: unknown): value is Data {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 }
 
 /** A deep copy of a JSON value. */

@@ -1,5 +1,7 @@
 /** Pruning: fields that a structural schema does not know are dropped, or only reported. */
-import { isObject, own } from './props.ts'
+import { child } from '../field.ts'
+import { isObject } from '../json-value.ts'
+import { own } from './props.ts'
 import type { Data, SchemaProps } from './props.ts'
 
 /** Drops unknown fields of `value` in place; with `unknown`, reports their paths and leaves the value alone. */
@@ -7,7 +9,6 @@ export type Prune = (value: unknown, path: string, unknown: string[] | undefined
 
 const META = new Set(['apiVersion', 'kind', 'metadata'])
 const NO_NAMES: ReadonlySet<string> = new Set()
-const child = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
 
 /** The most unknown fields that are reported, and the length of each path. Many paths can share one long key. */
 const MAX_UNKNOWN = 1000

@@ -1,7 +1,7 @@
 /** Lists of type set hold each item once, lists of type map each key. */
 import type { FieldError } from '../field.ts'
 import { child, duplicate, index, invalid, key } from '../field.ts'
-import { isObject } from './props.ts'
+import { isObject, isContainer } from '../json-value.ts'
 import type { Data, SchemaProps } from './props.ts'
 import { Report } from './report.ts'
 import type { Steps } from './steps.ts'
@@ -44,7 +44,6 @@ export function compileUnique(schema: SchemaProps): Unique | undefined {
 
 /** The number of items checked per step. */
 const STRIDE = 128
-const isContainer = (value: unknown): boolean => typeof value === 'object' && value !== null
 
 type ListCheck = (list: readonly unknown[], path: string, report: Report) => Steps<void>
 

@@ -1,7 +1,7 @@
 /** Combines a VirtualCluster's own spec with the defaults of its class. escalation/class-expressions.ts does the same in CEL. */
 import { parseJson } from '../../machinery/codec/json.ts'
-import { isRecord } from '../../machinery/codec/user-file.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import { virtualClusterCrd } from './crd.ts'
 import { listFields, selectFields } from './fields.ts'
 import {
@@ -58,7 +58,7 @@ export function listOverrides(object: VirtualCluster, defaults: ClassDefaults): 
   const wanted: Fields = omit(substituteNames(object, defaults), CREATION_FIELDS)
   return Object.entries(wanted).flatMap(([field, value]) => {
     const own = spec[field]
-    if (!SECTIONS.includes(field) || !isRecord(own)) return equalJson(own, value) ? [] : [field]
+    if (!SECTIONS.includes(field) || !isObject(own)) return equalJson(own, value) ? [] : [field]
     return Object.entries(value as Fields).flatMap(([key, one]) =>
       equalJson(own[key], one) ? [] : [`${field}.${key}`],
     )
@@ -145,13 +145,13 @@ function isOwn({ spec, metadata }: VirtualCluster, field: string): boolean {
     hasMember(parseOrIgnore(annotations[LAST_APPLIED_ANNOTATION]), 'spec', field) ||
     managedFields.some(
       (entry) =>
-        isRecord(entry) && entry['operation'] === 'Apply' && hasMember(entry['fieldsV1'], 'f:spec', `f:${field}`),
+        isObject(entry) && entry['operation'] === 'Apply' && hasMember(entry['fieldsV1'], 'f:spec', `f:${field}`),
     )
   )
 }
 
 function hasMember(value: unknown, outer: string, inner: string): boolean {
-  return isRecord(value) && isRecord(value[outer]) && inner in value[outer]
+  return isObject(value) && isObject(value[outer]) && inner in value[outer]
 }
 
 function parseOrIgnore(text = '{}'): unknown {

@@ -1,5 +1,5 @@
 /** Quantities as users write them in isolation settings, rewritten to the form that every version of the CRD accepts. */
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 
 /** Applies {@link quoteIsolation} to a VirtualCluster's spec. */
 export function quoteQuantities<Spec extends object>(spec: Spec): Spec {
@@ -11,10 +11,10 @@ export function quoteQuantities<Spec extends object>(spec: Spec): Spec {
  * yields `{requests: {cpu: 2}}` and means `requests.cpu`. Anything malformed is left for validation to report.
  */
 export function quoteIsolation(isolation: unknown): unknown {
-  if (!isRecord(isolation)) return isolation
+  if (!isObject(isolation)) return isolation
   const { quota, limits } = isolation
   const quoteLimit = (limit: unknown): unknown =>
-    isRecord(limit)
+    isObject(limit)
       ? Object.fromEntries(Object.entries(limit).map(([field, value]) => [field, quoteMap(value)]))
       : limit
   return {
@@ -25,12 +25,12 @@ export function quoteIsolation(isolation: unknown): unknown {
 }
 
 function quoteMap(map: unknown): unknown {
-  return isRecord(map) ? Object.fromEntries(flatten(map, '')) : map
+  return isObject(map) ? Object.fromEntries(flatten(map, '')) : map
 }
 
 function flatten(map: Record<string, unknown>, prefix: string): [string, unknown][] {
   return Object.entries(map).flatMap(([key, value]): [string, unknown][] => {
-    if (isRecord(value) && Object.keys(value).length > 0) return flatten(value, `${prefix}${key}.`)
+    if (isObject(value) && Object.keys(value).length > 0) return flatten(value, `${prefix}${key}.`)
     return [[prefix + key, typeof value === 'number' && !Number.isSafeInteger(value) ? String(value) : value]]
   })
 }

@@ -6,7 +6,7 @@ import { EventEmitter } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { every, type Clock } from '../../client/clock.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { MessagePort } from '../../store/remote.ts'
 
 const HEADER_BYTES = 4
@@ -153,9 +153,9 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
   }
 
   #dispatch({ message, call, reply }: Frame): void {
-    if (isRecord(message)) this.emit('message', message)
-    else if (isRecord(call)) void this.#answer(call)
-    else if (!isRecord(reply)) throw new TypeError('it is neither a message, a call nor a reply')
+    if (isObject(message)) this.emit('message', message)
+    else if (isObject(call)) void this.#answer(call)
+    else if (!isObject(reply)) throw new TypeError('it is neither a message, a call nor a reply')
     else if (reply.error === undefined) this.#pending.get(reply.id)?.resolve(reply.result)
     else this.#pending.get(reply.id)?.reject(new Error(reply.error))
   }

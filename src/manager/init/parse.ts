@@ -1,5 +1,6 @@
 /** Parses the YAML of `spec.init`. These functions run in a job, and their results need no parsing. */
-import { decodeUserFile, isRecord } from '../../machinery/codec/user-file.ts'
+import { decodeUserFile } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { InitError, type ManifestEntry } from './content.ts'
 import { CRD_KIND, describeObject, MAX_MASKED_LENGTH, type EncodedObject } from './tasks.ts'
@@ -21,7 +22,7 @@ export function* parseManifest(
   } catch (error) {
     throw new InitError(`${field} is not valid YAML${isSecret ? '' : `: ${(error as Error).message}`}`)
   }
-  const invalid = documents.findIndex((document) => !isObject(document))
+  const invalid = documents.findIndex((document) => !isManifest(document))
   if (invalid >= 0) throw new InitError(`${field}: object ${invalid + 1} needs apiVersion, kind and metadata.name`)
   const getRank = ({ kind }: KubeObject): number => (EARLY_KINDS.includes(kind) ? 0 : 1)
   for (const object of (documents as KubeObject[]).toSorted((a, b) => getRank(a) - getRank(b))) {
@@ -41,8 +42,8 @@ export function* parseManifest(
   }
 }
 
-function isObject(document: unknown): boolean {
-  if (!isRecord(document) || !isRecord(document['metadata'])) return false
+function isManifest(document: unknown): boolean {
+  if (!isObject(document) || !isObject(document['metadata'])) return false
   const { apiVersion, kind, metadata } = document
   const texts = [apiVersion, kind, metadata['name'], metadata['namespace'] ?? '']
   return texts.every((text) => typeof text === 'string') && API_VERSION.test(apiVersion as string)

@@ -7,6 +7,7 @@ import type { Lookup } from '../../apiserver/dial/lookup.ts'
 import type { EgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import { connectTls, resolveTargets } from '../../apiserver/dial/secure.ts'
 import type { Clock } from '../../client/clock.ts'
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 
 export interface ProbeFailure {
   /** `WrongCertificate`: another server answered. `Unverified`: the handshake did not complete. */
@@ -63,7 +64,7 @@ export class EndpointProbe {
     }
     if (failure === undefined) return
     if (attempt === ATTEMPTS_BEFORE_WARNING) this.#options.onFailure(failure)
-    const delay = Math.min(FIRST_RETRY_MS * 2 ** (attempt - 1), MAX_RETRY_MS)
+    const delay = computeBackoffMs(attempt - 1, FIRST_RETRY_MS, MAX_RETRY_MS)
     this.#cancelTimer = this.#options.clock.after(delay, () => void this.#attempt(attempt + 1))
   }
 

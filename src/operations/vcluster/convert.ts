@@ -5,7 +5,7 @@
  * for one that was written by hand.
  */
 import type { Resource } from '../../client/contract.ts'
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
 import { findSimilar } from '../similar.ts'
 import type { Row } from './row.ts'
@@ -34,7 +34,7 @@ export function convertValues(file: Readonly<Record<string, unknown>>, hostResou
     if (ledger.verdicts.has(formatPath(path))) return
     const isSection = known.some((one) => one.length > path.length && startsWith(one, path))
     const found = findRow(path)
-    if (isSection && (isRecord(value) || Array.isArray(value))) setting.children().forEach(judge)
+    if (isSection && (isObject(value) || Array.isArray(value))) setting.children().forEach(judge)
     else if (value === undefined && (isSection || ledger.known.has(formatPath(path)))) return
     else if (isSection) setting.reject('it must be a mapping')
     else if (found === undefined || found.row.convert) setting.reject(describeUnknownKey(path, known))

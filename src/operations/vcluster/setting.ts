@@ -1,5 +1,5 @@
 /** A value in a vcluster.yaml. Reading it records what became of it, so that a key that nothing reads is noticed. */
-import { isRecord } from '../../machinery/codec/user-file.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { StringMap } from '../../machinery/object.ts'
 
 export type Outcome = 'mapped' | 'unnecessary' | 'unsupported'
@@ -33,7 +33,7 @@ export const startsWith = (path: Path, prefix: Path): boolean => prefix.every((s
 /** Whether a value sets nothing, or turns its feature off. */
 export function isOff(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0
-  if (isRecord(value)) return value['enabled'] === false || Object.values(value).every(isOff)
+  if (isObject(value)) return value['enabled'] === false || Object.values(value).every(isOff)
   return !value || value === 'false' || value === 'auto'
 }
 
@@ -77,7 +77,7 @@ export class Setting {
 
   /** Whether the value, or its key `enabled`, is true. Records nothing. */
   get isOn(): boolean {
-    const value = isRecord(this.value) ? this.value['enabled'] : this.value
+    const value = isObject(this.value) ? this.value['enabled'] : this.value
     return value === true || value === 'true'
   }
 
@@ -91,7 +91,7 @@ export class Setting {
   /** The items of a list or the values of a mapping. */
   children(): Setting[] {
     const { value } = this
-    const steps = Array.isArray(value) ? [...value.keys()] : Object.keys(isRecord(value) ? value : {})
+    const steps = Array.isArray(value) ? [...value.keys()] : Object.keys(isObject(value) ? value : {})
     return steps.map((step) => new Setting(this.#ledger, this.#equivalent, [...this.path, step]))
   }
 
@@ -100,7 +100,7 @@ export class Setting {
   }
 
   entries(): Setting[] {
-    return this.#listChildren(isRecord(this.value), 'a mapping')
+    return this.#listChildren(isObject(this.value), 'a mapping')
   }
 
   /** An empty string is absent. */
@@ -127,7 +127,7 @@ export class Setting {
 
   /** An empty mapping is absent. */
   textMap(): StringMap | undefined {
-    const isValid = isRecord(this.value) && Object.values(this.value).every((one) => typeof one === 'string')
+    const isValid = isObject(this.value) && Object.values(this.value).every((one) => typeof one === 'string')
     const map = this.#read<StringMap>(isValid, 'a mapping of strings; put numbers and booleans in quotes')
     return isOff(Object.keys(map ?? {})) ? undefined : map
   }
@@ -144,7 +144,7 @@ export class Setting {
   /** Reads the key `enabled`, whose default is false. The rest of a disabled section is unnecessary. */
   readEnabled(): boolean {
     if (this.at('enabled').flag() === true) return true
-    if (isRecord(this.value)) this.ignore('it is not enabled')
+    if (isObject(this.value)) this.ignore('it is not enabled')
     return false
   }
 

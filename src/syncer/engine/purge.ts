@@ -1,5 +1,6 @@
 /** Deletes all host objects of a virtual cluster. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isEmptyButStuck } from '../host/namespace-termination.ts'
 import { SUPPORT_KINDS, type Host, type HostKind } from '../host/host.ts'
@@ -31,7 +32,8 @@ export class Purger {
   async purge(uid: string, signal?: AbortSignal): Promise<void> {
     /** Uids of the objects whose deletion has been requested and may still be in progress. */
     const requested = new Set<string>()
-    for (let pause = INITIAL_RETRY_DELAY_MS; ; pause = Math.min(pause * 2, 10_000)) {
+    for (let retries = 0; ; retries++) {
+      const pause = computeBackoffMs(retries, INITIAL_RETRY_DELAY_MS, 10_000)
       signal?.throwIfAborted()
       // Creations that were in flight when the cluster was removed may still succeed.
       await this.#host.waitForCreations(uid)

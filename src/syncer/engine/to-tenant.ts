@@ -1,4 +1,5 @@
 /** Syncs status, other host-owned fields and Events of one host object to its tenant object. */
+import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -90,7 +91,8 @@ export class ToTenantReconciler {
         { type, body: { metadata: { uid, ...metadata }, ...body } },
         { namespace: namespace!, ...(subresource !== undefined && { subresource }) },
       )
-      .catch(ignoreGone)
+      // The informer reports a deletion.
+      .catch(ignoreReasons('NotFound'))
   }
 
   /** Copies a host Event to the tenant that owns the involved object. */
@@ -113,8 +115,3 @@ export class ToTenantReconciler {
 }
 
 const isDeleting = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined
-
-/** A deletion needs no handling here, because the informer reports it. */
-function ignoreGone(error: unknown): void {
-  if (!isReason(error, 'NotFound')) throw error
-}

@@ -1,5 +1,6 @@
 /** Computes a field-by-field diff of two objects. */
 import { equalJson } from '../../machinery/equality.ts'
+import { isObject } from '../../machinery/json-value.ts'
 
 export interface Difference {
   /** A path such as `spec.containers[web].image`. List items are identified by name if they have one. */
@@ -11,7 +12,7 @@ export interface Difference {
 
 export function diffObjects(from: unknown, to: unknown, path: string): Difference[] {
   if (equalJson(from, to) || (isEmpty(from) && isEmpty(to))) return []
-  if (isMap(from) && isMap(to))
+  if (isObject(from) && isObject(to))
     return [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) =>
       diffObjects(getOwn(from, key), getOwn(to, key), joinFieldPath(path, key)),
     )
@@ -55,7 +56,7 @@ function findRenames(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<st
 function indexByName(list: readonly unknown[]): Map<string, unknown> | undefined {
   const out = new Map<string, unknown>()
   for (const item of list) {
-    const name = isMap(item) ? getOwn(item, 'name') : undefined
+    const name = isObject(item) ? getOwn(item, 'name') : undefined
     if (typeof name !== 'string' || out.has(name)) return undefined
     out.set(name, item)
   }
@@ -63,10 +64,6 @@ function indexByName(list: readonly unknown[]): Map<string, unknown> | undefined
 }
 
 const getOwn = (of: Record<string, unknown>, key: string): unknown => (Object.hasOwn(of, key) ? of[key] : undefined)
-
-function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
 
 /** An empty list or map is equivalent to an absent one. */
 function isEmpty(value: unknown): boolean {

@@ -3,11 +3,11 @@
  * synced to the host. A class that a tenant creates is served by the tenant's own controller.
  */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
+import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import { isReason } from '../../machinery/status.ts'
 import { annotations } from '../identity.ts'
 import { GATEWAY_API_GROUP } from '../resources/gateway/field-allowlist.ts'
 import { OptionalInformer, type RuleWatch } from '../host/optional-informer.ts'
@@ -219,17 +219,17 @@ export class ClassSyncer {
       // Most fields of a class are immutable, so the class is recreated.
       await client
         .delete(resource, name, { preconditions: { uid: object.metadata.uid! } })
-        .catch(ignoreNotFoundOrConflict)
+        .catch(ignoreReasons('NotFound', 'Conflict'))
       known.delete(name)
     }
     for (const [name, view] of wanted) {
-      if (!known.has(name)) await client.create(resource, view).catch(ignoreAlreadyExists)
+      if (!known.has(name)) await client.create(resource, view).catch(ignoreReasons('AlreadyExists'))
       // Clients wait for a Gateway class to be accepted.
       const status: unknown = view['status']
       if (status === undefined || equalJson(status, known.get(name)?.['status'])) continue
       await client
         .patch(resource, name, { type: 'merge', body: { status } }, { subresource: 'status' })
-        .catch(ignoreNotFoundOrConflict)
+        .catch(ignoreReasons('NotFound', 'Conflict'))
     }
   }
 }
@@ -245,14 +245,6 @@ function buildMirroredClass(kind: ClassKind, host: KubeObject): KubeObject {
     metadata: { name: metadata.name!, annotations: copied },
     ...KINDS[kind].mirroredFields(host),
   }
-}
-
-function ignoreNotFoundOrConflict(error: unknown): void {
-  if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
-}
-
-function ignoreAlreadyExists(error: unknown): void {
-  if (!isReason(error, 'AlreadyExists')) throw error
 }
 
 /** Returns a function that tests whether a rule or its selector lists a class of the host. */

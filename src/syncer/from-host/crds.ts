@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/contract.ts'
+import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -76,7 +77,7 @@ export class CrdSyncer {
       const wanted = buildMirroredCrd(crd, versions.get(name))
       const existing = await find(client, name)
       if (typeof existing === 'string') {
-        await client.create(resources.customresourcedefinitions, wanted).catch(ignoreAlreadyExists)
+        await client.create(resources.customresourcedefinitions, wanted).catch(ignoreReasons('AlreadyExists'))
         created.push(name)
       } else if (
         existing.metadata.annotations?.[annotations.view] !== MIRROR_MARKER ||
@@ -182,7 +183,3 @@ interface CrdStatus {
 
 /** The status is False if a CRD of the tenant has taken the names, which waiting does not change. */
 const isVerdict = ({ type }: { readonly type: string }): boolean => type === 'Established'
-
-function ignoreAlreadyExists(error: unknown): void {
-  if (!isReason(error, 'AlreadyExists')) throw error
-}

@@ -3,6 +3,7 @@
  * mirrored parts (apiserver/admission/mirrored). A tenant's own object with the same name is left unchanged.
  */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
+import { getNamespaceQuery } from '../../client/path.ts'
 import { resources } from '../../client/resources.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -123,8 +124,6 @@ function buildMirroredObjects({ rule, resource, informer }: Entry): KubeObject[]
 }
 
 const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name!}`
-const getRequestOptions = ({ metadata }: KubeObject) =>
-  metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
 
 async function applyMirroredObject(
   client: Client,
@@ -132,7 +131,7 @@ async function applyMirroredObject(
   view: KubeObject,
   existing: KubeObject | undefined,
 ): Promise<void> {
-  const where = getRequestOptions(view)
+  const where = getNamespaceQuery(view)
   const { status, ...whole } = view as KubeObject & { status?: object }
   try {
     let now = existing
@@ -169,7 +168,7 @@ function bodyOf({ metadata, ...object }: KubeObject): Record<string, unknown> {
 async function remove(client: Client, resource: Resource, object: KubeObject): Promise<void> {
   try {
     const preconditions = { uid: object.metadata.uid! }
-    await client.delete(resource, object.metadata.name!, { ...getRequestOptions(object), preconditions })
+    await client.delete(resource, object.metadata.name!, { ...getNamespaceQuery(object), preconditions })
   } catch (error) {
     if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
   }

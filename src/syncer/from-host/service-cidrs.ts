@@ -2,9 +2,9 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { annotations } from '../identity.ts'
+import { isMirrored } from '../resources/classes.ts'
 import type { Cidrs } from './service-ranges.ts'
 import type { ServiceCidr } from './service-ranges.ts'
 
@@ -30,8 +30,6 @@ export async function syncServiceCidrs(client: Client, ranges: readonly Cidrs[])
   }
   for (const [name, cidrs] of wanted) if (!known.has(name)) await createServiceCidr(client, name, cidrs)
 }
-
-const isMirrored = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === MIRROR_MARKER
 
 async function createServiceCidr(client: Client, name: string, cidrs: Cidrs): Promise<void> {
   const object = {

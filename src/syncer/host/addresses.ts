@@ -8,7 +8,15 @@
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { contains, firstAddress, formatAddress, isInRange, parseAddress, spanning } from '../../machinery/ip.ts'
+import {
+  contains,
+  firstAddress,
+  formatAddress,
+  isInRange,
+  parseAddress,
+  spanning,
+  toHostCidr,
+} from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { getPodAddresses } from '../policy/endpoint-addresses.ts'
@@ -19,8 +27,6 @@ import type { NodeObject } from '../policy/partial-object.ts'
 const POD_NETWORK_PREFIX_BITS = { IPv4: 16, IPv6: 56 } as const
 /** Limit on the nodes that one policy lists, because host objects have a maximum size. */
 const MAX_POLICY_NODES = 1000
-
-const toHostCidr = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
 
 export interface AddressSources {
   readonly nodes: readonly NodeObject[]

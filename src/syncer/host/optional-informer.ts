@@ -7,6 +7,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client, Informer, InformerEvent, InformerOptions, Resource } from '../../client/contract.ts'
+import { computeBackoffMs } from '../../machinery/backoff.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 
@@ -137,11 +138,8 @@ export class OptionalInformer implements Informer {
 
   async ready(): Promise<void> {
     await (this.#first ??= this.refresh())
-    for (
-      let pause = INITIAL_RETRY_DELAY_MS;
-      this.#checkFailed && this.#inner !== undefined && !this.#isStopped;
-      pause = Math.min(pause * 2, 10_000)
-    ) {
+    for (let retries = 0; this.#checkFailed && this.#inner !== undefined && !this.#isStopped; retries++) {
+      const pause = computeBackoffMs(retries, INITIAL_RETRY_DELAY_MS, 10_000)
       const ready = this.#inner.informer.ready().then(() => true)
       if (await Promise.race([ready, delay(pause, false, { ref: false })])) return
       await this.refresh()

@@ -1,4 +1,5 @@
 /** The host rule `classSelectors`: classes that are offered by label, in addition to those that are offered by name. */
+import { isObject } from '../../machinery/json-value.ts'
 import { labelSelectorOf, type LabelSelectorObject } from '../../machinery/selector/labels.ts'
 
 const CLASS_RULES = [
@@ -16,8 +17,6 @@ const CLASS_RULES = [
 export type ClassRule = (typeof CLASS_RULES)[number]
 export type ClassSelectors = Readonly<Partial<Record<ClassRule, LabelSelectorObject>>>
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 const isStrings = (values: unknown): boolean => Array.isArray(values) && values.every((one) => typeof one === 'string')
 
 const isExpression = (value: unknown): boolean =>

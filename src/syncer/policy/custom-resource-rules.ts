@@ -1,4 +1,5 @@
 /** The host rule `customResources`: which of the host's custom resources tenants may use. */
+import { isObject } from '../../machinery/json-value.ts'
 
 /** Maps a field path, such as `spec.secretName`, to the kind of object that the field names. */
 type ReferencePaths = Readonly<Record<string, string>>
@@ -30,9 +31,6 @@ const FIELDS: ReadonlySet<string> = new Set(['kind', 'version', 'scope', 'reads'
 const CLUSTER_LIST_MESSAGE = 'must be a list of namespace/name patterns, such as ["team-a/*"]'
 const isClusterList = (value: unknown): boolean =>
   Array.isArray(value) && value.every((one) => typeof one === 'string' && one.split('/').length === 2)
-
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** @throws TypeError that names the invalid field */
 export function checkCustomRules(rules: unknown): void {

@@ -1,4 +1,5 @@
 /** The rule `workloadIdentity`, which gives each ServiceAccount of a tenant its own account on the host. */
+import { isObject } from '../../machinery/json-value.ts'
 import { isQualifiedName } from '../../machinery/names.ts'
 
 export interface WorkloadIdentityRule {
@@ -12,12 +13,9 @@ export interface WorkloadIdentityRule {
 const EXAMPLE =
   '{"annotations": {"eks.amazonaws.com/role-arn": ["arn:aws:iam::111122223333:role/{namespace}/{name}/*"]}}'
 
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /** @throws TypeError that names the invalid field */
 export function checkWorkloadIdentityRule(rule: unknown): void {
-  if (!isRecord(rule) || Object.keys(rule).some((key) => key !== 'annotations') || !isRecord(rule['annotations'] ?? {}))
+  if (!isObject(rule) || Object.keys(rule).some((key) => key !== 'annotations') || !isObject(rule['annotations'] ?? {}))
     throw new TypeError(`workloadIdentity must be an object whose only field is annotations, such as ${EXAMPLE}`)
   for (const [key, patterns] of Object.entries(rule['annotations'] ?? {})) {
     const problem = checkKey(key) ?? checkPatterns(key, patterns)

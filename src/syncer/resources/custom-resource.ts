@@ -8,6 +8,7 @@
  */
 import { copyJson } from '../../apiserver/registry/json.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor, GeneratedSecret, Tenant, TenantView, Translation } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
@@ -168,8 +169,6 @@ function findReferences(object: KubeObject, paths: Readonly<Record<string, strin
   }
   return out
 }
-
-const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 function mapStrings(value: unknown, words: (text: string) => string): unknown {
   if (typeof value === 'string') return words(value)

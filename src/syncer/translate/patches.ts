@@ -8,10 +8,11 @@
 import type { CelBudget, CelProgram } from '../../machinery/cel/contract.ts'
 import { toJson } from '../../machinery/cel/output.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReservedKey, PATCH_RECORD, type PatchedMetadata } from '../policy/host-keys.ts'
 import { compilePatch, getNamedKey, MAX_PATCH_COST, type CompiledPatch } from '../policy/patches/compile.ts'
-import { formatPath, isMap, listAtPath, updateAtPath, type Location, type Update } from '../policy/patches/path.ts'
+import { formatPath, listAtPath, updateAtPath, type Location, type Update } from '../policy/patches/path.ts'
 import { appliesToKind, type PatchRule } from '../policy/patches/rule.ts'
 import { findTypeError } from '../policy/patches/value-type.ts'
 import type { Descriptor, TenantView } from '../types.ts'
@@ -170,7 +171,7 @@ function updateStrings(value: unknown, location: Location, wanted: ReadonlySet<u
   const descend = (item: unknown, step: string | number): unknown =>
     updateStrings(item, [...location, step], wanted, update)
   if (Array.isArray(value)) return value.map(descend)
-  return isMap(value)
+  return isObject(value)
     ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, descend(item, key)]))
     : value
 }

@@ -1,6 +1,7 @@
 /** Writes the object that a policy mutated back into the request. */
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'
+import { setEntry } from '../../../machinery/kinds/json.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
@@ -56,7 +57,7 @@ export function* replaceObject(view: RequestView, served: ServedResource, mutate
   setManagers(next.metadata, managedFields)
   if (equalJson(next, object)) return false
   for (const key of Object.keys(object)) delete object[key]
-  for (const [key, value] of Object.entries(next)) setMember(object, key, value)
+  for (const [key, value] of Object.entries(next)) setEntry(object, key, value)
   view.changed()
   return true
 }
@@ -86,8 +87,4 @@ function withScale(
 ): KubeObject {
   const parent = copyJson(convert(request.object, versionOf(served)))
   return scale.merge!(parent, mutated, { resource: served, name, namespace, subresource })
-}
-
-function setMember(object: KubeObject, key: string, value: unknown): void {
-  Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true })
 }

@@ -6,7 +6,7 @@ import { DecodeError } from '../../../machinery/codec/error.ts'
 import { jsonTypeOf } from '../../../machinery/codec/json.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'
 import { canonicalBase64 } from '../../../machinery/codec/scalars.ts'
-import { isObject } from '../../../machinery/patch/value.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import type { Status } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 

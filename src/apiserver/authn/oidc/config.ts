@@ -3,6 +3,7 @@ import { compile } from '../../../machinery/cel/compile.ts'
 import type { CelProgram, CelType } from '../../../machinery/cel/contract.ts'
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import { decodeUserDocument } from '../../../machinery/codec/user-file.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import { isDns1123Subdomain } from '../../../machinery/names.ts'
 import { child, duplicate, index, invalid, required, type FieldError } from '../../../machinery/field.ts'
 import { DecodedSizeError } from '../../../machinery/codec/decoded-size.ts'
@@ -78,7 +79,7 @@ export function readAuthentication(
     throw error
   }
   if (value === undefined) throw new AuthenticationConfigError('it is empty; expected an AuthenticationConfiguration')
-  const { apiVersion, kind, ...config } = (isMap(value) ? value : {}) as Record<string, unknown>
+  const { apiVersion, kind, ...config } = (isObject(value) ? value : {}) as Record<string, unknown>
   const versions = ['v1', 'v1beta1', 'v1alpha1'].map((version) => `apiserver.config.k8s.io/${version}`)
   if (kind !== 'AuthenticationConfiguration' || !versions.includes(apiVersion as string)) {
     const which = `kind ${JSON.stringify(kind ?? '')} in version ${JSON.stringify(apiVersion ?? '')}`
@@ -104,14 +105,11 @@ export function checkAuthentication(value: unknown, disallowedIssuers: readonly 
   return { config, programs: check.programs }
 }
 
-const isMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /** As Go decodes null: a field without a value is absent, and a list item without one is its type's zero value. */
 function withoutNulls(value: unknown, shape: Shape = SHAPE): unknown {
   if (value === null) return shape === TEXT ? '' : {}
   if (Array.isArray(value)) return value.map((item) => withoutNulls(item, (shape as readonly [Shape])[0]))
-  if (!isMap(value)) return value
+  if (!isObject(value)) return value
   const fields = Object.entries(value).filter(([, part]) => part !== null)
   return Object.fromEntries(
     fields.map(([name, part]) => [name, withoutNulls(part, (shape as Record<string, Shape>)[name])]),
@@ -159,7 +157,7 @@ function shapeProblem(value: unknown, shape: Shape = SHAPE, path = ''): string |
       .map((item, i) => shapeProblem(item, shape[0] as Shape, index(path, i)))
       .find((found) => found !== undefined)
   }
-  if (!isMap(value)) return `${path === '' ? 'the configuration' : path}: must be an object`
+  if (!isObject(value)) return `${path === '' ? 'the configuration' : path}: must be an object`
   for (const [name, part] of Object.entries(value)) {
     if (!Object.hasOwn(shape as object, name))
       return `strict decoding error: unknown field ${JSON.stringify(child(path, name))}`

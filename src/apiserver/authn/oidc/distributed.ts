@@ -2,6 +2,7 @@
  * Distributed claims (OpenID Connect Core 1.0, section 5.6.2). If a user has too many groups for a token, the token
  * names an endpoint that returns the groups in a second token.
  */
+import { isObject } from '../../../machinery/json-value.ts'
 import type { Dialer } from '../../dial/contract.ts'
 import { IssuerKeys } from './keys.ts'
 import { isKnownAlgorithm, parseIdToken } from './signature.ts'
@@ -58,18 +59,18 @@ export class DistributedClaim {
     const { claim } = this.#options
     if (Object.hasOwn(claims, claim) || !Object.hasOwn(claims, '_claim_names')) return undefined
     const names = claims['_claim_names']
-    if (!isRecord(names) || !Object.values(names).every((each) => typeof each === 'string' || each === null))
+    if (!isObject(names) || !Object.values(names).every((each) => typeof each === 'string' || each === null))
       throw new Error('oidc: error parsing distributed claim names: json: cannot unmarshal into map[string]string')
     if (!Object.hasOwn(claims, '_claim_sources')) throw new Error('oidc: no claim sources')
     const sources = claims['_claim_sources']
-    if (!isRecord(sources)) throw new Error('oidc: could not parse claim sources: json: cannot unmarshal')
+    if (!isObject(sources)) throw new Error('oidc: could not parse claim sources: json: cannot unmarshal')
     if (!Object.hasOwn(names, claim)) return undefined
     const named = names[claim]
     const name = typeof named === 'string' ? named : ''
     if (!Object.hasOwn(sources, name))
       throw new Error(`id token _claim_names contained a source ${name} missing in _claims_sources`)
     const source = sources[name]
-    if (!isRecord(source)) throw new Error('oidc: could not parse claim sources: json: cannot unmarshal')
+    if (!isObject(source)) throw new Error('oidc: could not parse claim sources: json: cannot unmarshal')
     const { endpoint = '', access_token: accessToken = '' } = source
     if (typeof endpoint !== 'string' || typeof accessToken !== 'string')
       throw new Error('oidc: could not parse claim sources: json: cannot unmarshal into Go value of type string')
@@ -130,6 +131,3 @@ export class DistributedClaim {
     return keys
   }
 }
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,5 +1,5 @@
 /** Formats a patched object as upstream does in errors: the maps that the patch touched have sorted keys. */
-import { isObject } from '../../../machinery/patch/value.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import { escapeHtml } from '../../../machinery/quote.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import type { FieldInfo, TypeInfo } from '../../../machinery/types/table.ts'

@@ -1,12 +1,11 @@
 /** Decodes the result of a patch as strictly as a request body. */
 import type { Call, PatchType, Target } from '../../contract.ts'
 import { DecodeError } from '../../../machinery/codec/error.ts'
-import { setOwn } from '../../../machinery/codec/exact.ts'
 import { type Emptied, normalize, type Kept } from '../../../machinery/codec/normalize.ts'
 import { invalid } from '../../../machinery/field.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseApiVersion } from '../../../machinery/object.ts'
-import { goText } from '../../../machinery/patch/value.ts'
+import { goText, put } from '../../../machinery/json-value.ts'
 import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import { warn } from '../core.ts'
@@ -84,7 +83,7 @@ function sortedMembers(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortedMembers)
   if (value === null || typeof value !== 'object' || JSON.isRawJSON(value)) return value
   const out: Record<string, unknown> = {}
-  for (const key of Object.keys(value).sort()) setOwn(out, key, sortedMembers((value as never)[key]))
+  for (const key of Object.keys(value).sort()) put(out, key, sortedMembers((value as never)[key]))
   return out
 }
 

@@ -3,6 +3,7 @@
  * dual-stack is rejected as in a single-stack upstream cluster.
  */
 import { index } from '../../../machinery/field.ts'
+import { needsHealthCheck } from '../../../machinery/kinds/core/service-fields.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { objectOf } from '../../contract.ts'
 import type { Range } from '../../../store/contract.ts'
@@ -10,7 +11,7 @@ import type { Pools, Reservation } from './draft.ts'
 import { AllocationDraft } from './draft.ts'
 import { setFamilies } from './families.ts'
 import type { ServiceSpec } from './spec.ts'
-import { hasIps, ipsOf, nodePortsOf, specOf, usesHealthPort, usesPorts } from './spec.ts'
+import { hasIps, ipsOf, nodePortsOf, specOf, usesPorts } from './spec.ts'
 
 export interface ServiceAllocator {
   /** Fills in clusterIP(s), families and node ports. @throws StatusError 422, 500 when a range is full */
@@ -67,7 +68,7 @@ export function createServiceAllocator(range: Range, makePools: () => Pools, all
         if (hasIps(spec)) takeIps(d, spec)
         if (!allocatesPorts) return
         if (usesPorts(spec)) takePorts(d, spec, new Set())
-        if (usesHealthPort(spec)) spec.healthCheckNodePort = d.healthPort(spec.healthCheckNodePort)
+        if (needsHealthCheck(spec)) spec.healthCheckNodePort = d.healthPort(spec.healthCheckNodePort)
       }),
     update: (service, old, { trusted, dryRun }) =>
       draft(service, dryRun, (d) => {
@@ -142,8 +143,8 @@ function updatePorts(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec)
   const old = nodePortsOf(before)
   if (usesPorts(spec) && usesPorts(before)) keepPorts(spec, before)
   if (usesPorts(spec)) takePorts(d, spec, old)
-  if (usesHealthPort(spec)) {
-    if (usesHealthPort(before)) spec.healthCheckNodePort ??= before.healthCheckNodePort ?? 0
+  if (needsHealthCheck(spec)) {
+    if (needsHealthCheck(before)) spec.healthCheckNodePort ??= before.healthCheckNodePort ?? 0
     if (!old.has(spec.healthCheckNodePort ?? 0)) {
       spec.healthCheckNodePort = d.healthPort(spec.healthCheckNodePort)
     }

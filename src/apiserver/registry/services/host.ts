@@ -11,6 +11,7 @@
  * If the two sides still differ (older Services, a rebuilt host), the syncer writes the host's addresses into the
  * tenant's Service. No other identity may do that.
  */
+import { needsHealthCheck } from '../../../machinery/kinds/core/service-fields.ts'
 import type { Call } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -20,7 +21,7 @@ import { isClusterDnsService } from './cluster-dns.ts'
 import type { Reservation } from './draft.ts'
 import { mirrorsHostService } from './host-service.ts'
 import type { ServiceSpec } from './spec.ts'
-import { hasIps, ipsOf, isHeadless, nodePortsOf, specOf, usesHealthPort, usesPorts } from './spec.ts'
+import { hasIps, ipsOf, isHeadless, nodePortsOf, specOf, usesPorts } from './spec.ts'
 
 /** A Service that is about to be written. */
 export interface RequestedService {
@@ -142,7 +143,7 @@ function wantsMore(spec: ServiceSpec, before: ServiceSpec): boolean {
   if (FAMILY_FIELDS.some((field) => !equalJson(spec[field], before[field]))) return true
   if (spec.type === 'LoadBalancer') {
     if (before.type !== 'LoadBalancer' || spec.loadBalancerIP !== before.loadBalancerIP) return true
-    if (usesHealthPort(spec) && !usesHealthPort(before)) return true
+    if (needsHealthCheck(spec) && !needsHealthCheck(before)) return true
   }
   if (!usesPorts(spec)) return false
   const had = nodePortsOf(before)

@@ -25,8 +25,6 @@ export interface ServiceSpec {
 
 export const specOf = (service: KubeObject): ServiceSpec => (service['spec'] ??= {}) as ServiceSpec
 export const usesPorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
-export const usesHealthPort = (spec: ServiceSpec): boolean =>
-  spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
 export const isHeadless = (spec: ServiceSpec): boolean => spec.clusterIPs?.[0] === 'None' || spec.clusterIP === 'None'
 export const hasIps = (spec: ServiceSpec): boolean => spec.type !== 'ExternalName' && !isHeadless(spec)
 

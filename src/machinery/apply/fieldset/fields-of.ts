@@ -1,7 +1,7 @@
 /** Computes the field set of a value, which its applier owns. */
+import { isObject } from '../../json-value.ts'
 import type { FieldNode } from './fieldset.ts'
 import { EMPTY, FieldSet, fromUnsorted } from './fieldset.ts'
-import { isMap } from '../go-format.ts'
 import type { ListSchema, MapSchema, Schema } from '../schema.ts'
 import { UNTYPED, elementOf } from '../schema.ts'
 import { elementAt, formOf } from '../walk.ts'
@@ -20,7 +20,7 @@ function walk(value: unknown, schema: Schema): Below {
   switch (formOf(schema, value)) {
     case 'map':
       if (schema.map!.atomic) return LEAF
-      return isMap(value) ? members(value, schema.map!) : NOTHING
+      return isObject(value) ? members(value, schema.map!) : NOTHING
     case 'list':
       if (schema.list!.atomic) return LEAF
       return Array.isArray(value) ? items(value, schema.list!) : NOTHING
@@ -45,7 +45,7 @@ function members(value: { readonly [key: string]: unknown }, map: MapSchema): Be
 }
 
 function isEmptyMap(value: unknown): boolean {
-  return isMap(value) && Object.keys(value).length === 0
+  return isObject(value) && Object.keys(value).length === 0
 }
 
 function items(value: readonly unknown[], list: ListSchema): Below {

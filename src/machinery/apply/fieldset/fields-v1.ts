@@ -3,10 +3,10 @@
  * conversions are cached, so unchanged sets cost nothing and are shared between revisions.
  */
 import { shareText } from '../../json-text-cache.ts'
+import { isObject } from '../../json-value.ts'
 import { keyText, parseElement } from '../element.ts'
 import type { FieldNode } from './fieldset.ts'
 import { EMPTY, FieldSet, fromUnsorted } from './fieldset.ts'
-import { isMap } from '../go-format.ts'
 
 /** The JSON form of a set. Frozen by convention: it is shared. */
 export interface FieldsV1 {
@@ -101,7 +101,7 @@ function encodeLevel(set: FieldSet, self: boolean): FieldsV1 {
 /** Parses the JSON form. Path elements of unknown types are omitted. @throws SyntaxError */
 export function decodeFields(fields: unknown): FieldSet {
   if (fields === undefined || fields === null) return EMPTY
-  if (!isMap(fields)) throw new SyntaxError('fieldsV1 is not an object')
+  if (!isObject(fields)) throw new SyntaxError('fieldsV1 is not an object')
   const known = decoded.get(fields)
   if (known !== undefined) return known
   // A freshly decoded object has field sets that are cached by their JSON. That lookup takes a tenth of the work.
@@ -125,7 +125,7 @@ function shortText(fields: object): string | undefined {
 function decodeLevel(fields: unknown, depth: number): Omit<FieldNode, 'element'> {
   if (depth > MAX_DEPTH) throw new SyntaxError('fieldsV1 is too deep')
   if (fields === null) return { member: true, children: undefined }
-  if (!isMap(fields)) throw new SyntaxError('fieldsV1 holds a value that is not an object')
+  if (!isObject(fields)) throw new SyntaxError('fieldsV1 holds a value that is not an object')
   let member = false
   const nodes: FieldNode[] = []
   for (const key of Object.keys(fields)) {

@@ -3,6 +3,7 @@
  * rules. An unbounded value has infinite cost.
  */
 import type { Steps } from '../../schema/steps.ts'
+import { countRunes } from '../../text.ts'
 import type { Call, Comprehension, Expr, Select } from '../syntax/ast.ts'
 import { ACCU } from '../syntax/ast.ts'
 import type { CelType } from '../contract.ts'
@@ -10,7 +11,6 @@ import type { CallEstimate, Sized } from './calls.ts'
 import { elementsOf, extensionCall, libraryCall, standardCall } from './calls.ts'
 import type { Range } from '../range.ts'
 import { ANY, LIMIT, ONE, ZERO, either, fixed, plus, range, times } from '../range.ts'
-import { pointsIn } from '../strings.ts'
 import type { Type } from '../types.ts'
 import { Bytes } from '../values.ts'
 
@@ -325,7 +325,7 @@ function unite(a: Entries | undefined, b: Entries | undefined): Entries | undefi
 function literalSize(e: Expr): Range | undefined {
   switch (e.kind) {
     case 'literal':
-      if (typeof e.value === 'string') return fixed(pointsIn(e.value))
+      if (typeof e.value === 'string') return fixed(countRunes(e.value))
       return fixed(e.value instanceof Bytes ? e.value.value.length : 1)
     case 'list':
       return fixed(e.elements.length)

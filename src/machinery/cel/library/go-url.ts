@@ -1,5 +1,6 @@
 /** URL parsing as in Go's `net/url`, with its errors. Internally, strings hold one byte per character. */
 import { goQuote } from '../../quote.ts'
+import { toByteString, fromByteString } from '../../text.ts'
 import { AddressError, parseAddr } from './netip.ts'
 
 export interface GoUrl {
@@ -30,14 +31,6 @@ const ALLOWED: Readonly<Record<Mode, RegExp>> = {
   fragment: /[A-Za-z0-9\-_.~$&+,/:;=?@!()*]/,
 }
 
-function bytesOf(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1')
-}
-
-export function textOf(bytes: string): string {
-  return Buffer.from(bytes, 'latin1').toString('utf8')
-}
-
 function escape(bytes: string, mode: Mode): string {
   let out = ''
   for (const c of bytes) {
@@ -49,7 +42,7 @@ function escape(bytes: string, mode: Mode): string {
 }
 
 function badEscape(bytes: string): UrlError {
-  return new UrlError(`invalid URL escape ${goQuote(textOf(bytes))}`)
+  return new UrlError(`invalid URL escape ${goQuote(fromByteString(bytes))}`)
 }
 
 /** @throws UrlError */
@@ -87,7 +80,7 @@ function parseHost(scheme: string, host: string): string {
   if (colon !== -1) {
     const strict = scheme === 'http' || scheme === 'https'
     const port = host.slice(strict ? colon : host.lastIndexOf(':'))
-    if (!isPort(port)) throw new UrlError(`invalid port ${goQuote(textOf(port))} after host`)
+    if (!isPort(port)) throw new UrlError(`invalid port ${goQuote(fromByteString(port))} after host`)
   }
   return unescape(host, 'host')
 }
@@ -96,13 +89,13 @@ function parseLiteral(host: string): string {
   const close = host.lastIndexOf(']')
   if (close < 0) throw new UrlError("missing ']' in host")
   const port = host.slice(close + 1)
-  if (!isPort(port)) throw new UrlError(`invalid port ${goQuote(textOf(port))} after host`)
+  if (!isPort(port)) throw new UrlError(`invalid port ${goQuote(fromByteString(port))} after host`)
   const name = host.slice(1, close)
   const zone = name.indexOf('%25')
   const plain =
     zone === -1 ? unescape(name, 'host') : unescape(name.slice(0, zone), 'host') + unescape(name.slice(zone), 'zone')
   try {
-    if (parseAddr(textOf(plain)).bytes.length === 4) throw new UrlError('invalid IP-literal')
+    if (parseAddr(fromByteString(plain)).bytes.length === 4) throw new UrlError('invalid IP-literal')
   } catch (error) {
     if (!(error instanceof AddressError)) throw error
     throw new UrlError(`invalid host: ${error.message}`)
@@ -190,17 +183,17 @@ function named(text: string, read: () => GoUrl): GoUrl {
 
 /** An absolute URL or an absolute path, without a fragment. @throws UrlError */
 export function parseRequestUri(text: string): GoUrl {
-  return named(text, () => parse(bytesOf(text), true))
+  return named(text, () => parse(toByteString(text), true))
 }
 
 /** @throws UrlError */
 export function parseUrl(text: string): GoUrl {
   const hash = text.indexOf('#')
   const head = hash === -1 ? text : text.slice(0, hash)
-  const url = named(head, () => parse(bytesOf(head), false))
+  const url = named(head, () => parse(toByteString(head), false))
   if (hash === -1 || hash === text.length - 1) return url
   return named(text, () => {
-    const raw = bytesOf(text.slice(hash + 1))
+    const raw = toByteString(text.slice(hash + 1))
     return { ...url, fragment: escape(unescape(raw, 'fragment'), 'fragment') }
   })
 }
@@ -245,8 +238,8 @@ export function parseQuery(query: string): Map<string, string[]> {
     if (part === '' || part.includes(';')) continue
     const equals = part.indexOf('=')
     try {
-      const key = textOf(unescape(equals === -1 ? part : part.slice(0, equals), 'query'))
-      const value = textOf(equals === -1 ? '' : unescape(part.slice(equals + 1), 'query'))
+      const key = fromByteString(unescape(equals === -1 ? part : part.slice(0, equals), 'query'))
+      const value = fromByteString(equals === -1 ? '' : unescape(part.slice(equals + 1), 'query'))
       const known = found.get(key)
       if (known === undefined) found.set(key, [value])
       else known.push(value)

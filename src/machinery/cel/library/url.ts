@@ -1,10 +1,11 @@
 /** URLs. */
+import { fromByteString } from '../../text.ts'
 import type { Context } from '../context.ts'
 import type { Implementation, Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import { ArrayList, Failure, Opaque, ValueMap } from '../values.ts'
 import type { GoUrl } from './go-url.ts'
-import { UrlError, formatUrl, parseQuery, parseRequestUri, parseUrl, splitHostPort, textOf } from './go-url.ts'
+import { UrlError, formatUrl, parseQuery, parseRequestUri, parseUrl, splitHostPort } from './go-url.ts'
 
 export class UrlValue extends Opaque {
   readonly type = 'kubernetes.URL'
@@ -51,7 +52,7 @@ function query(c: Context, { url }: UrlValue): unknown {
 }
 
 function part(run: (url: GoUrl) => string): Implementation {
-  return (_, value: UrlValue) => textOf(run(value.url))
+  return (_, value: UrlValue) => fromByteString(run(value.url))
 }
 
 export const URLS: readonly Overload[] = [

@@ -4,10 +4,10 @@
  * the first and silently drops the rest, but here more than one is rejected.
  */
 import { goSyntax } from '../../apply/go-format.ts'
+import { put } from '../../json-value.ts'
 import { YamlError } from '../../yaml/error.ts'
 import { type MappingNode, type Node, type ScalarNode, readDocument, readDocuments } from '../../yaml/tree.ts'
 import { DecodeError } from '../error.ts'
-import { setOwn } from '../exact.ts'
 import type { Decoded } from '../json.ts'
 import { decodeText } from '../text.ts'
 import { resolvePlain } from './scalar.ts'
@@ -149,7 +149,7 @@ class Composer {
         continue
       }
       const name = this.key(key, value)
-      setOwn(out, name, this.value(value))
+      put(out, name, this.value(value))
       if (own.has(name) && this.duplicates.length < MAX_DUPLICATES)
         this.duplicates.push({ line: value.line, key: formatKey(key, name) })
       own.add(name)
@@ -170,7 +170,7 @@ class Composer {
       for (const [name, value] of Object.entries(from)) {
         // Nested merges copy a field once for each level.
         this.budget.charge(SCALAR_BYTES)
-        if (!Object.hasOwn(out, name)) setOwn(out, name, value)
+        if (!Object.hasOwn(out, name)) put(out, name, value)
       }
     }
   }

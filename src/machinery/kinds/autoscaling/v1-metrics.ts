@@ -3,6 +3,7 @@
  * are siblings of the metric name. The behavior annotation uses Go's field names. Clients write the annotations, so
  * malformed content is dropped.
  */
+import { isObject } from '../../json-value.ts'
 import { parseQuantity } from '../../quantity.ts'
 
 // oxlint-disable-next-line typescript/no-explicit-any -- what a client wrote, of any shape
@@ -156,8 +157,6 @@ function converted(list: readonly Json[], side: Side): Json[] {
     return out
   })
 }
-
-const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** v2 → annotation, in its order of fields. */
 export const oldMetrics = (list: readonly Json[]): Json[] => converted(list, SPECS_OUT)

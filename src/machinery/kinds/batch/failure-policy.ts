@@ -1,6 +1,5 @@
 /** `podFailurePolicy`. */
-import { child, duplicate, index, invalid, notSupported, required, tooMany } from '../../field.ts'
-import type { FieldError } from '../../field.ts'
+import { child, duplicate, index, invalid, notSupported, required, tooMany, invalidWithoutValue } from '../../field.ts'
 import { qualifiedName } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { isSet, listOf } from '../json.ts'
@@ -32,16 +31,11 @@ function failureRule(rule: Json, spec: Json, path: string, names: ReadonlySet<st
   if (isSet(codes)) exitCodes(codes, child(path, 'onExitCodes'), names, out)
   if (conditions.length > 0) podConditions(conditions, child(path, 'onPodConditions'), out)
   if (isSet(codes) && conditions.length > 0) {
-    out.push(invalidRule(path, 'specifying both OnExitCodes and OnPodConditions is not supported'))
+    out.push(invalidWithoutValue(path, 'specifying both OnExitCodes and OnPodConditions is not supported'))
   }
   if (!isSet(codes) && conditions.length === 0) {
-    out.push(invalidRule(path, 'specifying one of OnExitCodes and OnPodConditions is required'))
+    out.push(invalidWithoutValue(path, 'specifying one of OnExitCodes and OnPodConditions is required'))
   }
-}
-
-/** An invalid value that the message does not show. */
-function invalidRule(field: string, detail: string): FieldError {
-  return { type: 'FieldValueInvalid', field, message: `Invalid value: ${detail}` }
 }
 
 function exitCodes(codes: Json, path: string, names: ReadonlySet<string>, out: Errors): void {

@@ -52,7 +52,7 @@ export function issuance(status: Json, spec: Json, now: string, out: Errors): vo
       out.push(invalid(CHAIN, chain, 'issued certificate chain must consist entirely of CERTFICATE PEM blocks'))
       return
     }
-    if (parsed(der) !== undefined) continue
+    if (parseCertificate(der) !== undefined) continue
     out.push(invalid(CHAIN, chain, 'intermediate certificate does not parse as valid X.509'))
     return
   }
@@ -79,7 +79,7 @@ function pemBlocks(text: string): Block[] {
   })
 }
 
-function parsed(der: Buffer): X509Certificate | undefined {
+export function parseCertificate(der: Buffer): X509Certificate | undefined {
   try {
     return new X509Certificate(der)
   } catch {
@@ -93,7 +93,7 @@ function leafOf(block: Block | undefined, chain: string, out: Errors): X509Certi
   if (block.label !== 'CERTIFICATE') {
     return reject('issued certificate chain must consist entirely of CERTIFICATE PEM blocks')
   }
-  return parsed(block.der) ?? reject('leaf certificate does not parse as valid X.509')
+  return parseCertificate(block.der) ?? reject('leaf certificate does not parse as valid X.509')
 }
 
 const NAME = /(DNS|email):("(?:[^"\\]|\\.)*"|[^,]*)/g

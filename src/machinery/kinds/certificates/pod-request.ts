@@ -1,6 +1,6 @@
 /** PodCertificateRequest: a node's request for a pod certificate. */
 import { createPublicKey } from 'node:crypto'
-import { child, index, invalid, notSupported, required, tooLong } from '../../field.ts'
+import { child, index, invalid, notSupported, required, tooLong, invalidWithoutValue } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isDns1123Subdomain, isQualifiedName } from '../../names.ts'
 import { readRequestDer, InvalidSignatureError } from '../../pki/request.ts'
@@ -26,11 +26,6 @@ const MODULI = [3072, 4096]
 const REQUEST = 'spec.stubPKCS10Request'
 /** Terminal conditions, after which the status is immutable. */
 const OUTCOMES = ['Issued', 'Denied', 'Failed']
-
-/** An invalid value that is not shown. */
-function wrong(field: string, detail: string): FieldError {
-  return { type: 'FieldValueInvalid', field, message: `Invalid value: ${detail}` }
-}
 
 function userAnnotations(map: Json, path: string, out: Errors): void {
   let size = 0
@@ -73,7 +68,7 @@ function request(text: string, out: Errors): void {
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
     const signature = error instanceof InvalidSignatureError
-    out.push(wrong(REQUEST, signature ? 'invalid signature' : 'must be a valid PKCS#10 CSR'))
+    out.push(invalidWithoutValue(REQUEST, signature ? 'invalid signature' : 'must be a valid PKCS#10 CSR'))
   }
 }
 
@@ -94,7 +89,7 @@ function keyProblem(spki: Buffer): FieldError | undefined {
     if (MODULI.includes(bits)) return undefined
     return invalid(REQUEST, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')
   }
-  return wrong(REQUEST, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA')
+  return invalidWithoutValue(REQUEST, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA')
 }
 
 function validate(object: Json): Errors {
@@ -114,7 +109,12 @@ function validate(object: Json): Errors {
   expiration(spec.maxExpirationSeconds, spec.signerName ?? '', out)
   if (spec.stubPKCS10Request) request(spec.stubPKCS10Request, out)
   else {
-    out.push(wrong('spec', 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set'))
+    out.push(
+      invalidWithoutValue(
+        'spec',
+        'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set',
+      ),
+    )
   }
   return out
 }
@@ -167,18 +167,18 @@ function validateStatus(object: Json, old: Json, now: () => string): Errors {
   if (out.length > 0) return out
   if (hasEnded(old)) {
     if (!same(status, old.status)) {
-      out.push(wrong('status', 'immutable after PodCertificateRequest is issued, denied, or failed'))
+      out.push(invalidWithoutValue('status', 'immutable after PodCertificateRequest is issued, denied, or failed'))
     }
     return out
   }
   const [outcome] = listOf(status.conditions)
   if (outcome === undefined) {
     const detail = 'status is immutable unless transitioning to "Issued", "Denied", or "Failed"'
-    if (!same(status, old.status)) out.push(wrong('status', detail))
+    if (!same(status, old.status)) out.push(invalidWithoutValue('status', detail))
   } else if (outcome.type === 'Issued') issuance(status, old.spec ?? {}, now(), out)
   else if (!same(status, { conditions: status.conditions })) {
     const detail = 'non-condition status fields must be empty when denying or failing the PodCertificateRequest'
-    out.push(wrong('status', detail))
+    out.push(invalidWithoutValue('status', detail))
   }
   return out
 }

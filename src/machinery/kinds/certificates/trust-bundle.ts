@@ -1,5 +1,4 @@
 /** ClusterTrustBundle: the trust anchors for verifying a signer's certificates. */
-import { X509Certificate } from 'node:crypto'
 import { invalid, tooLong } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isDns1123Subdomain } from '../../names.ts'
@@ -8,6 +7,7 @@ import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
 import type { Json } from '../json.ts'
 import { signerName } from '../signer.ts'
+import { parseCertificate } from './issuance.ts'
 
 const SIGNER = 'spec.signerName'
 const BUNDLE = 'spec.trustBundle'
@@ -66,7 +66,7 @@ function trustAnchors(text: string, out: Errors): void {
     else if (body.includes(':')) wrong('has PEM block headers')
     else {
       const bytes = Buffer.from(body, 'base64')
-      const certificate = parse(bytes)
+      const certificate = parseCertificate(bytes)
       if (certificate === undefined) wrong('does not parse as X.509')
       else if (!certificate.ca) wrong('does not have the CA bit set')
       else {
@@ -81,13 +81,5 @@ function trustAnchors(text: string, out: Errors): void {
   if (places.size === 0) out.push(invalid(BUNDLE, OMITTED, 'at least one trust anchor must be provided'))
   for (const same of places.values()) {
     if (same.length > 1) out.push(invalid(BUNDLE, OMITTED, `duplicate trust anchor (indices [${same.join(' ')}])`))
-  }
-}
-
-function parse(der: Buffer): X509Certificate | undefined {
-  try {
-    return new X509Certificate(der)
-  } catch {
-    return undefined
   }
 }

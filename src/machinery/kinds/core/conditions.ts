@@ -1,9 +1,8 @@
 /** metav1.Conditions. */
 import { child, duplicate, index, invalid, notSupported, required, tooLong } from '../../field.ts'
-import type { Errors } from '../checks.ts'
+import { qualifiedName, type Errors } from '../checks.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
-import { labelName } from '../labels.ts'
 
 const STATUSES = ['False', 'True', 'Unknown']
 const REASON = /^[A-Za-z](?:[A-Za-z0-9_,:]*[A-Za-z0-9_])?$/
@@ -18,7 +17,7 @@ export function conditions(list: Json, path: string, out: Errors): void {
     if (seen.has(type)) out.push(duplicate(at, type))
     seen.add(type)
     if (type === '') out.push(required(child(at, 'type'), 'is required'))
-    else labelName(type, child(at, 'type'), out)
+    else qualifiedName(type, child(at, 'type'), out)
     if (status === '') out.push(required(child(at, 'status')))
     else if (!STATUSES.includes(status)) out.push(notSupported(child(at, 'status'), status, STATUSES))
     const generation: number = condition.observedGeneration ?? 0

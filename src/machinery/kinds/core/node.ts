@@ -3,14 +3,13 @@ import { child, duplicate, forbidden, index, invalid, required } from '../../fie
 import type { FieldError } from '../../field.ts'
 import { isCidr, parsePrefix } from '../../ip.ts'
 import { isConfigMapKey, isDns1123Label, isDns1123Subdomain, isLabelValue } from '../../names.ts'
-import { each, positive, requiredName, requiredOneOf } from '../checks.ts'
+import { each, positive, requiredName, requiredOneOf, qualifiedName } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
 import { fieldTextOr } from '../fields.ts'
 import { entriesOf, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { cidrWarnings } from '../ip-warnings.ts'
-import { labelName } from '../labels.ts'
 import { TAINT_EFFECTS } from '../pod/placement.ts'
 import { resourceQuantity, roundList } from '../resources.ts'
 
@@ -23,7 +22,7 @@ function taints(list: Json, out: Errors): void {
   listOf(list).forEach((taint, i) => {
     const at = index(TAINTS, i)
     const { key = '', value = '', effect = '' } = taint
-    labelName(key, child(at, 'key'), out)
+    qualifiedName(key, child(at, 'key'), out)
     const messages = isLabelValue(value)
     if (messages.length > 0) out.push(invalid(child(at, 'value'), value, messages.join(';')))
     requiredOneOf(effect, TAINT_EFFECTS, child(at, 'effect'), out)

@@ -1,6 +1,6 @@
 /** Files that volumes write: their modes, owners and paths. */
 import { child, invalid, required } from '../../field.ts'
-import { each, isUnixId } from '../checks.ts'
+import { unixId } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { isSet } from '../json.ts'
 import type { Json } from '../json.ts'
@@ -14,18 +14,13 @@ export function fileMode(mode: Json, path: string, out: Errors): void {
   if (isSet(mode) && (mode > 0o777 || mode < 0)) out.push(invalid(path, mode, FILE_MODE))
 }
 
-/** An owner of files that may be absent. */
-export function fileUser(user: Json, path: string, out: Errors): void {
-  if (isSet(user)) each(isUnixId(user), path, user, out)
-}
-
 /** One `key → path` item of secrets and config maps. */
 export function keyToPath(item: Json, path: string, out: Errors): void {
   if (!item.key) out.push(required(child(path, 'key')))
   if (!item.path) out.push(required(child(path, 'path')))
   unreservedPath(item.path ?? '', child(path, 'path'), out)
   fileMode(item.mode, child(path, 'mode'), out)
-  fileUser(item.user, child(path, 'user'), out)
+  unixId(item.user, child(path, 'user'), out)
 }
 
 /** One file of a downward API volume. Its own path is prefixed only where upstream puts it. */
@@ -41,5 +36,5 @@ export function downwardFile(file: Json, path: string, out: Errors): void {
     resourceField(file.resourceFieldRef, child(path, 'resourceFieldRef'), true, out)
   } else out.push(required(path, 'one of fieldRef and resourceFieldRef is required'))
   fileMode(file.mode, child(path, 'mode'), out)
-  fileUser(file.user, child(path, 'user'), out)
+  unixId(file.user, child(path, 'user'), out)
 }

@@ -1,11 +1,11 @@
 /** Validates a pod's scheduling constraints: affinity, tolerations and topology spread. */
 import { child, duplicate, forbidden, index, invalid, notSupported, required } from '../../field.ts'
 import { isDns1123Label, isDns1123Subdomain, isLabelValue } from '../../names.ts'
-import { each, oneOf, positive } from '../checks.ts'
+import { each, oneOf, positive, qualifiedName } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { entriesOf, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
-import { labelName, validateLabelSelector } from '../labels.ts'
+import { validateLabelSelector } from '../labels.ts'
 
 export const TAINT_EFFECTS: readonly string[] = ['NoSchedule', 'PreferNoSchedule', 'NoExecute']
 
@@ -83,7 +83,7 @@ function labelRequirement(requirement: Json, anyValue: boolean, path: string, ou
     default:
       out.push(invalid(child(path, 'operator'), requirement.operator ?? '', 'not a valid selector operator'))
   }
-  labelName(requirement.key, child(path, 'key'), out)
+  qualifiedName(requirement.key, child(path, 'key'), out)
   if (!anyValue) values.forEach((value, i) => each(isLabelValue(String(value)), index(at, i), value, out))
 }
 
@@ -106,7 +106,7 @@ function podAffinityTerm(term: Json, path: string, out: Errors): void {
   for (const name of listOf(term.namespaces)) each(isDns1123Label(String(name)), child(path, 'namespace'), name, out)
   labelKeys(term.matchLabelKeys, term.mismatchLabelKeys, term.labelSelector, path, out)
   if (!term.topologyKey) out.push(required(child(path, 'topologyKey'), 'can not be empty'))
-  labelName(term.topologyKey, child(path, 'topologyKey'), out)
+  qualifiedName(term.topologyKey, child(path, 'topologyKey'), out)
 }
 
 function labelKeys(match: Json, mismatch: Json, selector: Json, path: string, out: Errors): void {
@@ -118,7 +118,7 @@ function labelKeys(match: Json, mismatch: Json, selector: Json, path: string, ou
     if (keys.length === 0) continue
     const at = child(path, field)
     if (!isSet(selector)) out.push(forbidden(at, 'must not be specified when labelSelector is not set'))
-    else keys.forEach((name, i) => labelName(name, index(at, i), out))
+    else keys.forEach((name, i) => qualifiedName(name, index(at, i), out))
   }
   if (isSet(selector)) {
     const seen = new Set(entriesOf(selector.matchLabels).map(([name]) => name))
@@ -143,7 +143,7 @@ export function tolerations(list: Json, path: string, out: Errors): void {
     const at = index(path, i)
     const { key = '', operator = '', value = '', effect = '' } = toleration
     const operatorPath = child(at, 'operator')
-    if (key !== '') labelName(key, child(at, 'key'), out)
+    if (key !== '') qualifiedName(key, child(at, 'key'), out)
     else if (operator !== 'Exists') {
       const detail = 'operator must be Exists when `key` is empty, which means "match all values and all keys"'
       out.push(invalid(operatorPath, operator, detail))

@@ -1,14 +1,14 @@
 /** The sources of a projected volume. */
 import { child, forbidden, index, invalid, notSupported, required } from '../../field.ts'
 import { isDns1123Subdomain, isQualifiedName } from '../../names.ts'
-import { each } from '../checks.ts'
+import { each, unixId } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { entriesOf, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { validateLabelSelector } from '../labels.ts'
 import { unreservedPath } from '../paths.ts'
 import { isKubernetesSigner, signerName } from '../signer.ts'
-import { downwardFile, fileUser, keyToPath } from './files.ts'
+import { downwardFile, keyToPath } from './files.ts'
 
 const KEY_TYPES = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519']
 /** Seconds: 91 days, and 24 hours for Kubernetes' own signers. */
@@ -71,7 +71,7 @@ function token(value: Json, path: string, volume: string, out: Errors): void {
   // Upstream reports the file's path at the volume.
   if (!value.path) out.push(required(child(volume, 'path')))
   else unreservedPath(value.path, child(volume, 'path'), out)
-  fileUser(value.user, child(path, 'user'), out)
+  unixId(value.user, child(path, 'user'), out)
 }
 
 function trustBundle(value: Json, path: string, out: Errors): void {
@@ -103,7 +103,7 @@ function trustBundle(value: Json, path: string, out: Errors): void {
     out.push(...validateLabelSelector(value.labelSelector, child(path, 'labelSelector')))
   } else out.push(required(path, 'either name or signerName must be specified'))
   if (!value.path) out.push(required(child(path, 'path')))
-  fileUser(value.user, child(path, 'user'), out)
+  unixId(value.user, child(path, 'user'), out)
   unreservedPath(value.path ?? '', child(path, 'path'), out)
 }
 
@@ -123,7 +123,7 @@ function podCertificate(value: Json, path: string, take: (file: string, errorVal
   signerName(value.signerName ?? '', child(path, 'signerName'), out)
   for (const [name] of entriesOf(value.userAnnotations))
     userAnnotation(name.toLowerCase(), child(path, 'userAnnotations'), out)
-  fileUser(value.user, child(path, 'user'), out)
+  unixId(value.user, child(path, 'user'), out)
   if (!KEY_TYPES.includes(value.keyType)) out.push(notSupported(child(path, 'keyType'), value.keyType ?? '', KEY_TYPES))
   const seconds: Json = value.maxExpirationSeconds
   if (isSet(seconds)) {

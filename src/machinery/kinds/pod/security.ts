@@ -1,7 +1,7 @@
 /** Security contexts of pods and containers. */
 import { child, duplicate, forbidden, index, invalid, notSupported, required, tooLong } from '../../field.ts'
 import { isDns1123Subdomain } from '../../names.ts'
-import { each, isUnixId, oneOf } from '../checks.ts'
+import { each, oneOf, unixId } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
@@ -9,10 +9,6 @@ import { relativePath } from '../paths.ts'
 import { toInternalValue } from '../internal.ts'
 
 const PROFILE_TYPES = ['Localhost', 'RuntimeDefault', 'Unconfined']
-
-function unixId(value: Json, path: string, out: Errors): void {
-  if (isSet(value)) each(isUnixId(value), path, value, out)
-}
 
 /** Validates a container's security context. `hostUsers` is whether the pod shares the host's user namespace. */
 export function containerSecurity(sc: Json, hostUsers: boolean, path: string, out: Errors): void {

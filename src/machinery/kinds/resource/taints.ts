@@ -1,11 +1,10 @@
 /** Validates device taints, their tolerations, and binding conditions. */
 import { child, duplicate, index, invalid, notSupported, required } from '../../field.ts'
 import { isLabelValue } from '../../names.ts'
-import { each, oneOf, requiredOneOf } from '../checks.ts'
+import { each, oneOf, requiredOneOf, qualifiedName } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { listOf } from '../json.ts'
 import type { Json } from '../json.ts'
-import { labelName } from '../labels.ts'
 import { itemsWithinLimit } from './lists.ts'
 
 const EFFECTS = ['NoExecute', 'NoSchedule', 'None']
@@ -13,7 +12,7 @@ const OPERATORS = ['Equal', 'Exists']
 
 /** `old`: an effect that was there before is not validated. */
 export function taint(value: Json, old: Json, path: string, out: Errors): void {
-  labelName(value?.key, child(path, 'key'), out)
+  qualifiedName(value?.key, child(path, 'key'), out)
   if (value?.value) each(isLabelValue(value.value), child(path, 'value'), value.value, out)
   if (old === undefined || old?.effect !== value?.effect) {
     requiredOneOf(value?.effect, EFFECTS, child(path, 'effect'), out)
@@ -21,7 +20,7 @@ export function taint(value: Json, old: Json, path: string, out: Errors): void {
 }
 
 export function toleration(value: Json, path: string, out: Errors): void {
-  if (value.key) labelName(value.key, child(path, 'key'), out)
+  if (value.key) qualifiedName(value.key, child(path, 'key'), out)
   const at = child(path, 'value')
   const { operator, value: text = '' } = value
   if (operator === 'Exists') {
@@ -42,7 +41,7 @@ export function bindingConditions(owner: Json, path: string, out: Errors): void 
     [wanted, wantedPath],
     [failed, failedPath],
   ] as const) {
-    itemsWithinLimit(list, 4, at, out).forEach((name, i) => labelName(name, index(at, i), out))
+    itemsWithinLimit(list, 4, at, out).forEach((name, i) => qualifiedName(name, index(at, i), out))
   }
   wanted.forEach((name, i) => {
     if (wanted.indexOf(name) < i) out.push(duplicate(index(wantedPath, i), name))

@@ -1,12 +1,11 @@
 /** StorageClass and VolumeAttributesClass. */
 import { child, duplicate, forbidden, index, invalid, notSupported, required, tooLong } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
-import { each, unique } from '../checks.ts'
+import { each, unique, qualifiedName } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
 import { entriesOf, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
-import { labelName } from '../labels.ts'
 import { isQualifiedName } from '../../names.ts'
 import { deprecatedNodeLabel } from '../node-labels.ts'
 import { defaultStorageClass } from './defaults.ts'
@@ -66,7 +65,7 @@ function topologyTerm(expressions: readonly Json[], path: string, out: Errors): 
     if (listOf(values).length === 0) out.push(required(valuesAt))
     const seen = new Set<string>()
     listOf(values).forEach((value, j) => unique(seen, String(value), index(valuesAt, j), out))
-    labelName(key, child(at, 'key'), out)
+    qualifiedName(key, child(at, 'key'), out)
     unique(keys, key, child(at, 'key'), out)
   })
 }

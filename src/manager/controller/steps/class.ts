@@ -5,8 +5,8 @@
  * the manager, until it has run with a newer one.
  */
 import { createHash } from 'node:crypto'
-import { isRecord } from '../../../machinery/codec/user-file.ts'
 import { equalJson } from '../../../machinery/equality.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import { formatLabelSelector } from '../../../machinery/selector/labels.ts'
 import { collectClassDefaults } from '../../api/class.ts'
 import {
@@ -189,7 +189,7 @@ const isSameVersion = (a: AppliedClass, b: AppliedClass): boolean => a.uid === b
 
 function digestSpec({ spec }: VirtualCluster): string {
   const sortKeys = (_: string, value: unknown): unknown =>
-    isRecord(value) ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))) : value
+    isObject(value) ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))) : value
   return createHash('sha256')
     .update(JSON.stringify(selectClassBoundFields(spec), sortKeys))
     .digest('hex')

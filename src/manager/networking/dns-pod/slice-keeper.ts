@@ -6,6 +6,7 @@ import type { FairQueue, Taken } from '../../../client/queue.ts'
 import { resources } from '../../../client/resources.ts'
 import type { Log } from '../../../controllers/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
+import { getNamespacedName } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { CONTROL_PLANE_ROLE_LABEL } from '../../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../../api/virtual-cluster.ts'
@@ -35,7 +36,6 @@ interface SliceName {
 
 export const isDnsSlice = ({ metadata }: EndpointSlice): boolean =>
   metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === 'dns'
-const toKey = ({ metadata }: EndpointSlice): string => `${metadata.namespace!}/${metadata.name!}`
 
 export class SliceKeeper {
   readonly #options: SliceKeeperOptions
@@ -97,7 +97,7 @@ export class SliceKeeper {
   evict(addresses: readonly string[]): void {
     for (const slice of this.#slices.list()) {
       if (this.#listPorts(slice).length === 0) continue
-      const key = toKey(slice)
+      const key = getNamespacedName(slice)
       this.#evictions.set(key, new Set([...(this.#evictions.get(key) ?? []), ...addresses]))
       this.#enqueue(slice)
     }
@@ -119,7 +119,10 @@ export class SliceKeeper {
   }
 
   #enqueue(slice: EndpointSlice): void {
-    this.#queue.add(FLOW, toKey(slice), { namespace: slice.metadata.namespace!, name: slice.metadata.name! })
+    this.#queue.add(FLOW, getNamespacedName(slice), {
+      namespace: slice.metadata.namespace!,
+      name: slice.metadata.name!,
+    })
   }
 
   async #work(): Promise<void> {

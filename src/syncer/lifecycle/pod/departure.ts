@@ -6,6 +6,7 @@
  * writes the terminal phase itself: from the host pod's last state where that is known, and `Failed` otherwise.
  */
 import type { Client } from '../../../client/contract.ts'
+import { ignoreReasons } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import type {
   ContainerStateTerminated,
@@ -16,7 +17,6 @@ import type {
 } from '../../../machinery/types/generated/kinds.ts'
 import { isTerminal } from '../../../controllers/pods.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
-import { isReason } from '../../../machinery/status.ts'
 import { identityOf } from '../../identity.ts'
 import { buildPodStatusPatch, toTenantPodStatus } from '../../resources/pod/status.ts'
 
@@ -59,9 +59,9 @@ export class PodDepartures {
       const known = last !== undefined && identityOf(last)!.uid === uid ? toTenantPodStatus(pod, last) : pod.status
       await this.#writeStatus(session, pod, buildTerminalStatus(pod, known, this.#timestamp()))
     }
-    await ignoreReplaced(
-      session.tenant.client.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0, preconditions: { uid } }),
-    )
+    await session.tenant.client
+      .delete(resources.pods, name, { namespace, gracePeriodSeconds: 0, preconditions: { uid } })
+      .catch(ignoreReasons('NotFound', 'Conflict'))
   }
 
   /** Starts the deletion of a tenant pod whose host pod is being deleted by the host. */
@@ -73,16 +73,18 @@ export class PodDepartures {
       await this.#writeStatus(session, pod, addDisruption(status, this.#timestamp(), reported))
     }
     const gracePeriodSeconds = hostPod.metadata.deletionGracePeriodSeconds ?? 0
-    await ignoreReplaced(
-      session.tenant.client.delete(resources.pods, name, { namespace, gracePeriodSeconds, preconditions: { uid } }),
-    )
+    await session.tenant.client
+      .delete(resources.pods, name, { namespace, gracePeriodSeconds, preconditions: { uid } })
+      .catch(ignoreReasons('NotFound', 'Conflict'))
   }
 
   async #writeStatus({ tenant }: PodSource, pod: Pod, status: PodStatus): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
     const body = { metadata: { uid }, status: buildPodStatusPatch(pod.status ?? {}, status) }
     const where = { namespace, subresource: 'status' }
-    await ignoreReplaced(tenant.client.patch(resources.pods, name, { type: 'strategic', body }, where))
+    await tenant.client
+      .patch(resources.pods, name, { type: 'strategic', body }, where)
+      .catch(ignoreReasons('NotFound', 'Conflict'))
   }
 
   #timestamp(): string {
@@ -133,13 +135,4 @@ function addDisruption(status: PodStatus, now: string, reported?: PodCondition):
     lastTransitionTime: now,
   } as PodCondition
   return { ...status, conditions: [...conditions.filter(({ type }) => type !== 'DisruptionTarget'), disruption] }
-}
-
-/** The pod is gone, or another pod has its name. The cache reports that next. */
-async function ignoreReplaced(request: Promise<unknown>): Promise<void> {
-  try {
-    await request
-  } catch (error) {
-    if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
-  }
 }

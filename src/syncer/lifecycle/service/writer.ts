@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
+import { computeBackoffMs } from '../../../machinery/backoff.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors, isReason, StatusError } from '../../../machinery/status.ts'
 import type { Service } from '../../../machinery/types/kinds.ts'
@@ -202,7 +203,8 @@ export class ServiceWriter {
     write: () => Promise<KubeObject>,
   ): Promise<KubeObject> {
     const end = this.#monotonicNow() + DELETION_WAIT_MS
-    for (let pause = 10; ; pause = Math.min(pause * 2, 500)) {
+    for (let retries = 0; ; retries++) {
+      const pause = computeBackoffMs(retries, 10, 500)
       if (session.stopped) throw errors.serviceUnavailable('the virtual cluster is being stopped')
       try {
         return await write()

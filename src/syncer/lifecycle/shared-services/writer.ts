@@ -2,7 +2,7 @@
 import type { Resource } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import { getNamespacedName, type KubeObject } from '../../../machinery/object.ts'
 import { isReason, StatusError } from '../../../machinery/status.ts'
 import type { ServiceSpec } from '../../../machinery/types/generated/kinds.ts'
 import { createProblem, type ExpandedMapping, type MappingProblem } from '../../policy/service-mappings.ts'
@@ -47,8 +47,6 @@ class NameTakenError extends Error {}
 /** A webhook of the tenant chooses the text of an error. */
 const MAX_ERROR_CHARS = 300
 
-const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
-
 /** @param isKept whether an own object stays although it is not desired */
 export async function writeServices(
   target: ServiceTarget,
@@ -57,11 +55,11 @@ export async function writeServices(
   isKept: (object: KubeObject) => boolean = () => false,
 ): Promise<void> {
   const [services, slices] = [resources.services, resources.endpointslices].map(
-    (resource) => new Map(target.listOwn(resource).map((object) => [keyOf(object), object])),
+    (resource) => new Map(target.listOwn(resource).map((object) => [getNamespacedName(object), object])),
   ) as [Map<string, KubeObject>, Map<string, KubeObject>]
   const take = (cached: Map<string, KubeObject>, object: KubeObject): KubeObject | undefined => {
-    const existing = cached.get(keyOf(object))
-    cached.delete(keyOf(object))
+    const existing = cached.get(getNamespacedName(object))
+    cached.delete(getNamespacedName(object))
     return existing
   }
   for (const one of desired) {
@@ -100,7 +98,9 @@ async function apply(
   const existing = cached ?? (await createOrGet(target, resource, desired))
   if (existing.metadata.deletionTimestamp !== undefined) {
     if ((existing.metadata.finalizers ?? []).length === 0) return undefined
-    throw new NameTakenError(`a ${resource.kind} ${keyOf(existing)} that is being deleted; remove its finalizers`)
+    throw new NameTakenError(
+      `a ${resource.kind} ${getNamespacedName(existing)} that is being deleted; remove its finalizers`,
+    )
   }
   if (needsRecreate(desired, existing)) {
     await target.delete(resource, existing)
@@ -121,7 +121,7 @@ async function createOrGet(target: ServiceTarget, resource: Resource, desired: K
   const existing = await target.get(resource, desired)
   if (target.isOwn(existing)) return existing
   throw new NameTakenError(
-    `another ${resource.kind} ${keyOf(existing)}, which stays unchanged; delete it or choose another name`,
+    `another ${resource.kind} ${getNamespacedName(existing)}, which stays unchanged; delete it or choose another name`,
   )
 }
 
@@ -167,8 +167,8 @@ function recordError(
   if (isReason(error, 'Forbidden') && /cannot \w+ resource/.test(cause))
     return add(
       'Forbidden',
-      `the manager may not write the Service ${keyOf(service)}; grant it the permission: ${cause}`,
+      `the manager may not write the Service ${getNamespacedName(service)}; grant it the permission: ${cause}`,
     )
-  add('Rejected', `${target.description} has not accepted the Service ${keyOf(service)}: ${cause}`)
+  add('Rejected', `${target.description} has not accepted the Service ${getNamespacedName(service)}: ${cause}`)
   if (!(error instanceof StatusError) || error.code === 429 || error.code >= 500) report.failures.push(error)
 }

@@ -6,9 +6,9 @@
  * repeated, so an interrupted move continues at the next attempt.
  */
 import { hash } from 'node:crypto'
-import { ignoreNotFound } from '../../../client/errors.ts'
+import { ignoreNotFound, ignoreReasons } from '../../../client/errors.ts'
 import type { KubeObject, ObjectMeta, StringMap } from '../../../machinery/object.ts'
-import { errors, isReason } from '../../../machinery/status.ts'
+import { errors } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
 import { buildIdentityMetadata, labels } from '../../identity.ts'
 import { createRetainedAnnotations, getVolumeName } from '../../resources/storage/host-storage.ts'
@@ -92,7 +92,7 @@ async function createSnapshot(
     metadata: { name, namespace, labels: identity.labels, annotations },
     spec: { ...source.spec, source: { volumeSnapshotContentName: `snapcontent-${id}` } },
   }
-  await ignoreExisting(host.create(volumeSnapshots, snapshot))
+  await host.create(volumeSnapshots, snapshot).catch(ignoreReasons('AlreadyExists'))
   return snapshot
 }
 
@@ -125,13 +125,5 @@ async function createContent(
 ): Promise<void> {
   const name = getRequestedVolumeName(snapshot)!
   const content = buildPreProvisionedContent(original, name, { [labels.cluster]: tenant.uid }, snapshot.metadata)
-  await ignoreExisting(host.create(volumeSnapshotContents, content))
-}
-
-async function ignoreExisting(creation: Promise<unknown>): Promise<void> {
-  try {
-    await creation
-  } catch (error) {
-    if (!isReason(error, 'AlreadyExists')) throw error
-  }
+  await host.create(volumeSnapshotContents, content).catch(ignoreReasons('AlreadyExists'))
 }

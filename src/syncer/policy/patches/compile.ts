@@ -1,9 +1,10 @@
 /** Validates the rule `patches`, and compiles its paths and expressions. */
 import { compile } from '../../../machinery/cel/compile.ts'
 import type { CelProgram, CelType } from '../../../machinery/cel/contract.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import type { CustomRules } from '../custom-resource-rules.ts'
 import { isReservedKey } from '../host-keys.ts'
-import { isMap, isWithin, parsePath, type Path } from './path.ts'
+import { isWithin, parsePath, type Path } from './path.ts'
 import { appliesToKind, findBuiltInKind, PATCHABLE_KINDS, type PatchRule } from './rule.ts'
 import { findValueType, toCelType, type ValueType } from './value-type.ts'
 
@@ -54,7 +55,7 @@ export function checkPatches(patches: unknown, customResources?: CustomRules): v
 }
 
 function checkFields(entry: unknown, at: string): PatchRule {
-  if (!isMap(entry)) throw new TypeError(`${at} must be an object, such as ${EXAMPLE}`)
+  if (!isObject(entry)) throw new TypeError(`${at} must be an object, such as ${EXAMPLE}`)
   for (const [field, value] of Object.entries(entry)) {
     if (!FIELDS.includes(field))
       throw new TypeError(`${at} has an unknown field ${field}; the fields are ${FIELDS.join(', ')}`)

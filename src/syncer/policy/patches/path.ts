@@ -1,4 +1,5 @@
 /** The paths of patches, such as `spec.containers[*].image` and `metadata.annotations["example.com/team"]`. */
+import { isObject } from '../../../machinery/json-value.ts'
 
 /** Stands for every item of a list and every key of a map. */
 export const EVERY = Symbol('*')
@@ -36,9 +37,6 @@ export function formatPath(path: Path): string {
   return parts.join('').replace(/^\./, '')
 }
 
-export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
-
 /** Returns the new value for a location. `value` is undefined if the object has none there; undefined removes it. */
 export type Update = (value: unknown, location: Location) => unknown
 
@@ -59,7 +57,7 @@ export function updateAtPath(value: unknown, path: Path, update: Update, locatio
     )
     return items.every((item, index) => item === present[index]) ? value : items.filter((item) => item !== undefined)
   }
-  if (typeof step === 'number' || (present !== undefined && !isMap(present))) return value
+  if (typeof step === 'number' || (present !== undefined && !isObject(present))) return value
   const entries = new Map(Object.entries(present ?? {}))
   let isChanged = false
   for (const key of step === EVERY ? [...entries.keys()] : [step]) {

@@ -1,8 +1,9 @@
 /** The types of the values that patches read and return, from the type table. */
 import type { CelType } from '../../../machinery/cel/contract.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import type { FieldInfo, TypeInfo } from '../../../machinery/types/table.ts'
-import { formatPath, isMap, type Location, type Path } from './path.ts'
+import { formatPath, type Location, type Path } from './path.ts'
 
 export type ValueType = Pick<FieldInfo, 'kind' | 'container' | 'type'>
 
@@ -74,7 +75,7 @@ export function findTypeError(value: unknown, type: ValueType, location: Locatio
       return expect(typeof value === 'string' || Number.isInteger(value), 'a string or an integer')
     return special === 'RawExtension' ? undefined : expect(typeof value === 'string', 'a string')
   }
-  if (type.container === 'list' ? !Array.isArray(value) : !isMap(value))
+  if (type.container === 'list' ? !Array.isArray(value) : !isObject(value))
     return expect(false, type.container === 'list' ? 'a list' : 'a map')
   for (const [key, item] of Array.isArray(value) ? value.entries() : Object.entries(value as object)) {
     const inner =

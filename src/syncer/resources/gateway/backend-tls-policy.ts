@@ -1,8 +1,8 @@
 /** Syncs BackendTLSPolicies, by which a Gateway connects to a tenant's Service with TLS, and their status back. */
 import { equalJson } from '../../../machinery/equality.ts'
+import { isObject } from '../../../machinery/json-value.ts'
 import type { PartialObject } from '../../policy/partial-object.ts'
 import { matches } from '../../policy/host-rules.ts'
-import { isMap } from '../../policy/patches/path.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import type { Descriptor, TenantView, Translation } from '../../types.ts'
 import {
@@ -77,7 +77,7 @@ function translateSpec(
 /** A tenant can replace the CRD, so the field may have any type. */
 function listTargets(policy: BackendTlsPolicy): string[] {
   const targets: unknown[] = [policy.spec?.targetRefs].flat()
-  return targets.flatMap((target) => (isMap(target) && typeof target['name'] === 'string' ? [target['name']] : []))
+  return targets.flatMap((target) => (isObject(target) && typeof target['name'] === 'string' ? [target['name']] : []))
 }
 
 export const backendTlsPolicies: Descriptor<BackendTlsPolicy> = {

@@ -1,5 +1,6 @@
 /** Tracks running pods that the current rules would reject. Tightening the rules never stops a pod. */
 import { claimProblems, podProblems } from '../../../apiserver/admission/limit-ranger.ts'
+import { getNamespacedName } from '../../../machinery/object.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../machinery/types/generated/kinds.ts'
 import { checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
@@ -14,7 +15,7 @@ export class OutdatedPods {
 
   /** Checks a pod and its host pod. Returns a warning only when the pod newly becomes outdated. */
   check(pod: Pod, host: Pod, isolation: IsolationPolicy, rules: HostRules): string | undefined {
-    const key = getPodKey(pod)
+    const key = getNamespacedName(pod)
     const why = findOutdatedReason(pod, host, isolation, rules)
     if (why === undefined) this.#keys.delete(key)
     if (why === undefined || this.#keys.has(key)) return undefined
@@ -23,7 +24,7 @@ export class OutdatedPods {
   }
 
   forget(pod: Pod): void {
-    this.#keys.delete(getPodKey(pod))
+    this.#keys.delete(getNamespacedName(pod))
   }
 }
 
@@ -39,8 +40,6 @@ export function checkPodLimits(pod: Pod, { limits }: IsolationPolicy): string | 
   const exceeded = limits === undefined ? [] : podProblems(pod, limits)
   return exceeded.length === 0 ? undefined : `spec.isolation.limits: ${exceeded.join('; ')}`
 }
-
-const getPodKey = ({ metadata }: Pod): string => `${metadata.namespace!}/${metadata.name!}`
 
 function findOutdatedReason(pod: Pod, host: Pod, isolation: IsolationPolicy, rules: HostRules): string | undefined {
   if (host.status?.phase === 'Succeeded' || host.status?.phase === 'Failed') return undefined

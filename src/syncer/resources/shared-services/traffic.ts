@@ -1,4 +1,5 @@
 /** Computes the traffic that reaches a host Service, for the NetworkPolicies of a tenant that the Service is given to. */
+import { toHostCidr } from '../../../machinery/ip.ts'
 import type { EndpointSlice, ServicePort } from '../../../machinery/types/generated/kinds.ts'
 import type { AllowedTraffic, HostAddresses, Peer, Port } from '../../policy/network-isolation.ts'
 import { formatServiceName } from '../../policy/service-mappings.ts'
@@ -8,8 +9,7 @@ import type { HostService } from './mirrored.ts'
 /** Limit on the addresses of one Service in a policy, because host objects have a maximum size. */
 const MAX_ADDRESSES = 500
 
-const toCidr = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
-const toPeer = (address: string): Peer => ({ ipBlock: { cidr: toCidr(address) } })
+const toPeer = (address: string): Peer => ({ ipBlock: { cidr: toHostCidr(address) } })
 
 /** Every entry of the result has peers and ports, because an empty list would allow all. */
 export function getHostServiceTraffic(
@@ -25,7 +25,7 @@ export function getHostServiceTraffic(
     podSelector: { matchLabels: selector },
   }
   // No selector matches a pod on the host network.
-  const needsAddress = (address: string): boolean => !hasSelector || host.own.includes(toCidr(address))
+  const needsAddress = (address: string): boolean => !hasSelector || host.own.includes(toHostCidr(address))
   const traffic: Required<AllowedTraffic>[] = [
     { peers: hasSelector ? [pods] : [], ports: ports.flatMap((port) => listTargetPorts(port, slices)) },
     ...listEndpointTraffic(slices, ports, needsAddress),

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { equalJson } from '../../../machinery/equality.ts'
+import { isContainer } from '../../../machinery/json-value.ts'
 
 /** The structure of a value with short tokens for keys and scalars. Below the depth limit, a whole subtree is one token. */
 export type Fingerprint = string | readonly Fingerprint[] | { readonly [key: string]: Fingerprint }
@@ -36,7 +37,8 @@ const MAX_COMPARISONS = 10_000
 
 const tokenOf = (text: string): string =>
   text.length <= TOKEN_CHARS ? text : hash('sha256', text, 'base64url').slice(0, TOKEN_CHARS)
-const isMap = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value)
+/** Unlike with `isObject`, an exact number is a map, as in the fingerprints that host objects already have. */
+const isMap = (value: unknown): value is Json => isContainer(value) && !Array.isArray(value)
 const fieldOf = (map: unknown, key: string): unknown => (isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined)
 const keysOf = (map: Json): string[] => Object.keys(map).filter((key) => map[key] !== undefined)
 const below = (level: Level, inList = level.inList === true): Level => ({ ...level, depth: level.depth - 1, inList })

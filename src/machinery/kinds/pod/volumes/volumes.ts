@@ -2,14 +2,14 @@
 import { child, duplicate, forbidden, index, invalid, required, tooLong } from '../../../field.ts'
 import { isDns1123Subdomain } from '../../../names.ts'
 import { parseQuantity, signOf } from '../../../quantity.ts'
-import { dnsLabel, each, oneOf, requiredOneOf } from '../../checks.ts'
+import { dnsLabel, each, oneOf, requiredOneOf, unixId } from '../../checks.ts'
 import type { Errors } from '../../checks.ts'
 import { isSet, listOf } from '../../json.ts'
 import type { Json } from '../../json.ts'
 import { noBacksteps, relativePath } from '../../paths.ts'
 import { validateClaimSpec } from '../../storage/claim.ts'
 import { templateMetadata } from '../../template-metadata.ts'
-import { downwardFile, fileMode, fileUser, keyToPath } from '../files.ts'
+import { downwardFile, fileMode, keyToPath } from '../files.ts'
 import { projectedSources } from '../projected.ts'
 import { OLD_PLUGINS } from './plugins.ts'
 
@@ -153,7 +153,7 @@ function configMap(value: Json, path: string, out: Errors): void {
 
 function keyed(value: Json, path: string, out: Errors): void {
   fileMode(value.defaultMode, child(path, 'defaultMode'), out)
-  fileUser(value.defaultUser, child(path, 'defaultUser'), out)
+  unixId(value.defaultUser, child(path, 'defaultUser'), out)
   listOf(value.items).forEach((item, i) => keyToPath(item, index(child(path, 'items'), i), out))
 }
 
@@ -171,13 +171,13 @@ function claim(value: Json, path: string, out: Errors): void {
 
 function downwardApi(value: Json, path: string, out: Errors): void {
   fileMode(value.defaultMode, child(path, 'defaultMode'), out)
-  fileUser(value.defaultUser, child(path, 'defaultUser'), out)
+  unixId(value.defaultUser, child(path, 'defaultUser'), out)
   for (const file of listOf(value.items)) downwardFile(file, path, out)
 }
 
 function projected(value: Json, path: string, out: Errors): void {
   fileMode(value.defaultMode, child(path, 'defaultMode'), out)
-  fileUser(value.defaultUser, child(path, 'defaultUser'), out)
+  unixId(value.defaultUser, child(path, 'defaultUser'), out)
   projectedSources(value, path, out)
 }
 

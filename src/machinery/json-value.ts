@@ -48,3 +48,16 @@ export function goText(value: unknown): string {
   }
   return JSON.isRawJSON(value) ? JSON.stringify(value) : String(value as string | number | boolean)
 }
+
+/** Whether a value is an object, an array or an exact number. */
+export const isContainer = (value: unknown): value is object => typeof value === 'object' && value !== null
+
+export function readNonEmptyString(fields: Record<string, unknown>, name: string): string | undefined {
+  const value = fields[name]
+  return typeof value === 'string' && value !== '' ? value : undefined
+}
+
+/** A value's own member; absent is undefined. */
+export function member<T>(map: { readonly [key: string]: T } | undefined, key: string): T | undefined {
+  return map !== undefined && Object.hasOwn(map, key) ? map[key] : undefined
+}
