@@ -2,14 +2,11 @@
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../machinery/selector/labels.ts'
+import type { ClusterRole as ApiClusterRole } from '../machinery/types/kinds.ts'
 import type { Controller, ControllerContext } from './contract.ts'
 import { sameValue } from './meta.ts'
-import type { LabelSelectorObject } from './objects.ts'
 
-interface ClusterRole extends KubeObject {
-  aggregationRule?: { clusterRoleSelectors?: LabelSelectorObject[] }
-  rules?: object[]
-}
+type ClusterRole = KubeObject & Partial<Pick<ApiClusterRole, 'aggregationRule' | 'rules'>>
 
 /** The field manager of the aggregated rules, as seen by clients that apply roles. */
 const MANAGER = 'clusterrole-aggregation-controller'

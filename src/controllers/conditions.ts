@@ -1,6 +1,5 @@
 /** Status conditions: lists with one entry per type. */
-import type { Condition } from './objects.ts'
-import { setCondition } from '../machinery/conditions.ts'
+import { setCondition, type Condition } from '../machinery/conditions.ts'
 
 export function findCondition(conditions: readonly Condition[] | undefined, type: string): Condition | undefined {
   return conditions?.find((condition) => condition.type === type)

@@ -2,12 +2,12 @@
 import type { Client, Informer, Resource } from '../client/contract.ts'
 import { ignoreNotFound } from '../client/errors.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import { labelSelectorOf } from '../machinery/selector/labels.ts'
+import { labelSelectorOf, type LabelSelectorObject } from '../machinery/selector/labels.ts'
 import { isReason } from '../machinery/status.ts'
 import { claimObjects } from './adoption.ts'
 import { podTemplateHash } from './deployment/hash.ts'
 import { controllerOf, controllerReference, keyOf, sameValue } from './meta.ts'
-import type { LabelSelectorObject, PodTemplate } from './objects.ts'
+import type { PodTemplate } from './objects.ts'
 import { workloads } from './resources.ts'
 
 /** The label of revisions, and of pods created from one. */

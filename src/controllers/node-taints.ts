@@ -4,9 +4,10 @@
  */
 import { isMirroredNode } from '../apiserver/mixed-nodes.ts'
 import { resources } from '../client/resources.ts'
+import type { Condition } from '../machinery/conditions.ts'
 import type { Controller, ControllerContext } from './contract.ts'
 import { sameValue } from './meta.ts'
-import type { Condition, Node, Taint } from './objects.ts'
+import type { Node, Taint } from './objects.ts'
 
 const PREFIX = 'node.kubernetes.io/'
 

@@ -1,5 +1,6 @@
 /** Derives the progress of a rollout from the objects in the cluster. Pure: it performs no I/O. */
 import type { KubeObject } from '../machinery/object.ts'
+import type { ContainerStatus } from '../machinery/types/kinds.ts'
 
 export interface RolloutState {
   readonly set: KubeObject | undefined
@@ -13,19 +14,6 @@ export interface Progress {
   readonly done: boolean
   /** What the rollout is waiting for, without a full stop: `the manager is starting`. */
   readonly message: string
-}
-
-interface State {
-  readonly waiting?: { readonly reason?: string; readonly message?: string }
-  readonly running?: object
-  readonly terminated?: { readonly reason?: string; readonly exitCode?: number; readonly message?: string }
-}
-
-interface ContainerStatus {
-  readonly ready?: boolean
-  readonly restartCount?: number
-  readonly state?: State
-  readonly lastState?: State
 }
 
 const IMAGE_PULL_REASONS = new Set([

@@ -1,10 +1,19 @@
 /** Status conditions: lists with one entry per type. */
 
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly lastTransitionTime?: string | null | undefined
+/** The fields of metav1.Condition, and the times that the conditions of some built-in kinds add. */
+export interface Condition {
+  type: string
+  status: string
+  reason?: string
+  message?: string
+  lastTransitionTime?: string
+  lastUpdateTime?: string
+  lastProbeTime?: string | null
+  lastHeartbeatTime?: string
+  observedGeneration?: number
 }
+
+type Transition = Pick<Condition, 'type' | 'status'> & { readonly lastTransitionTime?: string | null | undefined }
 
 /** The components of Kubernetes differ in these details, and clients can see the difference. */
 interface SetConditionOptions {
@@ -18,7 +27,7 @@ interface SetConditionOptions {
  * Returns a copy of the list with the condition added or replaced. If the status has not changed, the previous
  * `lastTransitionTime` is kept.
  */
-export function setCondition<C extends Condition>(
+export function setCondition<C extends Transition>(
   conditions: readonly C[],
   condition: C,
   { moveToEnd = false, keepNullTime = false }: SetConditionOptions = {},
@@ -32,6 +41,6 @@ export function setCondition<C extends Condition>(
 }
 
 /** Returns the `lastTransitionTime` for callers that build a whole list: that of `old` while the status is unchanged. */
-export function getTransitionTime(old: Condition | undefined, status: string, now: string): string {
+export function getTransitionTime(old: Transition | undefined, status: string, now: string): string {
   return (old?.status === status ? old.lastTransitionTime : undefined) ?? now
 }

@@ -2,14 +2,12 @@
 import type { KubeObject } from './object.ts'
 import type { Quantity } from './quantity.ts'
 import { addQuantities, compareQuantities, parseQuantity } from './quantity.ts'
+import type * as api from './types/kinds.ts'
 
 /** Amounts by resource name. */
 export type Quantities = ReadonlyMap<string, Quantity>
 
-interface Container {
-  restartPolicy?: string
-  resources?: { requests?: Record<string, string>; limits?: Record<string, string> }
-}
+type Container = Partial<api.Container>
 
 /** Resources whose pod-level amounts take the place of the sum of the containers. */
 const POD_LEVEL = (name: string): boolean => name === 'cpu' || name === 'memory' || name.startsWith('hugepages-')

@@ -1,17 +1,8 @@
 /** Summarizes the status of a pod for a table row. */
 import type { KubeObject } from '../machinery/object.ts'
+import type { ContainerStatus } from '../machinery/types/kinds.ts'
 import type { PodRow } from './contract.ts'
 import { getRequests } from './measures.ts'
-
-interface ContainerStatus {
-  readonly name: string
-  readonly ready?: boolean
-  readonly restartCount?: number
-  readonly state?: {
-    readonly waiting?: { readonly reason?: string; readonly message?: string }
-    readonly terminated?: { readonly reason?: string; readonly message?: string; readonly exitCode?: number }
-  }
-}
 
 /** Waiting reasons that are part of a normal start. */
 const STARTUP_REASONS = new Set(['ContainerCreating', 'PodInitializing'])

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
-import type { Endpoint } from '../../src/manager/networking/installation.ts'
+import type { Endpoint } from '../../src/machinery/types/kinds.ts'
 import { addressed, MANAGER_IP, openTenant } from '../support/addressed.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost } from '../support/managers.ts'

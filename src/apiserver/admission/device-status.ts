@@ -10,6 +10,7 @@ import { sameAs } from '../../machinery/kinds/equal.ts'
 import { same } from '../../machinery/kinds/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
+import type { NodeSelector } from '../../machinery/types/kinds.ts'
 import { NODE_NAME_EXTRA, accountOf } from '../authn/username.ts'
 import { forbidden as buildForbidden } from '../authz/forbidden.ts'
 import type { Attributes } from '../contract.ts'
@@ -29,13 +30,6 @@ interface Status {
   readonly allocation?: { readonly nodeSelector?: NodeSelector }
   readonly reservedFor?: readonly object[]
   readonly devices?: readonly Device[]
-}
-
-interface NodeSelector {
-  readonly nodeSelectorTerms?: readonly {
-    readonly matchExpressions?: readonly object[]
-    readonly matchFields?: readonly { readonly key?: string; readonly operator?: string; readonly values?: string[] }[]
-  }[]
 }
 
 export const deviceStatus: AdmissionPlugin = {

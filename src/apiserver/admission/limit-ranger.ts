@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Quantity } from '../../machinery/quantity.ts'
 import { formatQuantity, parseQuantity, quantityOf } from '../../machinery/quantity.ts'
+import type { Container } from '../../machinery/types/kinds.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'
 import { podLimits, podRequests, quantities } from '../../machinery/pod-resources.ts'
@@ -18,10 +19,6 @@ export interface Limit {
   readonly default?: Amounts
   readonly defaultRequest?: Amounts
   readonly maxLimitRequestRatio?: Amounts
-}
-interface Container {
-  name: string
-  resources?: { requests?: Amounts; limits?: Amounts }
 }
 
 const ANNOTATION = 'kubernetes.io/limit-ranger'

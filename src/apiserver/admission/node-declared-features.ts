@@ -2,23 +2,9 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { compareQuantities, parseQuantity } from '../../machinery/quantity.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import type { PodSpec } from '../../machinery/types/kinds.ts'
 import type { AdmissionPlugin } from './contract.ts'
 import { admissionDenied } from './errors.ts'
-
-interface Container {
-  readonly restartPolicy?: string
-  readonly resources?: object
-}
-interface Volume {
-  readonly name?: string
-  readonly emptyDir?: { readonly medium?: string; readonly sizeLimit?: string }
-}
-interface PodSpec {
-  readonly nodeName?: string
-  readonly resources?: object
-  readonly initContainers?: readonly Container[]
-  readonly volumes?: readonly Volume[]
-}
 
 /** For each feature, in name order, whether a change needs it. */
 const FEATURES: readonly (readonly [string, (old: PodSpec, now: PodSpec) => boolean])[] = [

@@ -1,16 +1,10 @@
 /** RuntimeClass: a pod's class must exist, and brings its overhead and its scheduling constraints. */
 import { equalJson } from '../../machinery/equality.ts'
 import { errors } from '../../machinery/status.ts'
+import type { Toleration } from '../../machinery/types/kinds.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { admissionDenied } from './errors.ts'
 
-interface Toleration {
-  key?: string
-  operator?: string
-  value?: string
-  effect?: string
-  tolerationSeconds?: number
-}
 interface RuntimeClass {
   overhead?: { podFixed?: Record<string, string> }
   scheduling?: { nodeSelector?: Record<string, string>; tolerations?: Toleration[] }

@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { generateName } from '../../machinery/names.ts'
+import type { Container, Volume, PodSpec } from '../../machinery/types/kinds.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { admissionDenied } from './errors.ts'
 
@@ -16,33 +17,6 @@ const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
  * sees them as expired.
  */
 const TOKEN_SECONDS = 3607
-
-interface Mount {
-  name: string
-  readOnly?: boolean
-  mountPath: string
-}
-interface Container {
-  name: string
-  volumeMounts?: Mount[]
-  env?: { name: string; valueFrom?: { secretKeyRef?: { name: string } } }[]
-  envFrom?: { secretRef?: { name: string } }[]
-}
-interface Volume {
-  name: string
-  secret?: { secretName?: string }
-  projected?: { sources?: { serviceAccountToken?: object; secret?: object }[] }
-}
-interface PodSpec {
-  serviceAccountName?: string
-  serviceAccount?: string
-  automountServiceAccountToken?: boolean
-  imagePullSecrets?: { name: string }[]
-  initContainers?: Container[]
-  containers?: Container[]
-  ephemeralContainers?: Container[]
-  volumes?: Volume[]
-}
 
 export const serviceAccount: AdmissionPlugin = {
   name: 'ServiceAccount',
@@ -198,7 +172,7 @@ function forbiddenSecret(spec: PodSpec, account: KubeObject): string | undefined
     containerSecret(spec.containers, 'container', account)
   if (inContainer !== undefined) return inContainer
   const pulls = namesOf(account['imagePullSecrets'])
-  const i = (spec.imagePullSecrets ?? []).findIndex(({ name }) => !pulls.has(name))
+  const i = (spec.imagePullSecrets ?? []).findIndex(({ name }) => !pulls.has(name!))
   if (i < 0) return undefined
   return `imagePullSecrets[${i}].name="${spec.imagePullSecrets![i]!.name}" is not allowed because service account ${accountName} does not reference that imagePullSecret`
 }
@@ -217,7 +191,7 @@ function containerSecret(
       return `${what} ${name} with envVar ${variable.name} referencing secret.secretName="${secret}" is not allowed because service account ${accountName} does not reference that secret`
     }
     for (const { secretRef } of envFrom ?? []) {
-      if (secretRef === undefined || allowed.has(secretRef.name)) continue
+      if (secretRef === undefined || allowed.has(secretRef.name!)) continue
       return `${what} ${name} with envFrom referencing secret.secretName="${secretRef.name}" is not allowed because service account ${accountName} does not reference that secret`
     }
   }

@@ -1,4 +1,5 @@
 /** Reads APIService objects, and builds those that the server registers for its own group versions. */
+import type { Condition } from '../../machinery/conditions.ts'
 import { localCondition } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
@@ -7,14 +8,6 @@ export const APISERVICE_PREFIX = 'apiregistration.k8s.io/apiservices/'
 
 /** The label of server-managed APIServices: `onstart` for built-in groups, `true` for custom resources. */
 export const AUTOMANAGED_LABEL = 'kube-aggregator.kubernetes.io/automanaged'
-
-export interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly lastTransitionTime?: string
-  readonly reason?: string
-  readonly message?: string
-}
 
 /** A group version that another server serves, behind a Service. */
 export interface RemoteService {

@@ -1,8 +1,9 @@
 /** Checks the availability of a remote APIService: its Service, its endpoints and a response from its server. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Condition, RemoteService } from './apiservice.ts'
+import type { RemoteService } from './apiservice.ts'
 import type { Backends } from './backend.ts'
 
 /** Response timeout in milliseconds. */

@@ -1,6 +1,7 @@
 /** JSON Web Tokens as service accounts use them: ES256 or RS256, compact form. */
 import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { isObject } from '../../machinery/json-value.ts'
 
 /** Maximum token size in bytes. Real tokens have about 1 KiB. */
 const MAX_TOKEN = 16 * 1024
@@ -126,9 +127,7 @@ function decode(part: string): Record<string, unknown> | undefined {
 export function readRecord(raw: Buffer): Record<string, unknown> | undefined {
   try {
     const value: unknown = parseJson(raw.toString('utf8'))
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined
+    return isObject(value) ? (value as Record<string, unknown>) : undefined
   } catch {
     return undefined
   }

@@ -1,6 +1,7 @@
 /**
  * The RBAC authorizer of one cluster. It watches the keyspace, so a role or binding takes effect when it is committed.
  */
+import type { RoleRef } from '../../machinery/types/kinds.ts'
 import { objectOf, type Attributes, type Authorizer, type Decision, type UserInfo } from '../contract.ts'
 import type { Range, StoreEvent } from '../../store/contract.ts'
 import {
@@ -10,7 +11,6 @@ import {
   subjectIndex,
   type Binding,
   type KeyedObject,
-  type RoleRef,
 } from './role-index.ts'
 import { ruleAllows, type PolicyRule } from './rule.ts'
 

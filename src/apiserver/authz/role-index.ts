@@ -3,6 +3,7 @@
  * and shared (BootstrapRoleIndex); a cluster holds only its own changes.
  */
 import type { KubeObject } from '../../machinery/object.ts'
+import type { Subject, RoleRef } from '../../machinery/types/kinds.ts'
 import type { Decision, UserInfo } from '../contract.ts'
 import { rulesOf, type PolicyRule } from './rule.ts'
 
@@ -15,17 +16,6 @@ export const prefixes = {
   ClusterRoleBinding: `${RBAC_GROUP}/clusterrolebindings/`,
   RoleBinding: `${RBAC_GROUP}/rolebindings/`,
 } as const
-
-export interface Subject {
-  readonly kind: string
-  readonly name: string
-  readonly namespace?: string
-}
-
-export interface RoleRef {
-  readonly kind: string
-  readonly name: string
-}
 
 /** A compiled binding. `decisions` caches the result per subject and is filled lazily. */
 export interface Binding {

@@ -8,6 +8,7 @@
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import { errors } from '../../machinery/status.ts'
+import type * as api from '../../machinery/types/kinds.ts'
 import { type ReadyEndpoint, type ServiceSource, readyEndpoints } from '../dial/services.ts'
 
 /** Looks up the objects of a cluster by name. */
@@ -39,23 +40,8 @@ export interface OnNode {
   readonly node: string
 }
 
-interface Container {
-  readonly name: string
-  readonly ports?: readonly { readonly containerPort?: number }[]
-}
-
-interface PodSpec {
-  readonly nodeName?: string
-  readonly containers?: readonly Container[]
-  readonly initContainers?: readonly Container[]
-  readonly ephemeralContainers?: readonly Container[]
-}
-
-interface NodeStatus {
-  readonly addresses?: readonly { readonly type: string; readonly address: string }[]
-  readonly daemonEndpoints?: { readonly kubeletEndpoint?: { readonly Port?: number } }
-  readonly declaredFeatures?: readonly string[]
-}
+type PodSpec = Partial<api.PodSpec>
+type NodeStatus = Partial<api.NodeStatus>
 
 /** In this order, as kubeadm configures it. */
 const PREFERRED = ['InternalIP', 'ExternalIP', 'Hostname']

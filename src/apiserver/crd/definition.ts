@@ -1,4 +1,5 @@
 /** The CustomResourceDefinition type, and the served resources that are derived from a CRD. */
+import type { Condition } from '../../machinery/conditions.ts'
 import { ownsKeyPrefix } from '../../machinery/kinds/crd/reserved.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
@@ -55,14 +56,6 @@ export interface ConversionSpec {
       caBundle?: string
     }
   }
-}
-
-export interface Condition {
-  type: string
-  status: 'True' | 'False' | 'Unknown'
-  lastTransitionTime?: string
-  reason?: string
-  message?: string
 }
 
 export interface Definition extends KubeObject {

@@ -1,8 +1,8 @@
 /** Computes the status of a CustomResourceDefinition. */
 import { isBundle } from '../../machinery/kinds/crd/conversion.ts'
 import { ownsKeyPrefix } from '../../machinery/kinds/crd/reserved.ts'
-import { getTransitionTime, setCondition } from '../../machinery/conditions.ts'
-import type { Condition, Definition, Names } from './definition.ts'
+import { getTransitionTime, setCondition, type Condition } from '../../machinery/conditions.ts'
+import type { Definition, Names } from './definition.ts'
 import { FINALIZER, conditionOf, isTrue } from './definition.ts'
 
 export interface Verdict {

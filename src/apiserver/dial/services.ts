@@ -2,6 +2,7 @@
 import { isIP } from 'node:net'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
+import type { Endpoint } from '../../machinery/types/kinds.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 import type { Address, ServiceResolver, TunnelDialer } from './contract.ts'
@@ -16,12 +17,6 @@ export interface ServiceSource {
 interface Port {
   readonly name?: string
   readonly port?: number
-}
-
-interface Endpoint {
-  readonly addresses?: readonly string[]
-  readonly conditions?: { readonly ready?: boolean }
-  readonly targetRef?: { readonly namespace?: string; readonly name?: string }
 }
 
 /** A ready endpoint of a Service's port. */

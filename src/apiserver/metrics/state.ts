@@ -1,4 +1,5 @@
 /** Metrics that are computed from the current state at scrape time. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import { LEVELS } from '../audit/policy.ts'
 import { objectOf, type Catalog } from '../contract.ts'
@@ -93,11 +94,6 @@ function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly Famil
 }
 
 const SERVICES = 'apiregistration.k8s.io/apiservices/'
-
-interface Condition {
-  readonly type: string
-  readonly status: string
-}
 
 /** Reports for each APIService whether it is unavailable. */
 function availability(range: Pick<Range, 'list'>): FamilyText {

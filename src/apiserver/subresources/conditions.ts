@@ -1,16 +1,6 @@
 /** Conditions in a status. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { setCondition } from '../../machinery/conditions.ts'
-
-export interface Condition {
-  type: string
-  status: string
-  reason?: string
-  message?: string
-  lastTransitionTime?: string
-  lastProbeTime?: string | null
-  observedGeneration?: number
-}
+import { setCondition, type Condition } from '../../machinery/conditions.ts'
 
 /** Sets a condition in a status. The transition time changes only with the condition's status. */
 export function withCondition(status: KubeObject['status'], condition: Condition, now: string): object {

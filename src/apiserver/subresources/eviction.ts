@@ -1,4 +1,5 @@
 /** eviction: deletes a pod if its PodDisruptionBudget allows it. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { Call, DeleteOptions, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -13,7 +14,6 @@ import { deleteObject } from '../registry/delete/delete.ts'
 import { checkPreconditions } from '../registry/delete/deletion.ts'
 import type { Created, Subresource } from '../registry/subresource.ts'
 import { SUCCESS } from './binding.ts'
-import type { Condition } from './conditions.ts'
 import { isTrue, withCondition } from './conditions.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 

@@ -14,7 +14,7 @@ import { findCondition } from '../conditions.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { discoverKind } from '../discovery.ts'
 import { keyOf, sameValue, splitKey } from '../meta.ts'
-import type { Condition, Pod } from '../objects.ts'
+import type { Pod } from '../objects.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 import type { Autoscaler, AutoscalerStatus, MetricSpec, MetricStatus, Scale } from './objects.ts'
@@ -23,7 +23,7 @@ import { createMetricsClient } from './metrics-client.ts'
 import { limitReplicas, newHistory, recordRescale, type History } from './stabilization.ts'
 import type { Tolerance } from './replica-calculator.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
-import { setCondition } from '../../machinery/conditions.ts'
+import { setCondition, type Condition } from '../../machinery/conditions.ts'
 
 /** Milliseconds between metric queries. */
 const PERIOD = 15_000

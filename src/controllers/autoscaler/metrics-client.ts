@@ -1,10 +1,9 @@
 /** Queries the metrics APIs of a cluster, as upstream's clients do. */
 import type { Client } from '../../client/contract.ts'
 import { queryString } from '../../client/path.ts'
-import { formatLabelSelector, labelSelectorOf } from '../../machinery/selector/labels.ts'
+import { formatLabelSelector, labelSelectorOf, type LabelSelectorObject } from '../../machinery/selector/labels.ts'
 import { discoverKind, preferredVersions } from '../discovery.ts'
 import { parseTime } from '../meta.ts'
-import type { LabelSelectorObject } from '../objects.ts'
 import type { MetricsClient } from './proposal.ts'
 import { milliOf, type PodMetric } from './replica-calculator.ts'
 import { parseJson } from '../../machinery/codec/json.ts'

@@ -1,6 +1,9 @@
 /** The fields of an autoscaling/v2 HorizontalPodAutoscaler that the controller reads and writes. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Condition, LabelSelectorObject } from '../objects.ts'
+import type { LabelSelectorObject } from '../../machinery/selector/labels.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { SparseObject } from '../../machinery/types/sparse.ts'
 
 export interface ObjectRef {
   readonly apiVersion?: string
@@ -67,7 +70,4 @@ export interface Autoscaler extends KubeObject {
 }
 
 /** autoscaling/v1 Scale. */
-export interface Scale extends KubeObject {
-  spec?: { replicas?: number }
-  status?: { replicas?: number; selector?: string }
-}
+export type Scale = SparseObject<api.Scale>

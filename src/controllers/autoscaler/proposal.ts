@@ -1,7 +1,8 @@
 /** Computes the replica recommendation of one metric, with upstream's messages. */
 import { formatQuantity } from '../../machinery/quantity.ts'
+import type { LabelSelectorObject } from '../../machinery/selector/labels.ts'
 import { getErrorMessage } from '../../machinery/status.ts'
-import type { LabelSelectorObject, Pod } from '../objects.ts'
+import type { Pod } from '../objects.ts'
 import type { MetricIdentifier, MetricSpec, MetricStatus, MetricTarget, ObjectRef } from './objects.ts'
 import {
   byAmount,
@@ -237,7 +238,7 @@ function selectorText(selector: LabelSelectorObject | null | undefined): string 
     .map(([key, value]) => `${key}: ${value},`)
   const expressions = (selector.matchExpressions ?? []).map(
     ({ key, operator, values = [] }) =>
-      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
+      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values!.join(' ')}],},`,
   )
   const matches = `MatchLabels:map[string]string{${labels.join('')}}`
   return `&LabelSelector{${matches},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`

@@ -1,11 +1,11 @@
 /** Signs approved CertificateSigningRequests of Kubernetes' own signers with the cluster's certificate authority. */
 import { X509Certificate } from 'node:crypto'
 import { ignoreNotFound } from '../../client/errors.ts'
+import type { Condition } from '../../machinery/conditions.ts'
 import { loadCa } from '../../machinery/pki/certificate.ts'
 import { readRequest, signRequest } from '../../machinery/pki/request.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
 import type { ControllerFactory } from '../contract.ts'
-import type { Condition } from '../objects.ts'
 import { workloads } from '../resources.ts'
 import { condition, SigningError, signerOf, type SigningRequest } from './signers.ts'
 import { timestamp } from '../../machinery/codec/times.ts'

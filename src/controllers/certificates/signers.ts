@@ -1,7 +1,7 @@
 /** The issuing rules of Kubernetes' built-in signers. Pure. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { CertificateRequest } from '../../machinery/pki/request.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Condition } from '../objects.ts'
 
 export interface SigningRequest extends KubeObject {
   spec: {

@@ -3,21 +3,13 @@ import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
+import type { ObjectReference } from '../../machinery/types/kinds.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { finishedCondition, type Job } from '../job/objects.ts'
 import { controllerOf, controllerReference, keyOf, parseTime, sameValue, splitKey } from '../meta.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
-import {
-  isTooLate,
-  jobName,
-  scheduleOf,
-  timingOf,
-  zonedTimestamp,
-  type CronJob,
-  type CronJobStatus,
-  type ObjectReference,
-} from './timing.ts'
+import { isTooLate, jobName, scheduleOf, timingOf, zonedTimestamp, type CronJob, type CronJobStatus } from './timing.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const BY_OWNER = 'controller'
@@ -114,7 +106,7 @@ class CronJobController implements Controller {
     for (const one of active) {
       if (jobs.some((job) => job.metadata.uid === one.uid)) continue
       // The cache may lag behind a job that was just created.
-      if ((await this.#find(cron, one.name)) !== undefined) continue
+      if ((await this.#find(cron, one.name!)) !== undefined) continue
       this.#recorder.event(cron, 'Normal', 'MissingJob', `Active job went missing: ${one.name}`)
       active = active.filter((other) => other.uid !== one.uid)
     }
@@ -166,7 +158,7 @@ class CronJobController implements Controller {
     }
     let rest = active
     if (spec.concurrencyPolicy === 'Replace') {
-      for (const one of active) await this.#delete(cron, one.name)
+      for (const one of active) await this.#delete(cron, one.name!)
       rest = []
     }
     const job = await this.#create(cron, name, time)

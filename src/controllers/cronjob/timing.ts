@@ -1,40 +1,13 @@
 /** Computes when a CronJob's next Job is due. Pure. */
 import { nextTime, parseSchedule, type Schedule } from '../../machinery/schedule/schedule.ts'
 import { offsetAt } from '../../machinery/schedule/zone.ts'
-import type { KubeObject } from '../../machinery/object.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { SparseObject, Sparse } from '../../machinery/types/sparse.ts'
 import { parseTime } from '../meta.ts'
-import type { JobSpec } from '../job/objects.ts'
-import type { ObjectMeta } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-export interface ObjectReference {
-  kind: string
-  apiVersion: string
-  namespace: string
-  name: string
-  uid: string
-  resourceVersion: string
-}
-
-export interface CronJob extends KubeObject {
-  spec: {
-    schedule: string
-    timeZone?: string
-    startingDeadlineSeconds?: number
-    concurrencyPolicy?: string
-    suspend?: boolean
-    jobTemplate: { metadata?: ObjectMeta; spec: JobSpec }
-    successfulJobsHistoryLimit?: number
-    failedJobsHistoryLimit?: number
-  }
-  status?: CronJobStatus
-}
-
-export interface CronJobStatus {
-  active?: ObjectReference[]
-  lastScheduleTime?: string
-  lastSuccessfulTime?: string
-}
+export type CronJob = SparseObject<api.CronJob>
+export type CronJobStatus = Sparse<api.CronJobStatus>
 
 /** Milliseconds added to the due time, so that the reconcile never runs early. */
 const AFTER_DUE = 100

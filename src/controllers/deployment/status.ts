@@ -1,7 +1,8 @@
 /** The status of a Deployment and its conditions. Pure. */
+import type { Condition } from '../../machinery/conditions.ts'
 import { findCondition, withCondition, withoutCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
-import type { Condition, Deployment, DeploymentStatus, ReplicaSet } from '../objects.ts'
+import type { Deployment, DeploymentStatus, ReplicaSet } from '../objects.ts'
 import { availableOf, desiredReplicas, maxUnavailable, replicasOf, sum } from './replica-math.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 

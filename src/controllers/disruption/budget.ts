@@ -1,12 +1,13 @@
 /** Computes the disruptions that a PodDisruptionBudget allows from the pods that it selects. Pure. */
+import type { LabelSelectorObject } from '../../machinery/selector/labels.ts'
 import { findCondition, withCondition } from '../conditions.ts'
 import { scaledValue } from '../deployment/replica-math.ts'
 import { parseTime } from '../meta.ts'
-import type { Condition, LabelSelectorObject, Pod } from '../objects.ts'
+import type { Pod } from '../objects.ts'
 import { isReady, isTerminal } from '../pods.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
-import { setCondition } from '../../machinery/conditions.ts'
+import { setCondition, type Condition } from '../../machinery/conditions.ts'
 
 export interface Budget extends KubeObject {
   spec?: {

@@ -1,9 +1,9 @@
 /** Reports in the status of a FlowSchema whether its priority level exists. */
 import type { Resource } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
+import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
-import type { Condition } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const group = 'flowcontrol.apiserver.k8s.io'

@@ -1,54 +1,13 @@
 /** The parts of Jobs that their controllers read and write. */
-import type { KubeObject } from '../../machinery/object.ts'
-import type { Condition, LabelSelectorObject, Pod, PodTemplate } from '../objects.ts'
+import type { Condition } from '../../machinery/conditions.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { Sparse, SparseObject } from '../../machinery/types/sparse.ts'
+import type { Pod } from '../objects.ts'
 
-export interface FailureRule {
-  action: string
-  onExitCodes?: { containerName?: string; operator: string; values: number[] } | null
-  onPodConditions?: { type: string; status?: string }[]
-}
-
-export interface SuccessRule {
-  succeededIndexes?: string
-  succeededCount?: number
-}
-
-export interface JobSpec {
-  parallelism?: number
-  completions?: number
-  activeDeadlineSeconds?: number
-  backoffLimit?: number
-  backoffLimitPerIndex?: number
-  maxFailedIndexes?: number
-  completionMode?: string
-  suspend?: boolean
-  selector?: LabelSelectorObject
-  template: PodTemplate
-  ttlSecondsAfterFinished?: number
-  podFailurePolicy?: { rules: FailureRule[] } | null
-  successPolicy?: { rules: SuccessRule[] } | null
-  podReplacementPolicy?: string
-  managedBy?: string
-}
-
-export interface JobStatus {
-  conditions?: Condition[]
-  startTime?: string
-  completionTime?: string
-  active?: number
-  succeeded?: number
-  failed?: number
-  terminating?: number
-  ready?: number
-  completedIndexes?: string
-  failedIndexes?: string
-  uncountedTerminatedPods?: { succeeded?: string[]; failed?: string[] } | null
-}
-
-export interface Job extends KubeObject {
-  spec: JobSpec
-  status?: JobStatus
-}
+export type FailureRule = Sparse<api.PodFailurePolicyRule>
+export type JobSpec = Sparse<api.JobSpec>
+export type JobStatus = Sparse<api.JobStatus>
+export type Job = SparseObject<api.Job>
 
 export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking'
 export const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index'

@@ -1,7 +1,8 @@
 /** Summarizes a Job and its pods: counts, indexes, and whether the Job should finish. Pure. */
+import type { Condition } from '../../machinery/conditions.ts'
 import { findCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
-import type { Condition, Pod } from '../objects.ts'
+import type { Pod } from '../objects.ts'
 import { isActive, isReady, isTerminal } from '../pods.ts'
 import { failuresAfter, type Failures } from './backoff.ts'
 import { matchFailurePolicy } from './failure-policy.ts'

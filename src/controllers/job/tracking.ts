@@ -2,7 +2,8 @@
  * Counts finished pods exactly once. A pod's uid is added to `status.uncountedTerminatedPods`, then its finalizer is
  * removed, then the uid moves into the counter. If a step fails, the next reconcile resumes there. Pure.
  */
-import type { Condition, Pod } from '../objects.ts'
+import type { Condition } from '../../machinery/conditions.ts'
+import type { Pod } from '../objects.ts'
 import { matchFailurePolicy } from './failure-policy.ts'
 import type { Indexes } from './indexes.ts'
 import { isFailed, isIndexed, isTracked, type JobStatus } from './objects.ts'

@@ -1,7 +1,7 @@
 /** The status of a StorageVersionMigration, with upstream's messages. Pure. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { findCondition, withCondition } from '../conditions.ts'
-import type { Condition } from '../objects.ts'
 
 export interface Migration extends KubeObject {
   spec: { resource?: { group?: string; resource?: string } }

@@ -1,6 +1,7 @@
 /** Computes the EndpointSlices that mirror a manually managed Endpoints object. Pure. */
 import { isIP } from 'node:net'
 import type { KubeObject } from '../../machinery/object.ts'
+import type { EndpointAddress, Endpoint, Endpoints as ApiEndpoints } from '../../machinery/types/kinds.ts'
 import { MANAGED_BY, SERVICE_NAME } from '../endpoints/slices.ts'
 import { annotation, controllerReference, label, sameValue } from '../meta.ts'
 
@@ -12,28 +13,7 @@ const UNMIRRORED = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
 ])
 
-interface Address {
-  ip: string
-  hostname?: string
-  nodeName?: string
-  targetRef?: object
-}
-
-export interface Endpoints extends KubeObject {
-  subsets?: {
-    addresses?: Address[]
-    notReadyAddresses?: Address[]
-    ports?: { name?: string; port: number; protocol?: string; appProtocol?: string }[]
-  }[]
-}
-
-interface Endpoint {
-  addresses: string[]
-  conditions: { ready: boolean }
-  hostname?: string
-  nodeName?: string
-  targetRef?: object
-}
+export type Endpoints = KubeObject & Pick<ApiEndpoints, 'subsets'>
 
 export interface MirrorSlice extends KubeObject {
   addressType: string
@@ -112,7 +92,7 @@ function slicesOf(endpoints: Endpoints): MirrorSlice[] {
   return [...out.values()]
 }
 
-function endpointOf({ ip, hostname, nodeName, targetRef }: Address, ready: boolean): Endpoint {
+function endpointOf({ ip, hostname, nodeName, targetRef }: EndpointAddress, ready: boolean): Endpoint {
   return {
     addresses: [ip],
     conditions: { ready },

@@ -1,7 +1,6 @@
 /** The five conditions that report the progress of a namespace deletion. Pure. */
-import type { Condition } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
-import { setCondition } from '../../machinery/conditions.ts'
+import { setCondition, type Condition } from '../../machinery/conditions.ts'
 
 /** The result of one pass over a namespace's contents. */
 export interface Findings {

@@ -1,13 +1,13 @@
 /** Protects VolumeAttributesClasses that a claim or a volume references: `kubernetes.io/vac-protection`. */
 import type { InformerEvent } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { SparseObject } from '../../machinery/types/sparse.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { resources } from '../../client/resources.ts'
 import { Protection } from './finalizer.ts'
 
-interface Volume extends KubeObject {
-  readonly spec?: { readonly volumeAttributesClassName?: string }
-}
+type Volume = SparseObject<api.PersistentVolume>
 
 interface Claim extends Volume {
   readonly status?: {

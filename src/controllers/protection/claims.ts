@@ -1,8 +1,9 @@
 /** Protects claims that pods use: `kubernetes.io/pvc-protection`. */
 import { resources } from '../../client/resources.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
+import type { Pod } from '../objects.ts'
 import { Protection } from './finalizer.ts'
-import type { Claim, Pod } from './uses.ts'
+import type { Claim } from './uses.ts'
 import { claimsOf, isHoldingClaims } from './uses.ts'
 
 const BY_CLAIM = 'claim'

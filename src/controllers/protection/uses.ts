@@ -1,17 +1,6 @@
 /** Determines which claims a pod uses, and for how long. */
 import type { KubeObject } from '../../machinery/object.ts'
-
-export interface Pod extends KubeObject {
-  readonly spec?: {
-    readonly nodeName?: string
-    readonly volumes?: readonly {
-      readonly name?: string
-      readonly persistentVolumeClaim?: { readonly claimName?: string }
-      readonly ephemeral?: object
-    }[]
-  }
-  readonly status?: { readonly phase?: string }
-}
+import type { Pod } from '../objects.ts'
 
 export type Claim = KubeObject
 

@@ -1,12 +1,11 @@
 /** Protects volumes that are bound to a claim: `kubernetes.io/pv-protection`. */
-import type { KubeObject } from '../../machinery/object.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { SparseObject } from '../../machinery/types/sparse.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { resources } from '../../client/resources.ts'
 import { Protection } from './finalizer.ts'
 
-interface Volume extends KubeObject {
-  readonly status?: { readonly phase?: string }
-}
+type Volume = SparseObject<api.PersistentVolume>
 
 /** Keys are names. */
 export function volumeProtection(context: ControllerContext): Controller {

@@ -1,8 +1,14 @@
 /** The pod properties that the scheduler needs, computed once per pod object. */
 import type { StringMap } from '../../machinery/object.ts'
-import { type LabelSelector, labelSelectorOf, matchesLabels, nothing } from '../../machinery/selector/labels.ts'
+import {
+  type LabelSelector,
+  labelSelectorOf,
+  matchesLabels,
+  nothing,
+  type LabelSelectorObject,
+} from '../../machinery/selector/labels.ts'
 import { controllerOf } from '../meta.ts'
-import type { LabelSelectorObject, Pod, PodAffinityTerm, TopologySpreadConstraint } from '../objects.ts'
+import type { Pod, PodAffinityTerm, TopologySpreadConstraint } from '../objects.ts'
 import { type Amounts, requestsOf } from './amounts.ts'
 
 /** Default requests for scoring a pod that has none, so that such pods are spread too. */

@@ -6,12 +6,12 @@ import { isReason } from '../../machinery/status.ts'
 import { forEachLimited } from '../batches.ts'
 import type { ControllerFactory } from '../contract.ts'
 import { microTimestamp, parseTime, sameValue } from '../meta.ts'
-import type { Condition, Node } from '../objects.ts'
+import type { Node } from '../objects.ts'
 import { findCondition } from '../conditions.ts'
 import { nodeAddress, podCidr } from './addresses.ts'
 import { BY, isSimulated, isSimulatedBy, NODE, RANGE, type Simulator } from './annotations.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
-import { getTransitionTime } from '../../machinery/conditions.ts'
+import { getTransitionTime, type Condition } from '../../machinery/conditions.ts'
 
 export interface SimulatedNodesOptions {
   /** The number of nodes. This simulator's nodes beyond that number are removed. */

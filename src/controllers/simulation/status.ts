@@ -1,12 +1,12 @@
 /** Computes the status of a simulated pod at a point in time. Pure. */
 import { findCondition } from '../conditions.ts'
-import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../objects.ts'
+import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../objects.ts'
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
 import { behaviourOf } from './behaviour.ts'
 import type { ConfigState } from './config-waits.ts'
 import { type ContainerSnapshot, containerStateAt, type Restart, type Run } from './timeline.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
-import { getTransitionTime } from '../../machinery/conditions.ts'
+import { getTransitionTime, type Condition } from '../../machinery/conditions.ts'
 
 export interface Placement {
   readonly podIP: string
@@ -334,7 +334,7 @@ export function buildStoppedStatus(
     const before = pod.status?.containerStatuses?.find(({ name }) => name === container.name)
     if (before?.state?.terminated !== undefined) return { ...before, ready: false, started: false }
     const start = before?.state?.running?.startedAt
-    const run = { start: start === undefined ? place.started : Date.parse(start), end: now, code: 137 }
+    const run = { start: start === undefined ? place.started : Date.parse(start!), end: now, code: 137 }
     const id = before?.containerID ?? containerId(pod, container, 0)
     return {
       ...containerStatus(

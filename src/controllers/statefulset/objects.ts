@@ -1,37 +1,14 @@
 /** The parts of StatefulSets that their controller reads and writes. */
-import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import type { Condition, LabelSelectorObject, PodTemplate } from '../objects.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { Sparse } from '../../machinery/types/sparse.ts'
 
 export interface Claim extends KubeObject {
   spec?: object
 }
 
-export interface StatefulSet extends KubeObject {
-  spec: {
-    replicas?: number
-    serviceName?: string
-    podManagementPolicy?: string
-    minReadySeconds?: number
-    revisionHistoryLimit?: number
-    ordinals?: { start?: number }
-    selector: LabelSelectorObject & { matchLabels?: StringMap }
-    template: PodTemplate
-    updateStrategy?: { type?: string; rollingUpdate?: { partition?: number; maxUnavailable?: number | string } }
-    volumeClaimTemplates?: Claim[]
-    persistentVolumeClaimRetentionPolicy?: { whenDeleted?: string; whenScaled?: string }
-  }
+export type StatefulSet = KubeObject & {
+  spec: Sparse<Omit<api.StatefulSetSpec, 'volumeClaimTemplates'>> & { volumeClaimTemplates?: Claim[] }
   status?: StatefulSetStatus
 }
-
-export interface StatefulSetStatus {
-  observedGeneration?: number
-  replicas: number
-  readyReplicas?: number
-  currentReplicas?: number
-  updatedReplicas?: number
-  availableReplicas: number
-  currentRevision?: string
-  updateRevision?: string
-  collisionCount?: number
-  conditions?: Condition[]
-}
+export type StatefulSetStatus = Sparse<api.StatefulSetStatus>

@@ -1,7 +1,8 @@
 /** Indexes of volumes and pods by claim, shared by the volume binder and the scheduler. */
 import type { Informer } from '../../client/contract.ts'
 import { keyOf } from '../meta.ts'
-import { claimsOf, type Pod } from '../protection/uses.ts'
+import type { Pod } from '../objects.ts'
+import { claimsOf } from '../protection/uses.ts'
 import { classNameOf, type Claim, type Volume } from './objects.ts'
 
 const BY_CLAIM = 'claim'

@@ -1,57 +1,17 @@
 /** The fields of claims, volumes and their classes that controllers read. */
-import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import type { LabelSelectorObject } from '../../machinery/selector/labels.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type * as api from '../../machinery/types/kinds.ts'
+import type { SparseObject } from '../../machinery/types/sparse.ts'
 import { annotation } from '../meta.ts'
-import type { NodeSelectorTerm } from '../objects.ts'
 
-export interface Claim extends KubeObject {
-  readonly spec: {
-    readonly accessModes?: readonly string[]
-    readonly resources?: { readonly requests?: StringMap }
-    readonly selector?: LabelSelectorObject
-    readonly storageClassName?: string
-    readonly volumeAttributesClassName?: string
-    readonly volumeMode?: string
-    readonly volumeName?: string
-  }
-  readonly status?: {
-    readonly phase?: string
-    readonly accessModes?: readonly string[]
-    readonly capacity?: StringMap
-    readonly currentVolumeAttributesClassName?: string
-  }
-}
-
-interface ClaimReference {
-  readonly kind?: string
-  readonly apiVersion?: string
-  readonly namespace?: string
-  readonly name?: string
-  readonly uid?: string
-  readonly resourceVersion?: string
-}
-
-export interface Volume extends KubeObject {
-  readonly spec: {
-    readonly accessModes?: readonly string[]
-    readonly capacity?: StringMap
-    readonly csi?: { readonly driver: string; readonly volumeHandle: string }
-    readonly claimRef?: ClaimReference
-    readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms: NodeSelectorTerm[] } }
-    readonly persistentVolumeReclaimPolicy?: string
-    readonly storageClassName?: string
-    readonly volumeAttributesClassName?: string
-    readonly volumeMode?: string
-    readonly mountOptions?: readonly string[]
-  }
-  readonly status?: { readonly phase?: string; readonly message?: string }
-}
+export type Claim = SparseObject<api.PersistentVolumeClaim>
+export type Volume = SparseObject<api.PersistentVolume>
 
 export interface StorageClass extends KubeObject {
   readonly provisioner: string
   readonly reclaimPolicy?: string
   readonly volumeBindingMode?: string
-  readonly mountOptions?: readonly string[]
+  readonly mountOptions?: string[]
   readonly allowVolumeExpansion?: boolean
   readonly allowedTopologies?: readonly {
     readonly matchLabelExpressions?: readonly { readonly key: string; readonly values: string[] }[]

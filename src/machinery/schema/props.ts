@@ -1,14 +1,5 @@
 import { isObject } from '../json-value.ts'
-
-/** A rule of `x-kubernetes-validations`. */
-export interface ValidationRule {
-  readonly rule: string
-  readonly message?: string
-  readonly messageExpression?: string
-  readonly reason?: 'FieldValueInvalid' | 'FieldValueForbidden' | 'FieldValueRequired' | 'FieldValueDuplicate'
-  readonly fieldPath?: string
-  readonly optionalOldSelf?: boolean
-}
+import type { ValidationRule } from '../types/kinds.ts'
 
 /** A schema as a CustomResourceDefinition has it: JSON Schema with Kubernetes' extensions. */
 export interface SchemaProps {

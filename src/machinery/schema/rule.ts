@@ -1,7 +1,7 @@
 /** One rule of `x-kubernetes-validations`, compiled. */
 import type { CelProgram, CelType } from '../cel/contract.ts'
 import { compileInSteps } from '../cel/compile.ts'
-import type { ValidationRule } from './props.ts'
+import type { ValidationRule } from '../types/kinds.ts'
 import type { SchemaProps } from './props.ts'
 import { findPath } from './rule-path.ts'
 import type { Steps } from './steps.ts'

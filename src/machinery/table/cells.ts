@@ -3,6 +3,7 @@ import { ageOf } from '../duration.ts'
 import type { KubeObject, StringMap } from '../object.ts'
 import { formatLabelSelector, labelSelectorOf, SelectorError } from '../selector/labels.ts'
 import type { LabelSelectorObject } from '../selector/labels.ts'
+import type { Container } from '../types/kinds.ts'
 import type { Cell } from './contract.ts'
 
 export const nameOf = (object: KubeObject): string => object.metadata.name ?? ''
@@ -45,11 +46,6 @@ export function selectorAsGo({ matchLabels, matchExpressions }: LabelSelectorObj
     )
     .join('')
   return `&LabelSelector{MatchLabels:map[string]string{${pairs}},MatchExpressions:[]LabelSelectorRequirement{${requirements}},}`
-}
-
-interface Container {
-  readonly name?: string
-  readonly image?: string
 }
 
 /** Names and images of a pod template's containers: two cells. */

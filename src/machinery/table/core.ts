@@ -2,25 +2,15 @@
 import { keysOf } from '../codec/key-cache.ts'
 import { ageOf } from '../duration.ts'
 import type { KubeObject } from '../object.ts'
+import type { ServicePort, LoadBalancerIngress } from '../types/kinds.ts'
 import { quantityText } from './quantity-cell.ts'
 import { age, firstOf, int, isTrue, labelsText, list, nameOf, orNone, containerCells, simple, text } from './cells.ts'
 import type { Condition } from './cells.ts'
 import { columns, wide } from './contract.ts'
 import type { TableDefinition } from './contract.ts'
 
-interface ServicePort {
-  readonly port?: number
-  readonly nodePort?: number
-  readonly protocol?: string
-}
-
-interface Ingress {
-  readonly ip?: string
-  readonly hostname?: string
-}
-
 /** Addresses of a load balancer, sorted. */
-export function ingressText(status: { readonly ingress?: readonly Ingress[] } | undefined): string {
+export function ingressText(status: { readonly ingress?: readonly LoadBalancerIngress[] } | undefined): string {
   const names = list(status?.ingress).map((one) => (text(one.ip) === '' ? text(one.hostname) : text(one.ip)))
   return [...new Set(names.filter((name) => name !== ''))].sort().join(',')
 }

@@ -1,35 +1,11 @@
 /** `kubectl get pods`: the state of a pod in one word. */
 import { ageOf } from '../duration.ts'
 import type { KubeObject } from '../object.ts'
+import type { ContainerStateTerminated, ContainerStatus, Container } from '../types/kinds.ts'
 import { age, int, isTrue, list, nameOf, orNone } from './cells.ts'
 import type { Condition } from './cells.ts'
 import { columns, wide } from './contract.ts'
 import type { RowCondition, TableDefinition } from './contract.ts'
-
-interface Terminated {
-  readonly exitCode?: number
-  readonly signal?: number
-  readonly reason?: string
-  readonly finishedAt?: string
-}
-
-interface ContainerStatus {
-  readonly name?: string
-  readonly ready?: boolean
-  readonly started?: boolean
-  readonly restartCount?: number
-  readonly state?: {
-    readonly waiting?: { readonly reason?: string }
-    readonly running?: object
-    readonly terminated?: Terminated
-  }
-  readonly lastState?: { readonly terminated?: Terminated }
-}
-
-interface Container {
-  readonly name?: string
-  readonly restartPolicy?: string
-}
 
 const FAILED: readonly RowCondition[] = [
   { type: 'Completed', status: 'True', reason: 'Failed', message: 'The pod failed.' },
@@ -50,7 +26,7 @@ class Restarts {
   }
 }
 
-function ending({ reason, signal, exitCode }: Terminated): string {
+function ending({ reason, signal, exitCode }: ContainerStateTerminated): string {
   if (reason !== undefined && reason !== '') return reason
   return int(signal) !== 0 ? `Signal:${signal}` : `ExitCode:${int(exitCode)}`
 }

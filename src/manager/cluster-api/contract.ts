@@ -6,6 +6,7 @@
  * cluster again, and never creates or deletes a different one.
  */
 import type { KubeObject } from '../../machinery/object.ts'
+import type { Condition as ApiCondition } from '../../machinery/types/kinds.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { CLUSTER_API } from '../api/cluster-api-kinds.ts'
 
@@ -15,15 +16,7 @@ export interface Cluster extends KubeObject {
   readonly spec?: { readonly paused?: boolean }
 }
 
-export interface Condition {
-  readonly type: string
-  readonly status: 'True' | 'False'
-  /** One CamelCase word. */
-  readonly reason: string
-  readonly message: string
-  readonly lastTransitionTime: string
-  readonly observedGeneration: number
-}
+export type Condition = Required<ApiCondition> & { status: 'True' | 'False'; lastTransitionTime: string }
 
 export interface ControlPlaneSpec {
   /** The minimum Kubernetes version. */

@@ -6,7 +6,9 @@ import { pause } from '../../client/clock.ts'
 import type { Resource } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
+import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import type { ContainerState } from '../../machinery/types/kinds.ts'
 import { computeDigest, type ChartEntry } from './content.ts'
 import {
   ARCHIVE_FILE,
@@ -29,16 +31,6 @@ const NOBODY = 65_534
 const RBAC = 'rbac.authorization.k8s.io'
 const metadata = { name: NAME, namespace: NAMESPACE }
 const where = { namespace: NAMESPACE }
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string; readonly message?: string }
-  readonly terminated?: { readonly reason?: string; readonly message?: string }
-}
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly message?: string
-}
 
 type Tenant = Pick<HelmTarget, 'client' | 'signal'>
 

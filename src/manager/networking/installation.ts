@@ -7,6 +7,7 @@ import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { LinkAddress } from '../../dns/replication/link.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import type { Endpoint, EndpointSlice as ApiEndpointSlice } from '../../machinery/types/kinds.ts'
 
 export const MANAGER_SERVICE_NAME = 'tenantry-manager'
 export const DNS_PODS_SERVICE_NAME = 'tenantry-dns-pods'
@@ -21,17 +22,9 @@ export const ZONE_SETTINGS_ANNOTATION = 'tenantry.dev/zone-has-settings'
 const SERVICE_NAME_LABEL = 'kubernetes.io/service-name'
 const KEY_BYTES = 32
 
-export interface Endpoint {
-  readonly addresses: readonly string[]
-  readonly conditions?: { readonly ready?: boolean; readonly serving?: boolean; readonly terminating?: boolean }
-  readonly targetRef?: { readonly kind?: string; readonly namespace?: string; readonly name?: string }
-}
-
-export interface EndpointSlice extends KubeObject {
-  readonly addressType: string
-  readonly endpoints?: readonly Endpoint[] | null
-  readonly ports?: readonly { readonly port?: number }[] | null
-}
+export type EndpointSlice = KubeObject &
+  Pick<ApiEndpointSlice, 'addressType'> &
+  Partial<Pick<ApiEndpointSlice, 'endpoints' | 'ports'>>
 
 /** One address of a pod of the installation. */
 export interface InstallationPod extends LinkAddress {

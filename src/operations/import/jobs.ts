@@ -1,10 +1,6 @@
 /** A finished Job is created suspended, gets its final status, and is then resumed. It therefore never starts a pod. */
+import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
-
-interface Condition {
-  readonly type: string
-  readonly status: string
-}
 
 const conditionsOf = (object: KubeObject): readonly Condition[] => object['status']?.conditions ?? []
 

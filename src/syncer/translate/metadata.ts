@@ -6,6 +6,8 @@
  */
 import { createHash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { LabelSelector as ApiLabelSelector } from '../../machinery/types/kinds.ts'
+import type { DeepReadonly } from '../policy/deep-readonly.ts'
 import type { Descriptor, TenantView } from '../types.ts'
 import { annotations as markKeys, DOMAIN } from '../identity.ts'
 import {
@@ -66,14 +68,7 @@ export function translateLabels(view: TenantView, labels: StringMap | undefined)
   return out
 }
 
-export interface LabelSelector {
-  readonly matchLabels?: StringMap
-  readonly matchExpressions?: readonly {
-    readonly key: string
-    readonly operator: string
-    readonly values?: readonly string[]
-  }[]
-}
+export type LabelSelector = DeepReadonly<ApiLabelSelector>
 
 /** Translates a selector of the tenant's pods to host keys. */
 export function translateSelector(view: TenantView, selector: LabelSelector): LabelSelector {

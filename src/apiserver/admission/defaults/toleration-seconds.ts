@@ -1,15 +1,10 @@
 /** DefaultTolerationSeconds: a pod stays for five minutes on a node that is not ready or unreachable. */
+import type { Toleration } from '../../../machinery/types/kinds.ts'
+import type { Sparse } from '../../../machinery/types/sparse.ts'
 import type { AdmissionPlugin } from '../contract.ts'
 
 const SECONDS = 300
 const TAINTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
-
-interface Toleration {
-  key?: string
-  operator?: string
-  effect?: string
-  tolerationSeconds?: number
-}
 
 export const defaultTolerationSeconds: AdmissionPlugin = {
   name: 'DefaultTolerationSeconds',
@@ -25,6 +20,6 @@ export const defaultTolerationSeconds: AdmissionPlugin = {
   },
 }
 
-function tolerates({ key = '', effect = '' }: Toleration, taint: string): boolean {
+function tolerates({ key = '', effect = '' }: Sparse<Toleration>, taint: string): boolean {
   return (key === taint || key === '') && (effect === 'NoExecute' || effect === '')
 }

@@ -1,6 +1,7 @@
 /** Restricts the PodCertificateRequests that a node creates for its pods. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
+import type { Volume } from '../../../machinery/types/kinds.ts'
 import type { AdmissionRequest } from '../contract.ts'
 import { admissionDenied } from '../errors.ts'
 import { isNodeAuthorized } from './extra-permissions.ts'
@@ -58,10 +59,6 @@ export function checkPodCertificate(request: AdmissionRequest, node: string): vo
     throw errors.unknown(`PodCertificateRequest for pod ${quoted(pod)} ${text} (${quoted(account.metadata.uid)})`)
   }
   checkSigner(request, running, spec['signerName'] ?? '', serviceAccountName, pod)
-}
-
-interface Volume {
-  readonly projected?: { readonly sources?: readonly { readonly podCertificate?: { readonly signerName?: string } }[] }
 }
 
 function checkSigner(

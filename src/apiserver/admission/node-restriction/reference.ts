@@ -1,5 +1,6 @@
 /** Finds a pod's references to other API objects. A mirror pod represents files on a node and must have none. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Container } from '../../../machinery/types/kinds.ts'
 
 /** Volume sources that reference no API object. */
 const LOCAL: ReadonlySet<string> = new Set(
@@ -26,12 +27,6 @@ const PROJECTED: Readonly<Record<string, string>> = {
 
 interface Reference {
   readonly name?: string
-}
-interface Container {
-  readonly env?: readonly {
-    readonly valueFrom?: { readonly secretKeyRef?: Reference; readonly configMapKeyRef?: Reference }
-  }[]
-  readonly envFrom?: readonly { readonly secretRef?: Reference; readonly configMapRef?: Reference }[]
 }
 type Volume = Readonly<Record<string, unknown>>
 

@@ -3,6 +3,7 @@
  */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
+import type { Volume } from '../../../machinery/types/kinds.ts'
 import type { AdmissionRequest } from '../contract.ts'
 import { admissionDenied } from '../errors.ts'
 import { isNodeAuthorized } from './extra-permissions.ts'
@@ -40,16 +41,6 @@ function checkAudience(request: AdmissionRequest, pod: KubeObject, audiences: re
   if (isNodeAuthorized(request, 'request-serviceaccounts-token-audience', audience, request.name)) return
   const text = `${request.call.user.name} is not authorized to request tokens for audience ${JSON.stringify(audience)}`
   throw admissionDenied(request, text)
-}
-
-interface Volume {
-  readonly name?: string
-  readonly projected?: {
-    readonly sources?: readonly { readonly serviceAccountToken?: { readonly audience?: string } }[]
-  }
-  readonly ephemeral?: { readonly volumeClaimTemplate?: object }
-  readonly persistentVolumeClaim?: { readonly claimName?: string }
-  readonly csi?: { readonly driver?: string }
 }
 
 /** Whether a projected token of the pod, or the CSI driver of one of its volumes, uses the audience. */

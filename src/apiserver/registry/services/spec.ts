@@ -1,27 +1,10 @@
 /** Accessors for the addresses and ports in a Service spec. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type * as api from '../../../machinery/types/kinds.ts'
+import type { Sparse } from '../../../machinery/types/sparse.ts'
 
-interface Port {
-  name?: string
-  protocol?: string
-  port: number
-  nodePort?: number
-}
 /** The address and port fields of a Service spec. */
-export interface ServiceSpec {
-  type?: string
-  clusterIP?: string
-  clusterIPs?: string[]
-  ipFamilies?: string[]
-  ipFamilyPolicy?: string
-  selector?: Record<string, string>
-  ports?: Port[]
-  allocateLoadBalancerNodePorts?: boolean
-  externalTrafficPolicy?: string
-  healthCheckNodePort?: number
-  loadBalancerIP?: string
-  loadBalancerClass?: string
-}
+export type ServiceSpec = Sparse<api.ServiceSpec>
 
 export const specOf = (service: KubeObject): ServiceSpec => (service['spec'] ??= {}) as ServiceSpec
 export const usesPorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'

@@ -178,7 +178,7 @@ export function oldBehavior(behavior: Json): Json {
           StabilizationWindowSeconds: side.stabilizationWindowSeconds ?? null,
           SelectPolicy: side.selectPolicy ?? null,
           Policies:
-            side.policies?.map((one: Json) => ({
+            (side.policies as Json)?.map((one: Json) => ({
               Type: one.type ?? '',
               Value: one.value ?? 0,
               PeriodSeconds: one.periodSeconds ?? 0,

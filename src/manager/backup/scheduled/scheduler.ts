@@ -6,6 +6,7 @@
 import type { Clock } from '../../../client/clock.ts'
 import type { InformerEvent } from '../../../client/contract.ts'
 import type { Log } from '../../../controllers/contract.ts'
+import { computeBackoffMs } from '../../../machinery/backoff.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { BackupSpec, BackupStatus } from '../../api/backup.ts'
@@ -190,7 +191,7 @@ export class BackupScheduler {
       }
     } catch (error) {
       if (this.#isStopped) return
-      delayMs = Math.min(FIRST_RETRY_MS * 2 ** entry.failures++, MAX_RETRY_MS)
+      delayMs = computeBackoffMs(entry.failures++, FIRST_RETRY_MS, MAX_RETRY_MS)
       this.#recordFailure(entry, error)
       log.warn(`the scheduled backup of virtual cluster ${keyOf(object)} failed`, { error: String(error) })
     }

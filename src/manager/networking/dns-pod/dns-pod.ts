@@ -10,12 +10,12 @@ import { listen, type LinkListener } from '../../../dns/replication/link.ts'
 import type { PublisherIdentity } from '../../../dns/replication/protocol.ts'
 import { ZonePublisher } from '../../../dns/replication/publisher.ts'
 import { ZoneReceiver } from '../../../dns/replication/receiver.ts'
+import type { Endpoint } from '../../../machinery/types/kinds.ts'
 import {
   buildEndpoint,
   DNS_LINK_PORT,
   Installation,
   ZONE_ANNOTATION,
-  type Endpoint,
   type EndpointSlice,
   type InstallationPod,
 } from '../installation.ts'

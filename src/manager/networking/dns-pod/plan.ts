@@ -4,7 +4,7 @@
  * The DNS pods need no leader, because their decisions converge: a pod adds only itself, and only while the host reports it
  * as ready; it removes another pod only when the host no longer does, or once after it has lost that pod's connection.
  */
-import type { Endpoint } from '../installation.ts'
+import type { Endpoint } from '../../../machinery/types/kinds.ts'
 
 export interface DnsSliceFacts {
   /** This pod's endpoint in the slice's IP family. */

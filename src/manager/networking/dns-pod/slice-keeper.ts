@@ -8,9 +8,10 @@ import type { Log } from '../../../controllers/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { getNamespacedName } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
+import type { Endpoint } from '../../../machinery/types/kinds.ts'
 import { CONTROL_PLANE_ROLE_LABEL } from '../../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../../api/virtual-cluster.ts'
-import { ZONE_SETTINGS_ANNOTATION, type Endpoint, type EndpointSlice } from '../installation.ts'
+import { ZONE_SETTINGS_ANNOTATION, type EndpointSlice } from '../installation.ts'
 
 export interface SliceKeeperOptions {
   readonly host: Client

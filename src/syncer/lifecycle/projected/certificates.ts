@@ -6,6 +6,7 @@
  */
 import { resources } from '../../../client/resources.ts'
 import type { Clock } from '../../../client/clock.ts'
+import type { Condition } from '../../../machinery/conditions.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { newKey, stubRequest } from '../../../machinery/pki/new-request.ts'
@@ -28,12 +29,6 @@ const USE_ANNOTATION = `${DOMAIN}/certificate`
 const RENEW_ANNOTATION = `${DOMAIN}/certificate-renew`
 /** A request that is missing from the cache for this long is considered deleted rather than not yet observed. */
 const LOST_REQUEST_MS = 600_000
-
-interface Condition {
-  readonly type: string
-  readonly reason?: string
-  readonly message?: string
-}
 
 /** The status of a PodCertificateRequest. */
 interface RequestStatus {

@@ -1,12 +1,10 @@
 /** Translates the status conditions that host controllers set on routes and Gateways. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Condition as ApiCondition } from '../../../machinery/types/kinds.ts'
 import type { Tenant } from '../../types.ts'
 import { translateMessage } from '../../translate/event.ts'
 
-export interface Condition {
-  readonly message?: string
-  readonly observedGeneration?: number
-}
+export type Condition = Partial<Pick<ApiCondition, 'message' | 'observedGeneration'>>
 
 /** Returns the conditions with the tenant's names and the tenant object's generation. */
 export function translateConditions(
