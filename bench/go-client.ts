@@ -68,7 +68,11 @@ const ROWS = [
 ] as const
 
 for (const { name, figure, unit, goal } of ROWS) {
-  const readFresh = (rounds: typeof own): number => percentile(rounds.map((round) => round[0]![figure]), 0.5) // prettier-ignore
+  const readFresh = (rounds: typeof own): number =>
+    percentile(
+      rounds.map((round) => round[0]![figure]),
+      0.5,
+    )
   const readWarm = (rounds: typeof own): number => rounds.at(-1)!.at(-1)![figure]
   const compare = (read: typeof readFresh) => ({
     value: unit === 'ms' ? read(real) / read(own) : read(own) / read(real),

@@ -111,7 +111,11 @@ async function memory(host: Client, node: RealNode, tenant: string): Promise<num
 async function measureProfiles(): Promise<Record<'shared' | 'trusted', number[]>> {
   await using cluster = await createCluster({ nodes: 2 })
   await using shared = await createVirtualCluster({ host: cluster, name: 'shared', isolation: { profile: 'shared' } })
-  await using trusted = await createVirtualCluster({ host: cluster, name: 'trusted', isolation: { profile: 'trusted' } }) // prettier-ignore
+  await using trusted = await createVirtualCluster({
+    host: cluster,
+    name: 'trusted',
+    isolation: { profile: 'trusted' },
+  })
   const sides = { shared, trusted }
   for (const { client } of [shared, trusted]) await waitForServiceAccount(client)
   const took = { shared: [] as number[], trusted: [] as number[] }
@@ -178,7 +182,11 @@ for (const [profile, { runtime }] of profiles)
 for (const [profile] of profiles) for (let i = 0; i < KEPT; i++) await places.get(profile)!.start(`kept-${i}`)
 await pause(SETTLED)
 for (const [profile] of profiles)
-  publish({ name: `${profile}: memory of a sleeping pod`, value: median(await memory(host.client, node, profile)), unit: 'MiB' }) // prettier-ignore
+  publish({
+    name: `${profile}: memory of a sleeping pod`,
+    value: median(await memory(host.client, node, profile)),
+    unit: 'MiB',
+  })
 for (const [profile, { bytes }] of profiles) {
   const calls: number[] = []
   for (let i = 0; i < KEPT; i++) calls.push(await places.get(profile)!.call(`kept-${i}`, bytes))

@@ -39,7 +39,9 @@ interface Taken {
 
 using cli = new Tenantry()
 const file = join(cli.home, 'host')
-const { child: server } = await cli.start(`cluster --store memory --nodes ${Math.ceil((COUNT * PODS) / 50)} --write-kubeconfig ${file}`) // prettier-ignore
+const { child: server } = await cli.start(
+  `cluster --store memory --nodes ${Math.ceil((COUNT * PODS) / 50)} --write-kubeconfig ${file}`,
+)
 const host = new HttpsClient(parseKubeconfig(readFileSync(file, 'utf8')))
 const { child: manager } = await cli.start(`manager --kubeconfig ${file} --data-dir ${join(cli.home, 'data')}`)
 const pid = manager.pid!

@@ -25,7 +25,13 @@ const KEYS_PER_WRITER = 100
 const VALUE_BYTES = 1500
 
 /** Half of each value is random, so it compresses about as well as a Kubernetes object. */
-const values = Array.from({ length: 256 }, () => Buffer.from(randomBytes(VALUE_BYTES / 4).toString('hex').padEnd(VALUE_BYTES, 'v'))) // prettier-ignore
+const values = Array.from({ length: 256 }, () =>
+  Buffer.from(
+    randomBytes(VALUE_BYTES / 4)
+      .toString('hex')
+      .padEnd(VALUE_BYTES, 'v'),
+  ),
+)
 
 /** Returns writes per second. Each writer waits for its acknowledgement before its next write. */
 async function measureRate(ranges: readonly Range[], writers: number): Promise<number> {
@@ -48,7 +54,9 @@ const openRanges = (store: Store): Promise<Range[]> => {
   resources.defer(() => store.close())
   return Promise.all(Array.from({ length: KEYSPACES }, (_, i) => store.open(`range-${i}`)))
 }
-const directory = resources.adopt(mkdtempSync(join(tmpdir(), 'tenantry-bench-')), (dir) => rmSync(dir, { recursive: true })) // prettier-ignore
+const directory = resources.adopt(mkdtempSync(join(tmpdir(), 'tenantry-bench-')), (dir) =>
+  rmSync(dir, { recursive: true }),
+)
 const url = await resources.use(await PostgresServer.start()).createDatabase()
 const sqlite = await openRanges(await sqliteStore({ file: join(directory, 'store.db') }))
 const postgres = await openRanges(

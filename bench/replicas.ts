@@ -64,7 +64,11 @@ async function measure(server: PostgresServer, count: number): Promise<{ cpuSeco
   const url = await server.createDatabase()
   const pids: number[] = []
   for (let i = 0; i < count; i++)
-    pids.push(await start(`manager --kubeconfig ${file} --data-dir ${join(cli.home, `data-${i}`)} --database-url ${url} --address 127.0.0.${i + 2}`)) // prettier-ignore
+    pids.push(
+      await start(
+        `manager --kubeconfig ${file} --data-dir ${join(cli.home, `data-${i}`)} --database-url ${url} --address 127.0.0.${i + 2}`,
+      ),
+    )
   await eventually('the shares are equal', async () => haveEqualShares(await readHolders(url), count))
 
   const before = pids.map(readCpuSeconds)

@@ -33,7 +33,9 @@ function renderSection(section: Section, figures: readonly Figure[]): string {
   const { title, method, reference, hasPlot } = section
   const titles = reference === undefined ? ['Result'] : ['Tenantry', reference, 'Ratio']
   const rows = figures.map((figure) => {
-    const amounts = [figure.value, figure.reference].map((one) => one === undefined ? '' : `${format(one)} ${figure.unit}`.trim()) // prettier-ignore
+    const amounts = [figure.value, figure.reference].map((one) =>
+      one === undefined ? '' : `${format(one)} ${figure.unit}`.trim(),
+    )
     return [figure.name, ...[...amounts, getCostRatio(figure)?.toFixed(2) ?? ''].slice(0, titles.length)]
   })
   const [header, ...body] = [['Measure', ...titles], ...rows].map((cells) => `| ${cells.join(' | ')} |\n`)

@@ -92,7 +92,9 @@ function listItem(item: Template, indent: string, root: Root): string[] {
     const lines = block(item, `${indent}  `, root)
     if (lines.length === 0) return [`${indent}- {}`]
     // The first member goes on the line of the dash, unless it is conditional.
-    return lines[0]!.trimStart().startsWith('{{') ? [`${indent}-`, ...lines] : [`${indent}- ${lines[0]!.trimStart()}`, ...lines.slice(1)] // prettier-ignore
+    return lines[0]!.trimStart().startsWith('{{')
+      ? [`${indent}-`, ...lines]
+      : [`${indent}- ${lines[0]!.trimStart()}`, ...lines.slice(1)]
   }
   switch (item.$) {
     case 'when':

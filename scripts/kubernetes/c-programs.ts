@@ -22,10 +22,26 @@ Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
 /** The busybox configuration that builds only the shell. */
 const SHELL = [
   ...[
-    'SHELL_ASH', 'ASH', 'SH_IS_ASH', 'BASH_IS_NONE', 'ASH_INTERNAL_GLOB', 'ASH_BASH_COMPAT', 'ASH_JOB_CONTROL', 'ASH_ALIAS',
-    'ASH_RANDOM_SUPPORT', 'ASH_ECHO', 'ASH_PRINTF', 'ASH_TEST', 'ASH_GETOPTS', 'ASH_CMDCMD', 'FEATURE_SH_MATH',
-    'FEATURE_SH_MATH_64', 'FEATURE_SH_READ_FRAC', 'LFS', 'LONG_OPTS',
-  ].map((option) => `CONFIG_${option}=y`), // prettier-ignore
+    'SHELL_ASH',
+    'ASH',
+    'SH_IS_ASH',
+    'BASH_IS_NONE',
+    'ASH_INTERNAL_GLOB',
+    'ASH_BASH_COMPAT',
+    'ASH_JOB_CONTROL',
+    'ASH_ALIAS',
+    'ASH_RANDOM_SUPPORT',
+    'ASH_ECHO',
+    'ASH_PRINTF',
+    'ASH_TEST',
+    'ASH_GETOPTS',
+    'ASH_CMDCMD',
+    'FEATURE_SH_MATH',
+    'FEATURE_SH_MATH_64',
+    'FEATURE_SH_READ_FRAC',
+    'LFS',
+    'LONG_OPTS',
+  ].map((option) => `CONFIG_${option}=y`),
   '',
 ].join('\n')
 
@@ -42,7 +58,17 @@ export function buildShell(out: string): boolean {
     }
     const lists = join(dir, 'lists')
     mkdirSync(join(lists, 'partial'), { recursive: true })
-    const apt = ['-qq', '-o', `Dir::Etc::SourceList=${file('debian.sources', SOURCES)}`, '-o', 'Dir::Etc::SourceParts=-', '-o', `Dir::State::Lists=${lists}`, '-o', 'APT::Sandbox::User=root'] // prettier-ignore
+    const apt = [
+      '-qq',
+      '-o',
+      `Dir::Etc::SourceList=${file('debian.sources', SOURCES)}`,
+      '-o',
+      'Dir::Etc::SourceParts=-',
+      '-o',
+      `Dir::State::Lists=${lists}`,
+      '-o',
+      'APT::Sandbox::User=root',
+    ]
     if (!run('apt-get', [...apt, 'update'], dir)) return false
     if (!run('apt-get', [...apt, 'source', '--download-only', 'busybox'], dir)) return false
     const [archive] = globSync('busybox_*.orig.tar.*', { cwd: dir })

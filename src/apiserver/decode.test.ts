@@ -38,7 +38,9 @@ test('a decoded object matches its stored bytes, whatever they contain', () => {
 })
 
 test('managedFields is the same list on every read, also in copies', () => {
-  const { metadata } = decoded({ metadata: { name: 'a', managedFields: [{ manager: 'x' }] } }) as { metadata: { managedFields: unknown[] } } // prettier-ignore
+  const { metadata } = decoded({ metadata: { name: 'a', managedFields: [{ manager: 'x' }] } }) as {
+    metadata: { managedFields: unknown[] }
+  }
   const copy = { ...metadata }
   assert.deepEqual(copy.managedFields, [{ manager: 'x' }])
   assert.equal(metadata.managedFields, copy.managedFields)

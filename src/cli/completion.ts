@@ -48,7 +48,10 @@ function buildBashScript(commands: readonly Command[]): string {
       }),
   )
   const options = commands.map(
-    ({ name, options: all }) => `      ${name}) words='${Object.keys(all).map((one) => `--${one}`).join(' ')}' ;;`, // prettier-ignore
+    ({ name, options: all }) =>
+      `      ${name}) words='${Object.keys(all)
+        .map((one) => `--${one}`)
+        .join(' ')}' ;;`,
   )
   const named = commands.filter(({ completesClusterNames: names }) => names === true).map(({ name }) => name)
   return `_tenantry() {

@@ -401,7 +401,10 @@ test('HttpsClient retries idempotent requests after a broken connection', async 
         done.clear()
         requests.length = 0
         left = times
-        const ok = await call().then(() => true, () => false) // prettier-ignore
+        const ok = await call().then(
+          () => true,
+          () => false,
+        )
         const expected = once.includes(name) ? 1 : Math.min(times + 1, 4)
         assert.deepEqual([ok, requests.length], [good, expected], `${name}, ${lose}, ${times} times`)
         left = 0

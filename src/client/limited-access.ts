@@ -34,7 +34,9 @@ export async function issueToken(admin: Pick<Client, 'get' | 'create'>, access: 
   const { namespace, name } = chooseAccount(access)
   // A binding to a missing role would grant nothing now, and anything that a role of this name has later.
   if (clusterRole !== undefined && (await ignoreNotFound(admin.get(resources.clusterroles, clusterRole))) === undefined)
-    throw new Error(`there is no ClusterRole "${clusterRole}"; use view, edit, admin or another one from "kubectl get clusterroles"`) // prettier-ignore
+    throw new Error(
+      `there is no ClusterRole "${clusterRole}"; use view, edit, admin or another one from "kubectl get clusterroles"`,
+    )
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } }
   const isNewAccount = await tolerateExisting(admin.create(resources.serviceaccounts, account, { namespace }))
   const request = {

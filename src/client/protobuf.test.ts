@@ -34,8 +34,14 @@ const managed = ({ metadata, ...rest }: KubeObject): KubeObject => {
 }
 
 const status = (code: number, reason: string) => ({
-  apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', message: `é ${reason}`, reason, code,
-}) // prettier-ignore
+  apiVersion: 'v1',
+  kind: 'Status',
+  metadata: {},
+  status: 'Failure',
+  message: `é ${reason}`,
+  reason,
+  code,
+})
 
 const message = (object: KubeObject): Buffer => encodeBody(object, typeTable.kind('', 'v1', object.kind!)!)
 

@@ -19,7 +19,10 @@ export async function prepareKeyspace(options: ClusterOptions): Promise<Prepared
   // Only the keyspace of a fork that has never started has data and no identity.
   if (options.incoming?.copy !== true && range.revision > 1 && range.latest(IDENTITY_KEY) === undefined) {
     const { adaptFork } = await import('./backup/fork.ts')
-    await adaptFork(range, { hostedServices: options.serviceHost !== undefined, ownsServiceCidr: options.ownsServiceCidr === true }) // prettier-ignore
+    await adaptFork(range, {
+      hostedServices: options.serviceHost !== undefined,
+      ownsServiceCidr: options.ownsServiceCidr === true,
+    })
   }
   const revisionAdvanced = options.seen !== undefined && checkObservedRevision(range, options.seen)
   if (options.pausedAt !== undefined)

@@ -44,7 +44,9 @@ test('KataGuest applies rules through the Kata shim', { skip: !able && 'needs ro
   for (const one of [directory, bundle]) mkdirSync(one, { recursive: true })
   writeFileSync(
     join(bundle, 'config.json'),
-    JSON.stringify({ annotations: { 'io.kubernetes.cri.sandbox-uid': POD, 'io.kubernetes.cri.container-type': 'sandbox' } }), // prettier-ignore
+    JSON.stringify({
+      annotations: { 'io.kubernetes.cri.sandbox-uid': POD, 'io.kubernetes.cri.container-type': 'sandbox' },
+    }),
   )
   const start = async (program: string, args: readonly string[], more: object = {}): Promise<ChildProcess> => {
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'], ...more })

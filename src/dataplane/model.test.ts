@@ -27,7 +27,10 @@ test('ServiceModel routes each address and port to endpoints of the same IP fami
     { name: 'web', port: 80 },
     { name: 'dns', port: 53, protocol: 'UDP' },
   ]
-  const six = { ...buildHostSlice('a', 'a6', [{ addresses: ['fd01::1'] }], [{ name: 'web', protocol: 'TCP', port: 8080 }]), addressType: 'IPv6' } // prettier-ignore
+  const six = {
+    ...buildHostSlice('a', 'a6', [{ addresses: ['fd01::1'] }], [{ name: 'web', protocol: 'TCP', port: 8080 }]),
+    addressType: 'IPv6',
+  }
   const four = buildHostSlice(
     'a',
     'a4',

@@ -20,7 +20,9 @@ interface Sandbox {
 }
 
 async function sandbox(t: TestContext): Promise<Sandbox> {
-  const child = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep infinity'], { stdio: ['ignore', 'pipe', 'inherit'] }) // prettier-ignore
+  const child = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep infinity'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
   await once(child.stdout, 'data')
   const place = new NetworkNamespace(`/proc/${child.pid}/ns/net`, 'pod')
   t.after(() => {
@@ -29,7 +31,8 @@ async function sandbox(t: TestContext): Promise<Sandbox> {
   })
   return {
     place,
-    nft: (...words) => spawnSync('nsenter', ['--net', `--target=${child.pid}`, 'nft', ...words], { encoding: 'utf8' }).stdout, // prettier-ignore
+    nft: (...words) =>
+      spawnSync('nsenter', ['--net', `--target=${child.pid}`, 'nft', ...words], { encoding: 'utf8' }).stdout,
   }
 }
 

@@ -12,7 +12,8 @@ const able =
   spawnSync('unshare', ['--net', 'ip', 'link', 'add', 'vx', 'type', 'vxlan', 'id', '1', 'dstport', '4789']).status === 0
 
 /** A server that responds with the name of its tenant. */
-const SERVER = 'require("node:http").createServer((_, answer) => answer.end(process.argv[1])).listen(8080, () => console.log("listening"))' // prettier-ignore
+const SERVER =
+  'require("node:http").createServer((_, answer) => answer.end(process.argv[1])).listen(8080, () => console.log("listening"))'
 
 test(
   'two tenants on separate overlays across two nodes can use the same pod and Service addresses',

@@ -34,7 +34,12 @@ export function runNft(namespace: number, rules: string): Promise<void> {
 async function flush(): Promise<void> {
   const all = waiting
   waiting = []
-  const written = all.length > 1 && (await runBatch(all).then(() => true, () => false)) // prettier-ignore
+  const written =
+    all.length > 1 &&
+    (await runBatch(all).then(
+      () => true,
+      () => false,
+    ))
   // After a failed batch, each request is retried alone. One that had succeeded either fails now or has the same
   // result.
   for (const { namespace, rules, done } of all)
@@ -45,7 +50,12 @@ async function flush(): Promise<void> {
 function runBatch(all: readonly NftRequest[]): Promise<void> {
   const lines = all.flatMap(({ rules }, index) => [`--net=/proc/self/fd/${FIRST_NAMESPACE_FD + index}`, 'nft', rules])
   const words = ['--null', `--max-procs=${MAX_PROCESSES}`, '--max-args=3', 'nsenter']
-  return run('xargs', words, `${lines.join('\0')}\0`, all.map(({ namespace }) => namespace)) // prettier-ignore
+  return run(
+    'xargs',
+    words,
+    `${lines.join('\0')}\0`,
+    all.map(({ namespace }) => namespace),
+  )
 }
 
 function runSingle(namespace: number, rules: string): Promise<void> {

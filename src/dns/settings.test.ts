@@ -20,7 +20,12 @@ after(() => cluster[Symbol.asyncDispose]())
 /** The servers of one process. Its own resolver answers 192.0.2.1. */
 async function startProcess(t: TestContext) {
   const standard = await startUpstream(t, '192.0.2.1')
-  const all = new NameServers({ resolvers: [standard], withheld: ['host.internal'], timeout: () => 600_000, log: { warn() {} } }) // prettier-ignore
+  const all = new NameServers({
+    resolvers: [standard],
+    withheld: ['host.internal'],
+    timeout: () => 600_000,
+    log: { warn() {} },
+  })
   let count = 0
   async function serve(zone: DnsSettings) {
     const source = { id: String(count++), open: cluster.open }
@@ -80,7 +85,10 @@ test('hosts take precedence over the longest stub zone, and that over the forwar
 
 test('names whose servers were all left out get SERVFAIL and go to no other resolver', async (t) => {
   const { serve, standard } = await startProcess(t)
-  assert.equal(await (await serve({ stubZones: [{ zone: 'corp.example', servers: [] }] })).resolve('a.corp.example'), 'ESERVFAIL') // prettier-ignore
+  assert.equal(
+    await (await serve({ stubZones: [{ zone: 'corp.example', servers: [] }] })).resolve('a.corp.example'),
+    'ESERVFAIL',
+  )
   assert.equal(await (await serve({ forwarders: [] })).resolve('a.example'), 'ESERVFAIL')
   assert.deepEqual(standard.queries, [])
 })

@@ -18,7 +18,12 @@ test('applyAll reports an object as unchanged if only controllers have written t
     const there = await findExisting(client, [object], at.namespace)
     if (i > 0) {
       const status = { currentHealthy: i, desiredHealthy: 1, disruptionsAllowed: 0, expectedPods: 1 }
-      await client.patch(resources.poddisruptionbudgets, 'one', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore
+      await client.patch(
+        resources.poddisruptionbudgets,
+        'one',
+        { type: 'merge', body: { status } },
+        { ...at, subresource: 'status' },
+      )
     }
     await applyAll(client, [object], there, { onDone: (_, what) => reported.push(what) })
   }

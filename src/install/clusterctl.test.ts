@@ -15,7 +15,10 @@ test('clusterctlFiles contains no object whose deletion during an upgrade would 
   const { volumeClaimTemplates: claims, template } = all.find(({ kind }) => kind === 'StatefulSet')!['spec']
   assert.deepEqual(claims[0].spec.resources, { requests: { storage: '10Gi' } })
   const mounts = template.spec.containers[0].volumeMounts.map(({ name }: { name: string }) => name)
-  const volumes = [...claims.map((one: KubeObject) => one.metadata.name), ...template.spec.volumes.map(({ name }: { name: string }) => name)] // prettier-ignore
+  const volumes = [
+    ...claims.map((one: KubeObject) => one.metadata.name),
+    ...template.spec.volumes.map(({ name }: { name: string }) => name),
+  ]
   assert.deepEqual(mounts, volumes)
 })
 

@@ -98,10 +98,17 @@ function useClaimTemplate(objects: readonly KubeObject[]): readonly KubeObject[]
   return objects.flatMap((one) => {
     if (one === claim) return []
     if (one.kind !== 'StatefulSet') return [one]
-    const { template, ...spec } = one['spec'] as { readonly template: { readonly spec: { readonly volumes: readonly { readonly name: string }[] } } } // prettier-ignore
+    const { template, ...spec } = one['spec'] as {
+      readonly template: { readonly spec: { readonly volumes: readonly { readonly name: string }[] } }
+    }
     const volumes = template.spec.volumes.filter(({ name }) => name !== 'data')
     const claims = [{ metadata: { name: 'data' }, spec: claim['spec'] as object }]
-    return [{ ...one, spec: { ...spec, volumeClaimTemplates: claims, template: { ...template, spec: { ...template.spec, volumes } } } }] // prettier-ignore
+    return [
+      {
+        ...one,
+        spec: { ...spec, volumeClaimTemplates: claims, template: { ...template, spec: { ...template.spec, volumes } } },
+      },
+    ]
   })
 }
 

@@ -27,6 +27,7 @@ const alert = (
   annotations: { summary },
 })
 
+// prettier-ignore
 const ALERTS: readonly Members[] = [
   alert('ManagerDown', 'critical', '2m', toQuery(`absent(up${OWN} == 1)`), 'No manager is running, so no virtual cluster has an API server.'),
   alert('ReplicaMissing', 'warning', '10m', toQuery(`max(tenantry_replicas${OWN}) < `, [option('replicas')]), 'Fewer replicas are running than are configured. Check for a lost node.'),
@@ -38,7 +39,7 @@ const ALERTS: readonly Members[] = [
   alert('VirtualClusterQuarantined', 'warning', '1m', toQuery(`tenantry_quarantined${OWN} > 0`), 'A virtual cluster has crashed or stalled the manager twice. See its condition Quarantined.'),
   alert('BackupFailing', 'warning', '30m', toQuery(`tenantry_backup_failing${OWN} > 0`), 'The scheduled backups of a virtual cluster fail. See its condition BackedUp.'),
   alert('StoreAlmostFull', 'warning', '15m', toQuery(`tenantry_store_used_bytes${OWN} / tenantry_store_limit_bytes${OWN} > 0.9`), 'A virtual cluster uses over 90 % of its store limit.'),
-] // prettier-ignore
+]
 
 export const prometheusRule = when(given('prometheusRule.enabled'), {
   apiVersion: 'monitoring.coreos.com/v1',
@@ -49,6 +50,7 @@ export const prometheusRule = when(given('prometheusRule.enabled'), {
 
 const SELECTED = `{job="${MANAGER_SERVICE_NAME}",namespace="$namespace"}`
 
+// prettier-ignore
 const PANELS: readonly (readonly [title: string, unit: string, query: string])[] = [
   ['Shards', 'none', `sum by (pod) (tenantry_replica_shards${SELECTED})`],
   ['Running virtual clusters', 'none', `count by (pod) (tenantry_store_used_bytes${SELECTED})`],
@@ -61,7 +63,7 @@ const PANELS: readonly (readonly [title: string, unit: string, query: string])[]
   ['Wait for the syncer, p99', 's', `histogram_quantile(0.99, sum by (le, direction) (rate(tenantry_syncer_queue_wait_seconds_bucket${SELECTED}[5m])))`],
   // The counter has no series before the first rejection.
   ['Requests rejected by the fair scheduler', 'reqps', `sum by (pod) (rate(tenantry_fairshare_refused_total${SELECTED}[5m]) or 0 * up${SELECTED})`],
-] // prettier-ignore
+]
 
 const datasource = { type: 'prometheus', uid: '${datasource}' }
 
@@ -73,7 +75,13 @@ const DASHBOARD = {
   templating: {
     list: [
       { name: 'datasource', type: 'datasource', query: 'prometheus' },
-      { name: 'namespace', type: 'query', datasource, refresh: 1, query: 'label_values(tenantry_memory_budget_bytes, namespace)' }, // prettier-ignore
+      {
+        name: 'namespace',
+        type: 'query',
+        datasource,
+        refresh: 1,
+        query: 'label_values(tenantry_memory_budget_bytes, namespace)',
+      },
     ],
   },
   panels: PANELS.map(([title, unit, expr], i) => ({

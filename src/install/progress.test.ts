@@ -68,7 +68,10 @@ test('progressOf describes each reason why the pod does not start', () => {
     { waiting: { reason: 'CrashLoopBackOff' } },
     { lastState: { terminated: { exitCode: 5, message: 'first\ntenantry: no host cluster\n' } } },
   )
-  assert.equal(message({ pod: pod(here, crashed) }), 'the manager exited with code 5 and is restarting: tenantry: no host cluster') // prettier-ignore
+  assert.equal(
+    message({ pod: pod(here, crashed) }),
+    'the manager exited with code 5 and is restarting: tenantry: no host cluster',
+  )
   const config = container({ waiting: { reason: 'CreateContainerConfigError', message: 'image will run as root' } })
   assert.equal(message({ pod: pod(here, config) }), 'the container cannot be created: image will run as root')
   assert.equal(message({ pod: pod(here, container({ running: {} })) }), 'the manager is starting')

@@ -15,8 +15,11 @@ const small = fc.letrec<{ value: unknown; object: unknown }>((tie) => ({
   ),
   object: fc
     .array(fc.tuple(key, tie('value')), { maxLength: 4 })
-    .map((pairs) => JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as object),
-})) // prettier-ignore
+    .map(
+      (pairs) =>
+        JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as object,
+    ),
+}))
 const any = fc.jsonValue().map((value) => JSON.parse(JSON.stringify(value)) as unknown)
 
 test('equality is that of canonical text', () => {

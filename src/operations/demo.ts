@@ -50,7 +50,9 @@ export async function runDemo(demo: DemoHost, step: (line: string) => void): Pro
     }),
   )
   const fork = await startVirtualCluster(demo, FORK, { from: { name: NAMES[0] } })
-  step(`virtual cluster "${FORK}" is a fork of "${NAMES[0]}", with the same objects and its own keys, at ${fork.status!.endpoint!}`) // prettier-ignore
+  step(
+    `virtual cluster "${FORK}" is a fork of "${NAMES[0]}", with the same objects and its own keys, at ${fork.status!.endpoint!}`,
+  )
   await using tenant = await connect(demo, fork)
   await running(tenant.client, FORK, step)
 }

@@ -30,7 +30,9 @@ export function printExpiryNotice(host: Host, object: VirtualCluster): void {
   const name = object.metadata.name!
   const time = getCurrentExpiry(object)?.time
   const when = time === undefined ? `in ${object.spec.ttl!}` : `at ${time}`
-  host.notify(`virtual cluster "${name}" will be deleted ${when}; to keep it longer, run "${host.again(`extend ${name} 24h`)}"`) // prettier-ignore
+  host.notify(
+    `virtual cluster "${name}" will be deleted ${when}; to keep it longer, run "${host.again(`extend ${name} 24h`)}"`,
+  )
 }
 
 const MAX_ATTEMPTS = 10

@@ -45,7 +45,9 @@ function describeVolumes({ claims, volumes }: ForkStatus, volumesOption: string)
 
 /** A paused fork has no API server, so its source is read instead. */
 async function describeCopiedHostNames(host: Host, fork: VirtualCluster, source: VirtualCluster): Promise<string[]> {
-  const unchecked = (cause: string) => [`note: Ingresses and routes keep the host names of the source, and were not checked: ${cause}`] // prettier-ignore
+  const unchecked = (cause: string) => [
+    `note: Ingresses and routes keep the host names of the source, and were not checked: ${cause}`,
+  ]
   const running = [fork, source].find(({ status }) => status?.phase === 'Running')
   if (running === undefined) return unchecked('neither cluster is running')
   try {
@@ -54,7 +56,10 @@ async function describeCopiedHostNames(host: Host, fork: VirtualCluster, source:
     cleanup.defer(() => client.close())
     const warnings = await listWarnings(client, AbortSignal.timeout(TIMEOUT_MS))
     const more = warnings.length - MAX_WARNINGS
-    return [...warnings.slice(0, MAX_WARNINGS), ...(more > 0 ? [`warning: more objects have host names of the source: ${more}`] : [])] // prettier-ignore
+    return [
+      ...warnings.slice(0, MAX_WARNINGS),
+      ...(more > 0 ? [`warning: more objects have host names of the source: ${more}`] : []),
+    ]
   } catch (error) {
     return unchecked((error as Error).message)
   }
@@ -66,7 +71,11 @@ async function listWarnings(client: Client, signal: AbortSignal): Promise<string
     (await client.list(resource, { signal })).items.flatMap((object) => {
       const { namespace, name } = object.metadata
       const names = listHostNames(object).join(', ')
-      return names === '' ? [] : [`warning: the ${resource.kind} ${namespace!}/${name!} has host names of the source (${names}); change them in the fork`] // prettier-ignore
+      return names === ''
+        ? []
+        : [
+            `warning: the ${resource.kind} ${namespace!}/${name!} has host names of the source (${names}); change them in the fork`,
+          ]
     }),
   )
   return (await Promise.all(lists)).flat()

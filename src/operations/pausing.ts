@@ -24,7 +24,12 @@ export async function setOnePaused(host: Host, { namespace, name, paused, phase,
     const { uid } = before.metadata
     const wake = !paused && isAsleep(before) && { annotations: { [WAKE_ANNOTATION]: new Date().toISOString() } }
     const body = { metadata: { uid, ...wake }, spec: { paused: paused || null } }
-    const { metadata } = await host.client.patch<VirtualCluster>(resources.virtualclusters, name, { type: 'merge', body }, { namespace }) // prettier-ignore
+    const { metadata } = await host.client.patch<VirtualCluster>(
+      resources.virtualclusters,
+      name,
+      { type: 'merge', body },
+      { namespace },
+    )
     const managerWarning = await checkManagerLease(host.client)
     if (managerWarning !== undefined) host.notify(managerWarning)
     await waitFor(host, {

@@ -51,7 +51,9 @@ export async function upgradeOnHost(
 ): Promise<Upgrade | undefined> {
   const { name = '', namespace = '' } = wanted.metadata
   for (let attempt = 1; ; attempt++) {
-    const existing = await ignoreNotFound(host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })) // prettier-ignore
+    const existing = await ignoreNotFound(
+      host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }),
+    )
     if (existing === undefined) return undefined
     if (existing.metadata.deletionTimestamp !== undefined && !dryRun) {
       const done = (now: VirtualCluster | undefined) => now?.metadata.uid !== existing.metadata.uid || undefined

@@ -62,7 +62,10 @@ suite('serveGuardedMetrics', () => {
     assert.equal((await scrape(server.port))[0], 401)
     assert.equal((await scrape(server.port, 'made-up'))[0], 401)
     const [code, why] = await scrape(server.port, stranger)
-    assert.deepEqual([code, why], [403, 'system:serviceaccount:default:stranger may not get the nonResourceURL /metrics in the host cluster\n']) // prettier-ignore
+    assert.deepEqual(
+      [code, why],
+      [403, 'system:serviceaccount:default:stranger may not get the nonResourceURL /metrics in the host cluster\n'],
+    )
   })
 
   test('accepts only the configured token if there is one', async () => {

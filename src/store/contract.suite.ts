@@ -105,7 +105,11 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       it('passes a keyspace to another store and back, with its identity and its deleted base entries', async () => {
         const own = await fresh(entries)
         const { id, seed } = own.identity
-        const pending = own.write([put('core/secrets/d/a', 'x'.repeat(5 << 20)), put('core/secrets/d/b', '1'), del('core/roles//deleted')]) // prettier-ignore
+        const pending = own.write([
+          put('core/secrets/d/a', 'x'.repeat(5 << 20)),
+          put('core/secrets/d/b', '1'),
+          del('core/roles//deleted'),
+        ])
         const borrowed = await borrow(id)
         await pending
         assert.deepEqual(describeRange(borrowed), [seed, 4, ['kept', 'a', 'b']])

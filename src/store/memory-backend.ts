@@ -43,7 +43,12 @@ export class MemoryBackend implements Backend {
       if (keyspace === undefined) continue
       keyspace.revision = revision
       if (value === removed) keyspace.rows.delete(key.toString())
-      else keyspace.rows.set(key.toString(), { value: typeof value === 'number' ? value : copyBytes(value), revision, created }) // prettier-ignore
+      else
+        keyspace.rows.set(key.toString(), {
+          value: typeof value === 'number' ? value : copyBytes(value),
+          revision,
+          created,
+        })
     }
     for (const id of drops) this.remove(id)
     return { opened: opens.map((record) => this.#open(record)) }

@@ -242,7 +242,11 @@ export class StoredRange implements Range {
     for (const change of changes) {
       const { key, bytes } = change.entry
       const before = pending.get(key)
-      this.#usage.replace(key, before === undefined ? this.#entries.get(key)?.bytes.length : sizeOf(before), sizeOf(change)) // prettier-ignore
+      this.#usage.replace(
+        key,
+        before === undefined ? this.#entries.get(key)?.bytes.length : sizeOf(before),
+        sizeOf(change),
+      )
       pending.set(key, change)
       memoryPressure.allocated(bytes.length)
     }

@@ -22,7 +22,12 @@ export interface MessagePort {
 }
 
 type Call =
-  | { readonly method: 'commit'; readonly opens: readonly RangeRecord[]; readonly rows: string; readonly drops: readonly string[] } // prettier-ignore
+  | {
+      readonly method: 'commit'
+      readonly opens: readonly RangeRecord[]
+      readonly rows: string
+      readonly drops: readonly string[]
+    }
   | { readonly method: 'page'; readonly range: number; readonly after: string }
   | { readonly method: 'measure'; readonly id: string }
   | { readonly method: 'ids' | 'check' }
@@ -57,7 +62,9 @@ const encode = (buffer: ArrayBufferLike, length?: number): string => Buffer.from
 const decode = (text: string): ArrayBuffer => copyBytes(Buffer.from(text, 'base64')).buffer as ArrayBuffer
 
 function encodeError(error: unknown): WireError {
-  return error instanceof StoreError ? { code: error.code, message: error.message } : { code: 'failed', message: String(error) } // prettier-ignore
+  return error instanceof StoreError
+    ? { code: error.code, message: error.message }
+    : { code: 'failed', message: String(error) }
 }
 
 function encodeCommitted({ opened, rejected = new Map() }: Committed): WireCommitted {

@@ -12,7 +12,9 @@ test('scopeBackend passes on neither a malformed commit nor one for another keys
   const scoped = scopeBackend(shared, 'own', 'alias')
   const { number } = await takeRange(scoped, 'alias')
   const write = (change: Partial<Row>) => {
-    const buffer = encodeRows([{ range: number, key: Buffer.from('k'), value: Buffer.from('v'), revision: 2, created: 2, ...change }]) // prettier-ignore
+    const buffer = encodeRows([
+      { range: number, key: Buffer.from('k'), value: Buffer.from('v'), revision: 2, created: 2, ...change },
+    ])
     return scoped.commit({ ...EMPTY_COMMIT, rows: { buffer, length: buffer.byteLength } })
   }
   await assert.rejects(write({ range: other.number }), /does not belong/)

@@ -33,14 +33,15 @@ test('an option of create overrides the class, a restored copy keeps the class a
     /^Node view: +all$/m,
     /^Rules: +ingressClasses: \["public"\]$/m,
   ])
-    // prettier-ignore
     assert.match(status, line)
 
   await host.create(resources.virtualclusterclasses, {
     metadata: { name: 'own' },
     spec: { defaults: { nodes: 'own' } },
   })
-  const report = await run(`import d --class own --from-kubeconfig ${join(data, 'host.kubeconfig')} --exclude-namespaces tenantry --exclude-resources virtualclusterclasses.tenantry.dev -o json`) // prettier-ignore
+  const report = await run(
+    `import d --class own --from-kubeconfig ${join(data, 'host.kubeconfig')} --exclude-namespaces tenantry --exclude-resources virtualclusterclasses.tenantry.dev -o json`,
+  )
   assert.ok(JSON.parse(report).copied['storageclasses.storage.k8s.io'] > 0, report)
 
   const { code, stderr } = await cli.run('create c --class taem')

@@ -54,7 +54,13 @@ test('createCluster with the controllers of envtest accepts pods and adds users'
 for (const controllers of ['none', 'nodes'])
   test(`createCluster with the controllers '${controllers}' adds users, and signs no other request`, async () => {
     await using cluster = await createCluster({ controllers, nodes: 1 })
-    const requests = { group: 'certificates.k8s.io', version: 'v1', resource: 'certificatesigningrequests', kind: 'CertificateSigningRequest', namespaced: false } // prettier-ignore
+    const requests = {
+      group: 'certificates.k8s.io',
+      version: 'v1',
+      resource: 'certificatesigningrequests',
+      kind: 'CertificateSigningRequest',
+      namespaced: false,
+    }
     const request = btoa(requestOf({ commonName: 'other', organizations: [] }).request)
     const spec = { request, signerName: 'kubernetes.io/kube-apiserver-client', usages: ['client auth'] }
     const other = await cluster.client.create(requests, { metadata: { name: 'other' }, spec })

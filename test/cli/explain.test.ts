@@ -144,7 +144,11 @@ suite('explain', () => {
     await host.phase('farm', 'Running')
     await eventually('the account is there', () => farm.get(resources.serviceaccounts, 'default', at))
     const containers = [{ name: 'c', image: 'i', envFrom: [{ secretRef: { name: 'key' } }] }]
-    await farm.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers } }, at) // prettier-ignore
+    await farm.create(
+      resources.pods,
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers } },
+      at,
+    )
     const of = (words: string) => explained(`${words} --cluster farm`)
     const alone = await of('pod/web')
     assert.deepEqual([alone.host, alone.cluster, alone.changed], [undefined, 'tenantry/farm', []])
@@ -159,7 +163,12 @@ suite('explain', () => {
     assert.equal(full.length, 2)
     const { stdout } = await cli.run(`explain pod/web --cluster farm --kubeconfig ${file}`)
     assert.match(stdout, /^not synced to the host: the virtual cluster has its own nodes$/m)
-    const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'lb' }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } } // prettier-ignore
+    const service = {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'lb' },
+      spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+    }
     await farm.create(resources.services, service, at)
     assert.deepEqual((await of('svc/lb')).holds, ['the virtual cluster has not provisioned a load balancer yet'])
   })

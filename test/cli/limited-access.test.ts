@@ -95,7 +95,11 @@ test('rotate-credentials ends the access of earlier admin kubeconfigs for good, 
       const admin = open(old)
       await deploy(admin)
       const node = open(await createUser(admin, old, { name: 'system:node:n1', groups: ['system:nodes'] }))
-      const { status } = await admin.create(resources.serviceaccounts, { metadata: {}, spec: {} }, { ...inDefault, name: 'default', subresource: 'token' }) // prettier-ignore
+      const { status } = await admin.create(
+        resources.serviceaccounts,
+        { metadata: {}, spec: {} },
+        { ...inDefault, name: 'default', subresource: 'token' },
+      )
       const account = open({ server: old.server, ca: old.ca, token: status.token })
       const events = admin.watch(resources.namespaces)[Symbol.asyncIterator]()
       await events.next()

@@ -22,7 +22,13 @@ test('simulated nodes join a cluster that simulates its own', async () => {
     const gone: string[] = []
     nodes.onEvent(({ type, object }) => void (type === 'delete' && gone.push(object.metadata.name!)))
     await eventually('four nodes', () => nodes.list().length === 4)
-    assert.deepEqual(nodes.list().map(({ metadata }) => metadata.name!).toSorted(), ['node-1', 'node-2', 'node-3', 'node-4']) // prettier-ignore
+    assert.deepEqual(
+      nodes
+        .list()
+        .map(({ metadata }) => metadata.name!)
+        .toSorted(),
+      ['node-1', 'node-2', 'node-3', 'node-4'],
+    )
 
     // Pods run on each of them, with addresses of their own.
     await host.create(resources.deployments, spread())

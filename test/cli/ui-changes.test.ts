@@ -228,7 +228,11 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
   })
 
   test('forks, pauses, resumes and deletes', async () => {
-    await tenant.create(resources.ingresses, { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } }, at) // prettier-ignore
+    await tenant.create(
+      resources.ingresses,
+      { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } },
+      at,
+    )
     await show('tenantry/shop')
     await click('Fork')
     await page.getByLabel('Name of the fork').fill('copy')

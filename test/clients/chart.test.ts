@@ -85,18 +85,20 @@ podDisruptionBudget: {maxUnavailable: 0}
   },
 ]
 
+// prettier-ignore
 const REJECTED = [
   'replicas=2', 'replicas=0', 'replicas=2,database.existingSecret=db,database.migrateTo=postgres',
   'persistance.size=1Gi', 'storageClass=x', 'persistence=1', 'persistence=null', 'persistence.size=much', 'persistence.size=null', 'persistence.enabled=maybe', 'image.tag=20240101',
   'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}',
-] // prettier-ignore
+]
 
 /** Values in various spellings. */
+// prettier-ignore
 const WORDS = [
   'a=b', 'a.b.c=1', 'a=1,b=2', 'a=007,b=0,c=-5,d=+5,e=1.5,f=1e3', 'a=TRUE,b=False,c=NULL,d=null', 'a=,b=x', 'a={},b={a}', 'a={1,two,true}', 'a[0]=x,a[2]=y', 'a[0].b=1,a[0].c=2,a[1].b=3',
   'a[0][1]=x', 'a\\.b=c', 'a=b\\,c', 'a={x\\,y,z}', 'a=b=c', 'a=x\\\\y', 'a= b ', ' a=b', 'a="b"', 'a.b={1,2},a.c=3', 'a={a},b=c', 'a=ü,b=😀', 'a=9007199254740993',
   'a', 'a,b=1', 'a={b', 'a[x]=1', 'a[-1]=1', 'a[0]b=1', 'a=1,a.b=2', 'a=1,a[0]=2',
-] // prettier-ignore
+]
 
 for (const name of ['helm3', 'helm4'] as const) {
   const program = goProgram(name)
@@ -175,5 +177,9 @@ function byTitle(objects: readonly KubeObject[]): Record<string, unknown> {
 /** Some versions of helm drop what is null before templates see it. */
 function withoutNull(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== null && one !== undefined).map(([key, one]) => [key, withoutNull(one)])) // prettier-ignore
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([, one]) => one !== null && one !== undefined)
+      .map(([key, one]) => [key, withoutNull(one)]),
+  )
 }

@@ -45,7 +45,9 @@ test('the lifecycle of a Cluster, from its template to its deletion', { skip, ti
   using ctl = new Clusterctl(programs, tenantry)
   await using first = await Management.start(programs, ctl, 1)
   await first.kubectl.run(`create namespace ${at.namespace}`)
-  await first.kubectl.run('create -f -', { stdin: 'apiVersion: node.k8s.io/v1\nkind: RuntimeClass\nmetadata: { name: gvisor }\nhandler: runsc' }) // prettier-ignore
+  await first.kubectl.run('create -f -', {
+    stdin: 'apiVersion: node.k8s.io/v1\nkind: RuntimeClass\nmetadata: { name: gvisor }\nhandler: runsc',
+  })
   const on = (where: Management) => `--namespace ${at.namespace} --kubeconfig ${where.kubeconfig}`
   const available = (where: Management, name: string) => {
     const check = async () => {
@@ -76,16 +78,29 @@ test('the lifecycle of a Cluster, from its template to its deletion', { skip, ti
     using tenant = new Kubectl(kubectl!, await ctl.run(`get kubeconfig red ${on(first)}`))
     await tenant.run('apply -f -', { stdin: APPLICATION })
     await tenant.run('rollout status deployment/web --timeout=300s', patient)
-    const addresses = () => tenant.run('get endpointslices -l kubernetes.io/service-name=web -o jsonpath={.items[*].endpoints[*].addresses}') // prettier-ignore
+    const addresses = () =>
+      tenant.run('get endpointslices -l kubernetes.io/service-name=web -o jsonpath={.items[*].endpoints[*].addresses}')
     await eventually('the Service routes to both pods', async () => (await addresses()).split(' ').length === 2)
-    const classes = await first.kubectl.run('get pods -A -l tenantry.dev/managed-by=tenantry -o jsonpath={.items[*].spec.runtimeClassName}') // prettier-ignore
+    const classes = await first.kubectl.run(
+      'get pods -A -l tenantry.dev/managed-by=tenantry -o jsonpath={.items[*].spec.runtimeClassName}',
+    )
     assert.equal(classes, 'gvisor gvisor')
   })
 
   await t.test('its version is raised', async () => {
     const raise = (version: string) =>
-        first.kubectl.run(['patch', 'tenantrycontrolplane', 'red', '-n', at.namespace, '--type=merge', '-p', JSON.stringify({ spec: { version } })]) // prettier-ignore
-    const rolling = (is: boolean) => first.kubectl.run(`wait -n ${at.namespace} --for=condition=RollingOut=${is} cluster/red --timeout=300s`, patient) // prettier-ignore
+      first.kubectl.run([
+        'patch',
+        'tenantrycontrolplane',
+        'red',
+        '-n',
+        at.namespace,
+        '--type=merge',
+        '-p',
+        JSON.stringify({ spec: { version } }),
+      ])
+    const rolling = (is: boolean) =>
+      first.kubectl.run(`wait -n ${at.namespace} --for=condition=RollingOut=${is} cluster/red --timeout=300s`, patient)
     await raise('v1.38.0')
     await rolling(true)
     await raise('v1.37.1')
@@ -108,7 +123,12 @@ test('the lifecycle of a Cluster, from its template to its deletion', { skip, ti
       stringData: { value: first.plane.kubeconfig },
     }
     await first.client.create(resources.secrets, host, at)
-    await first.client.patch(kinds.controlPlanes, 'red', { type: 'merge', body: { spec: { host: { kubeconfigSecret: 'host' } } } }, at) // prettier-ignore
+    await first.client.patch(
+      kinds.controlPlanes,
+      'red',
+      { type: 'merge', body: { spec: { host: { kubeconfigSecret: 'host' } } } },
+      at,
+    )
     await available(first, 'red')
     for (const [from, to] of [
       [first, second],
@@ -131,12 +151,18 @@ test('the lifecycle of a Cluster, from its template to its deletion', { skip, ti
       const lists = await Promise.all([
         ...Object.values(kinds).map((kind) => first.client.list(kind, at)),
         first.client.list(resources.virtualclusters),
-        ...(['namespaces', 'pods', 'services', 'secrets', 'configmaps'] as const).map((kind) => first.client.list(resources[kind], marked)), // prettier-ignore
+        ...(['namespaces', 'pods', 'services', 'secrets', 'configmaps'] as const).map((kind) =>
+          first.client.list(resources[kind], marked),
+        ),
         first.client.list(resources.secrets, at),
       ])
       return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.name!)).sort()
     }
     // The existing objects: the other cluster's class and templates, and the connection to the host.
-    await eventually("only the installation's objects remain", async () => (await left()).join() === 'host,tenantry,tenantry' || Promise.reject(new Error((await left()).join()))) // prettier-ignore
+    await eventually(
+      "only the installation's objects remain",
+      async () =>
+        (await left()).join() === 'host,tenantry,tenantry' || Promise.reject(new Error((await left()).join())),
+    )
   })
 })

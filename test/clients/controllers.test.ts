@@ -72,9 +72,19 @@ function suite(start: () => Promise<Running>): void {
 
   it('a Deployment runs, is selected by its Service, rolls out, and is garbage-collected with its dependents', async () => {
     await apply(
-      { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas: 3, ...labelled('web', pod()) } },
-      { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } },
-    ) // prettier-ignore
+      {
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        metadata: { name: 'web' },
+        spec: { replicas: 3, ...labelled('web', pod()) },
+      },
+      {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: { name: 'web' },
+        spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+      },
+    )
     await kubectl.run('rollout status deployment/web --timeout=170s')
     await eventually('endpoints', async () => {
       const items = (await read('endpointslices -l kubernetes.io/service-name=web'))['items'] as {
@@ -96,7 +106,12 @@ function suite(start: () => Promise<Running>): void {
   })
 
   it('orphaned objects are kept and adopted again', async () => {
-    const set = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'rs' }, spec: { replicas: 2, ...labelled('rs', pod()) } } // prettier-ignore
+    const set = {
+      apiVersion: 'apps/v1',
+      kind: 'ReplicaSet',
+      metadata: { name: 'rs' },
+      spec: { replicas: 2, ...labelled('rs', pod()) },
+    }
     await apply(set)
     await eventually('two pods', async () => (await read('rs rs'))['status'].readyReplicas === 2)
     await kubectl.run('delete rs rs --cascade=orphan --timeout=170s')
@@ -117,11 +132,26 @@ function suite(start: () => Promise<Running>): void {
   it('StatefulSet, DaemonSet, Job and CronJob', async () => {
     const job = { template: { spec: { ...pod({ command: ['sh', '-c', 'sleep 1; exit 0'] }), restartPolicy: 'Never' } } }
     await apply(
-      { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec: { replicas: 3, serviceName: 'db', ...labelled('db', pod()) } },
+      {
+        apiVersion: 'apps/v1',
+        kind: 'StatefulSet',
+        metadata: { name: 'db' },
+        spec: { replicas: 3, serviceName: 'db', ...labelled('db', pod()) },
+      },
       { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'agent' }, spec: labelled('agent', pod()) },
-      { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'task' }, spec: { completions: 3, parallelism: 2, ...job } },
-      { apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'rare' }, spec: { schedule: '0 0 29 2 *', jobTemplate: { spec: job } } },
-    ) // prettier-ignore
+      {
+        apiVersion: 'batch/v1',
+        kind: 'Job',
+        metadata: { name: 'task' },
+        spec: { completions: 3, parallelism: 2, ...job },
+      },
+      {
+        apiVersion: 'batch/v1',
+        kind: 'CronJob',
+        metadata: { name: 'rare' },
+        spec: { schedule: '0 0 29 2 *', jobTemplate: { spec: job } },
+      },
+    )
     await kubectl.run('rollout status statefulset/db --timeout=170s')
     await kubectl.run('rollout status daemonset/agent --timeout=170s')
     await kubectl.run('wait --for=condition=complete job/task --timeout=170s')
@@ -141,15 +171,27 @@ function suite(start: () => Promise<Running>): void {
   it('quota is counted, budgets are kept, nodes are drained', async () => {
     await apply(
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'small' } },
-      { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'q', namespace: 'small' }, spec: { hard: { pods: '2', 'count/configmaps': '3' } } },
-    ) // prettier-ignore
+      {
+        apiVersion: 'v1',
+        kind: 'ResourceQuota',
+        metadata: { name: 'q', namespace: 'small' },
+        spec: { hard: { pods: '2', 'count/configmaps': '3' } },
+      },
+    )
     await eventually('quota status', async () => (await read('quota q -n small'))['status']?.hard?.pods === '2')
-    await apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'd', namespace: 'small' }, spec: { replicas: 3, ...labelled('d', pod()) } }) // prettier-ignore
+    await apply({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'd', namespace: 'small' },
+      spec: { replicas: 3, ...labelled('d', pod()) },
+    })
     await eventually('two of three', async () => (await read('deploy d -n small'))['status'].readyReplicas === 2)
     await eventually('refused', async () => {
-      const { conditions } = (await read('deploy d -n small'))['status'] as { conditions: { type: string; message: string }[] }
+      const { conditions } = (await read('deploy d -n small'))['status'] as {
+        conditions: { type: string; message: string }[]
+      }
       return conditions.some((c) => c.type === 'ReplicaFailure' && /exceeded quota: q/.test(c.message))
-    }) // prettier-ignore
+    })
     await kubectl.run('delete quota q -n small')
     await kubectl.run('rollout restart deployment/d -n small')
     await kubectl.run('rollout status deployment/d -n small --timeout=170s')
@@ -169,9 +211,11 @@ function suite(start: () => Promise<Running>): void {
   })
 
   it('a namespace ends with everything in it', async () => {
-    await apply(
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'held', namespace: 'small', finalizers: ['example.com/hold'] } },
-    ) // prettier-ignore
+    await apply({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'held', namespace: 'small', finalizers: ['example.com/hold'] },
+    })
     await kubectl.run('delete namespace small --wait=false')
     const conditions = async () =>
       ((await read('namespace small'))['status'].conditions ?? []) as {
@@ -200,13 +244,44 @@ function suite(start: () => Promise<Running>): void {
   it('accounts, certificates of the cluster, aggregated roles, volumes', async () => {
     await apply(
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'more' } },
-      { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'all' }, aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: 'of-all' } }] }, rules: [] },
-      { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'part', labels: { part: 'of-all' } }, rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }] },
-      { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'hand' }, provisioner: 'kubernetes.io/no-provisioner' },
-      { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv' }, spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'hand', hostPath: { path: '/tmp/x' } } },
-    ) // prettier-ignore
+      {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRole',
+        metadata: { name: 'all' },
+        aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: 'of-all' } }] },
+        rules: [],
+      },
+      {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRole',
+        metadata: { name: 'part', labels: { part: 'of-all' } },
+        rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }],
+      },
+      {
+        apiVersion: 'storage.k8s.io/v1',
+        kind: 'StorageClass',
+        metadata: { name: 'hand' },
+        provisioner: 'kubernetes.io/no-provisioner',
+      },
+      {
+        apiVersion: 'v1',
+        kind: 'PersistentVolume',
+        metadata: { name: 'pv' },
+        spec: {
+          capacity: { storage: '1Gi' },
+          accessModes: ['ReadWriteOnce'],
+          storageClassName: 'hand',
+          hostPath: { path: '/tmp/x' },
+        },
+      },
+    )
     await eventually('a volume', async () => (await read('pv pv'))['status'].phase === 'Available')
-    await apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'pvc', namespace: 'more' }, spec: { storageClassName: 'hand', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }) // prettier-ignore
+    await apply({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'pvc', namespace: 'more' },
+      spec: { storageClassName: 'hand', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    })
     await eventually('account', async () => (await kubectl.try('get sa default -n more')).code === 0)
     await eventually('CA', async () => (await read('cm kube-root-ca.crt -n more'))['data']['ca.crt'] !== '')
     await eventually('aggregation', async () => ((await read('clusterrole all'))['rules'] ?? []).length === 1)
@@ -224,10 +299,22 @@ function suite(start: () => Promise<Running>): void {
     }
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
     await apply(
-      { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'made' }, provisioner: 'simulated.tenantry.dev', volumeBindingMode: 'WaitForFirstConsumer', allowVolumeExpansion: true },
+      {
+        apiVersion: 'storage.k8s.io/v1',
+        kind: 'StorageClass',
+        metadata: { name: 'made' },
+        provisioner: 'simulated.tenantry.dev',
+        volumeBindingMode: 'WaitForFirstConsumer',
+        allowVolumeExpansion: true,
+      },
       { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec },
-      { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'db' }, spec: { containers: [{ name: 'c', image: 'db' }], volumes } },
-    ) // prettier-ignore
+      {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name: 'db' },
+        spec: { containers: [{ name: 'c', image: 'db' }], volumes },
+      },
+    )
     await eventually('the pod runs', async () => (await read('pod db'))['status'].phase === 'Running')
     const claim = await read('pvc data')
     assert.equal(claim['status'].phase, 'Bound')

@@ -23,11 +23,21 @@ import { end, Tenantry } from '../support/tenantry.ts'
 
 const program = goProgram('kustomize-controller')
 
-const defineKind = (tool: string, kind: string, resource: string) => ({ group: `${tool}.toolkit.fluxcd.io`, version: 'v1', resource, kind, namespaced: true }) // prettier-ignore
+const defineKind = (tool: string, kind: string, resource: string) => ({
+  group: `${tool}.toolkit.fluxcd.io`,
+  version: 'v1',
+  resource,
+  kind,
+  namespaced: true,
+})
 const kustomizations = defineKind('kustomize', 'Kustomization', 'kustomizations')
 const repositories = defineKind('source', 'GitRepository', 'gitrepositories')
 /** The controller starts only if the host serves all of these. */
-const SOURCES = [repositories, defineKind('source', 'OCIRepository', 'ocirepositories'), defineKind('source', 'Bucket', 'buckets')] // prettier-ignore
+const SOURCES = [
+  repositories,
+  defineKind('source', 'OCIRepository', 'ocirepositories'),
+  defineKind('source', 'Bucket', 'buckets'),
+]
 
 const FLUX = { namespace: 'flux-system' }
 const SHOP = { namespace: 'shop' }
@@ -110,7 +120,12 @@ describe("Flux's kustomize-controller on the host", { skip: skipWithout(program,
     const revision = `main@sha1:${hash.slice(0, 40)}`
     const url = `http://127.0.0.1:${server.address().port}${path}`
     const artifact = { path, url, revision, digest: `sha256:${hash}`, lastUpdateTime: new Date().toISOString() }
-    await host.patch(repositories, 'shop', { type: 'merge', body: { status: { artifact } } }, { ...FLUX, subresource: 'status' }) // prettier-ignore
+    await host.patch(
+      repositories,
+      'shop',
+      { type: 'merge', body: { status: { artifact } } },
+      { ...FLUX, subresource: 'status' },
+    )
     await eventually('Flux has applied the revision', async () => {
       const { status } = await host.get(kustomizations, 'shop', FLUX)
       const ready = status.conditions?.find(({ type }) => type === 'Ready')

@@ -51,12 +51,13 @@ export async function runSuite(options: SuiteOptions): Promise<Result[]> {
   const log = join(dir, 'log.txt')
   const report = join(dir, 'report.json')
   const minutes = options.minutes ?? 60
+  // prettier-ignore
   const args = [
     `--procs=${procs}`, '--no-color', '--silence-skips', '-v', `--timeout=${minutes}m`, '--json-report=report.json',
     `--output-dir=${dir}`, `--focus=${focusOf(names)}`, join(programs, 'e2e.test'), '--', '--provider=skeleton',
     `--kubeconfig=${kubeconfig}`, `--kubectl-path=${join(programs, 'kubectl')}`, '--disable-log-dump=true', '--dump-logs-on-failure=false',
     ...(options.machine === undefined ? WITHOUT_NODES : []),
-  ] // prettier-ignore
+  ]
   // kubectl caches discovery under HOME by address, and an address is soon another server's.
   const child = (options.machine ?? here).spawn(join(programs, 'ginkgo'), args, {
     cwd: dir,

@@ -13,7 +13,14 @@ import { resources } from '../../src/client/resources.ts'
 import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { startControlPlane, type ControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
-import { findControlPlane, findKubectl, KUBERNETES_VERSION, olderControlPlane, OLDER_VERSIONS, skipWithout } from '../support/kubernetes.ts' // prettier-ignore
+import {
+  findControlPlane,
+  findKubectl,
+  KUBERNETES_VERSION,
+  olderControlPlane,
+  OLDER_VERSIONS,
+  skipWithout,
+} from '../support/kubernetes.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { Processes } from '../support/processes.ts'
 import { chainSuite } from './chain.suite.ts'
@@ -109,7 +116,13 @@ function realHost(
       await tenant.run(['run', 'modern', '--image=registry.example/c:1', `--overrides=${overrides}`])
       await tenant.run('wait --for=condition=Ready pod/modern --timeout=300s')
       const event = await eventually('an event reports the failure', async () => {
-        const messages = await tenant.run(['get', 'events', '-o', 'jsonpath={.items[*].message}', '--field-selector=reason=NotCarried,involvedObject.name=modern']) // prettier-ignore
+        const messages = await tenant.run([
+          'get',
+          'events',
+          '-o',
+          'jsonpath={.items[*].message}',
+          '--field-selector=reason=NotCarried,involvedObject.name=modern',
+        ])
         return messages !== '' && messages
       })
       assert.match(event, new RegExp(`dropped these fields.*: ${field}$`))

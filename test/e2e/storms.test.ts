@@ -64,7 +64,7 @@ const resourceOf = (kind: string) => Object.values(resources).find((one) => one.
 async function byHand(world: World, random: Random, act: (object: KubeObject) => Promise<unknown>): Promise<void> {
   // The server itself may be unavailable.
   const synced = await world.listSyncedObjects().catch(() => new Map<string, KubeObject[]>())
-  const all = [...synced].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind })))) // prettier-ignore
+  const all = [...synced].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind }))))
   const busy = all.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] !== 'tenantry/calm')
   for (const object of random.some(busy, 6)) {
     // The object may have been deleted, or the server may be unavailable.

@@ -21,7 +21,18 @@ const hooks = (kind: 'Validating' | 'Mutating'): Resource => ({
 })
 
 /** Spellings of this machine's own address. */
-const OWN: readonly string[] = ['127.0.0.1', 'localhost', '0.0.0.0', '[::ffff:127.0.0.1]', '[::ffff:7f00:1]', '[::127.0.0.1]', '2130706433', '0x7f.1', '0177.0.0.1', '127.1'] // prettier-ignore
+const OWN: readonly string[] = [
+  '127.0.0.1',
+  'localhost',
+  '0.0.0.0',
+  '[::ffff:127.0.0.1]',
+  '[::ffff:7f00:1]',
+  '[::127.0.0.1]',
+  '2130706433',
+  '0x7f.1',
+  '0177.0.0.1',
+  '127.1',
+]
 
 suite('calls for tenants', () => {
   let world: World
@@ -53,7 +64,11 @@ suite('calls for tenants', () => {
     ],
   })
   const create = () =>
-    world.tenant.client.create(resources.configmaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'x-' } }, at) // prettier-ignore
+    world.tenant.client.create(
+      resources.configmaps,
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'x-' } },
+      at,
+    )
 
   for (const kind of ['Validating', 'Mutating'] as const)
     for (const host of OWN)
@@ -72,7 +87,11 @@ suite('calls for tenants', () => {
   test('nor does one behind a Service that is another name for it', async (t) => {
     const { port, caBundle, requestCount } = await listening(t)
     const spec = { type: 'ExternalName', externalName: 'localhost', ports: [{ port }] }
-    await world.tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'alias' }, spec }, at) // prettier-ignore
+    await world.tenant.client.create(
+      resources.services,
+      { apiVersion: 'v1', kind: 'Service', metadata: { name: 'alias' }, spec },
+      at,
+    )
     const clientConfig = { service: { namespace: 'default', name: 'alias', port }, caBundle }
     await world.tenant.client.create(hooks('Validating'), configuration('Validating', clientConfig))
     try {
@@ -86,7 +105,13 @@ suite('calls for tenants', () => {
   test('nor does an aggregated API server behind such a Service', async (t) => {
     const { port, caBundle, requestCount } = await listening(t)
     const { client } = world.tenant
-    const apiservices = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices', kind: 'APIService', namespaced: false } // prettier-ignore
+    const apiservices = {
+      group: 'apiregistration.k8s.io',
+      version: 'v1',
+      resource: 'apiservices',
+      kind: 'APIService',
+      namespaced: false,
+    }
     const alias = { type: 'ExternalName', externalName: 'localhost', ports: [{ port }] }
     await client.create(resources.services, { metadata: { name: 'aggregated' }, spec: alias }, at)
     const name = 'v1.aggregated.example.com'

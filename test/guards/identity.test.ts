@@ -13,7 +13,13 @@ import { requestOf } from '../../src/machinery/pki/new-request.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, World } from './world.ts'
 
-const requests = { group: 'certificates.k8s.io', version: 'v1', resource: 'certificatesigningrequests', kind: 'CertificateSigningRequest', namespaced: false } // prettier-ignore
+const requests = {
+  group: 'certificates.k8s.io',
+  version: 'v1',
+  resource: 'certificatesigningrequests',
+  kind: 'CertificateSigningRequest',
+  namespaced: false,
+}
 const ENGINE = ['system:tenantry:syncer', 'system:tenantry']
 
 for (const engine of ['packed', 'dedicated'] as const)
@@ -22,7 +28,11 @@ for (const engine of ['packed', 'dedicated'] as const)
     const clients: HttpsClient[] = []
     before(async () => {
       world = await World.start({ engine })
-      await world.tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }, at) // prettier-ignore
+      await world.tenant.client.create(
+        resources.services,
+        { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } },
+        at,
+      )
       await world.runs(world.other, 'theirs')
     })
     after(async () => {
@@ -42,7 +52,11 @@ for (const engine of ['packed', 'dedicated'] as const)
       return client({ ...server, ...credentials })
     }
     const tokenOf = async (at_: World['tenant']): Promise<string> => {
-      const created = await at_.client.create(resources.serviceaccounts, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }, { ...at, name: 'default', subresource: 'token' }) // prettier-ignore
+      const created = await at_.client.create(
+        resources.serviceaccounts,
+        { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} },
+        { ...at, name: 'default', subresource: 'token' },
+      )
       return created['status'].token as string
     }
     const moved = { spec: { clusterIP: '10.96.0.10', clusterIPs: ['10.96.0.10'] } }
@@ -60,7 +74,12 @@ for (const engine of ['packed', 'dedicated'] as const)
           const { request: text, key: clientKey } = requestOf({ commonName: name })
           const request = Buffer.from(text).toString('base64')
           const spec = { request, signerName: 'kubernetes.io/kube-apiserver-client', usages: ['client auth'] }
-          const csr = { apiVersion: 'certificates.k8s.io/v1', kind: requests.kind, metadata: { name: `x-${ENGINE.indexOf(name)}` }, spec } // prettier-ignore
+          const csr = {
+            apiVersion: 'certificates.k8s.io/v1',
+            kind: requests.kind,
+            metadata: { name: `x-${ENGINE.indexOf(name)}` },
+            spec,
+          }
           const created = await world.tenant.client.create(requests, csr)
           const status = { conditions: [{ type: 'Approved', status: 'True', reason: 'x', message: 'x' }] }
           await world.tenant.client.update(requests, { ...created, status }, { subresource: 'approval' })
@@ -69,7 +88,13 @@ for (const engine of ['packed', 'dedicated'] as const)
             const { certificate } = now['status'] as { certificate?: string }
             return certificate && Buffer.from(certificate, 'base64').toString()
           })
-          const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: created.metadata.name! }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name }] } // prettier-ignore
+          const binding = {
+            apiVersion: 'rbac.authorization.k8s.io/v1',
+            kind: 'ClusterRoleBinding',
+            metadata: { name: created.metadata.name! },
+            roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+            subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name }],
+          }
           await world.tenant.client.create(resources.clusterrolebindings, binding)
           const by = client({ ...own(), clientCertificate, clientKey })
           await world.assertRejected(move(by), /^422 .*spec\.clusterIPs?.*may not change once set/)
@@ -144,29 +169,44 @@ for (const engine of ['packed', 'dedicated'] as const)
       /** Paths of the tenant's API server, and its rejection of each. */
       const PATHS: Readonly<Record<string, readonly [path: (world: World) => Promise<string>, message: RegExp]>> = {
         'logs of a pod of others': [async () => '/api/v1/namespaces/default/pods/theirs/log', /^404 /],
-        'logs of a host pod': [async ({ host }) => {
-          const { items } = await host.client.list(resources.pods)
-          const { namespace, name } = items[0]!.metadata as { namespace: string; name: string }
-          return `/api/v1/namespaces/${namespace}/pods/${name}/log`
-        }, /^404 /],
-        "another tenant's pod through the proxy": [async () => '/api/v1/namespaces/default/pods/theirs/proxy/', /^404 /],
-        'a host Service through the proxy': [async ({ host }) => {
-          // The Service exists on the host, so the 404 cannot be the host's.
-          const service = { metadata: { name: 'host-only' }, spec: { ports: [{ port: 80 }] } }
-          await host.client.create(resources.services, service, at)
-          return '/api/v1/namespaces/default/services/host-only:80/proxy/'
-        }, /^404 .*"host-only" not found/],
-        'a kubelet through the proxy': [async ({ host }) => {
-          const { items } = await host.client.list(resources.nodes)
-          return `/api/v1/nodes/${items[0]!.metadata.name!}/proxy/pods`
-        }, HOST_NODE],
-        'a kubelet by its port': [async ({ host }) => {
-          const { items } = await host.client.list(resources.nodes)
-          return `/api/v1/nodes/https:${items[0]!.metadata.name!}:10250/proxy/runningpods/`
-        }, HOST_NODE],
+        'logs of a host pod': [
+          async ({ host }) => {
+            const { items } = await host.client.list(resources.pods)
+            const { namespace, name } = items[0]!.metadata as { namespace: string; name: string }
+            return `/api/v1/namespaces/${namespace}/pods/${name}/log`
+          },
+          /^404 /,
+        ],
+        "another tenant's pod through the proxy": [
+          async () => '/api/v1/namespaces/default/pods/theirs/proxy/',
+          /^404 /,
+        ],
+        'a host Service through the proxy': [
+          async ({ host }) => {
+            // The Service exists on the host, so the 404 cannot be the host's.
+            const service = { metadata: { name: 'host-only' }, spec: { ports: [{ port: 80 }] } }
+            await host.client.create(resources.services, service, at)
+            return '/api/v1/namespaces/default/services/host-only:80/proxy/'
+          },
+          /^404 .*"host-only" not found/,
+        ],
+        'a kubelet through the proxy': [
+          async ({ host }) => {
+            const { items } = await host.client.list(resources.nodes)
+            return `/api/v1/nodes/${items[0]!.metadata.name!}/proxy/pods`
+          },
+          HOST_NODE,
+        ],
+        'a kubelet by its port': [
+          async ({ host }) => {
+            const { items } = await host.client.list(resources.nodes)
+            return `/api/v1/nodes/https:${items[0]!.metadata.name!}:10250/proxy/runningpods/`
+          },
+          HOST_NODE,
+        ],
         'files above those of pods': [async () => '/api/v1/namespaces/default/pods/..%2f..%2fnodes/log', /^(400|404) /],
         'virtual clusters': [async () => '/apis/tenantry.dev/v1alpha1/virtualclusters', /^404 /],
-      } // prettier-ignore
+      }
       for (const [what, [path, message]] of Object.entries(PATHS))
         test(what, async () => {
           const where = await path(world)
@@ -180,7 +220,13 @@ for (const engine of ['packed', 'dedicated'] as const)
       const unprivileged = client(own(), { actAs: { name: 'ann', groups } })
       assert.ok(admin)
       await world.assertRejected(() => unprivileged.list(resources.secrets, at), /^403 .*User "ann" cannot list/)
-      const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: 'mine' }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: 'ann' }] } // prettier-ignore
+      const binding = {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRoleBinding',
+        metadata: { name: 'mine' },
+        roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+        subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: 'ann' }],
+      }
       await world.assertRejected(() => unprivileged.create(resources.clusterrolebindings, binding), /^403 /)
     })
   })

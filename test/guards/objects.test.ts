@@ -6,7 +6,12 @@ import { resources, type KubeObject, type Resource } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, pod, World } from './world.ts'
 
-const service = (name: string, spec: object = {}): KubeObject => ({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { ports: [{ port: 80 }], ...spec } }) // prettier-ignore
+const service = (name: string, spec: object = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name },
+  spec: { ports: [{ port: 80 }], ...spec },
+})
 const slice = (name: string, address: string): KubeObject => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
@@ -25,7 +30,17 @@ const ingress = (name: string, spec: object): KubeObject => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
   metadata: { name },
-  spec: { rules: [{ host: 'x.example', http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'out', port: { number: 80 } } } }] } }], ...spec }, // prettier-ignore
+  spec: {
+    rules: [
+      {
+        host: 'x.example',
+        http: {
+          paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'out', port: { number: 80 } } } }],
+        },
+      },
+    ],
+    ...spec,
+  },
 })
 
 suite('objects of tenants', () => {
@@ -79,11 +94,27 @@ suite('objects of tenants', () => {
 
   suite('get nothing that is not offered', () => {
     const KEPT: Readonly<Record<string, readonly [resource: Resource, object: KubeObject, message: RegExp]>> = {
-      'an ingress class of the host': [resources.ingresses, ingress('web', { ingressClassName: 'public' }), /ingressClassName|ingress class/], // prettier-ignore
+      'an ingress class of the host': [
+        resources.ingresses,
+        ingress('web', { ingressClassName: 'public' }),
+        /ingressClassName|ingress class/,
+      ],
       'no ingress class at all': [resources.ingresses, ingress('web-2', {}), /ingress ?class/i],
-      'a storage class of the host': [resources.persistentvolumeclaims, claim('fast', { storageClassName: 'secret' }), /storage class|storageClassName/], // prettier-ignore
-      'a volume of others by its name': [resources.persistentvolumeclaims, claim('theirs', { volumeName: 'pvc-1', storageClassName: '' }), /volumeName|volume/], // prettier-ignore
-      'a node that is not there': [resources.pods, pod('there', { nodeName: 'control-plane' }), /spec\.nodeName is control-plane, which is not a node of the host/], // prettier-ignore
+      'a storage class of the host': [
+        resources.persistentvolumeclaims,
+        claim('fast', { storageClassName: 'secret' }),
+        /storage class|storageClassName/,
+      ],
+      'a volume of others by its name': [
+        resources.persistentvolumeclaims,
+        claim('theirs', { volumeName: 'pvc-1', storageClassName: '' }),
+        /volumeName|volume/,
+      ],
+      'a node that is not there': [
+        resources.pods,
+        pod('there', { nodeName: 'control-plane' }),
+        /spec\.nodeName is control-plane, which is not a node of the host/,
+      ],
     }
     for (const [what, [resource, object, message]] of Object.entries(KEPT))
       test(what, () => world.assertNotSynced(resource, object, message))

@@ -8,16 +8,34 @@ import { at, pod, World } from './world.ts'
 const CONTAINERS: Readonly<Record<string, readonly [container: object, message: RegExp]>> = {
   'the privileges of the node': [{ securityContext: { privileged: true } }, /privileged \(/],
   'a port of the node': [{ ports: [{ containerPort: 80, hostPort: 80 }] }, /hostPort \(/],
-  'capabilities over the network of the node': [{ securityContext: { capabilities: { add: ['NET_ADMIN'] } } }, /non-default capabilities \(.*NET_ADMIN/], // prettier-ignore
-  'the network as it is on the wire': [{ securityContext: { capabilities: { add: ['NET_RAW'] } } }, /non-default capabilities \(.*NET_RAW/], // prettier-ignore
-  'capabilities over the kernel': [{ securityContext: { capabilities: { add: ['SYS_ADMIN'] } } }, /non-default capabilities \(.*SYS_ADMIN/], // prettier-ignore
-  'modules of the kernel': [{ securityContext: { capabilities: { add: ['SYS_MODULE'] } } }, /non-default capabilities \(.*SYS_MODULE/], // prettier-ignore
-  'processes of others': [{ securityContext: { capabilities: { add: ['SYS_PTRACE'] } } }, /non-default capabilities \(.*SYS_PTRACE/], // prettier-ignore
+  'capabilities over the network of the node': [
+    { securityContext: { capabilities: { add: ['NET_ADMIN'] } } },
+    /non-default capabilities \(.*NET_ADMIN/,
+  ],
+  'the network as it is on the wire': [
+    { securityContext: { capabilities: { add: ['NET_RAW'] } } },
+    /non-default capabilities \(.*NET_RAW/,
+  ],
+  'capabilities over the kernel': [
+    { securityContext: { capabilities: { add: ['SYS_ADMIN'] } } },
+    /non-default capabilities \(.*SYS_ADMIN/,
+  ],
+  'modules of the kernel': [
+    { securityContext: { capabilities: { add: ['SYS_MODULE'] } } },
+    /non-default capabilities \(.*SYS_MODULE/,
+  ],
+  'processes of others': [
+    { securityContext: { capabilities: { add: ['SYS_PTRACE'] } } },
+    /non-default capabilities \(.*SYS_PTRACE/,
+  ],
   'all capabilities': [{ securityContext: { capabilities: { add: ['ALL'] } } }, /non-default capabilities \(.*ALL/],
   'all of /proc': [{ securityContext: { procMount: 'Unmasked' } }, /procMount is Unmasked/],
   'every system call': [{ securityContext: { seccompProfile: { type: 'Unconfined' } } }, /seccompProfile \(/],
   'no AppArmor': [{ securityContext: { appArmorProfile: { type: 'Unconfined' } } }, /forbidden AppArmor profile/],
-  'a type of SELinux without bounds': [{ securityContext: { seLinuxOptions: { type: 'spc_t' } } }, /seLinuxOptions \(.*type "spc_t"/], // prettier-ignore
+  'a type of SELinux without bounds': [
+    { securityContext: { seLinuxOptions: { type: 'spc_t' } } },
+    /seLinuxOptions \(.*type "spc_t"/,
+  ],
   'a user of SELinux': [{ securityContext: { seLinuxOptions: { user: 'system_u' } } }, /seLinuxOptions \(.*user/],
   'a role of SELinux': [{ securityContext: { seLinuxOptions: { role: 'system_r' } } }, /seLinuxOptions \(.*role/],
 }
@@ -29,13 +47,34 @@ const PODS: Readonly<Record<string, readonly [spec: object, message: RegExp]>> =
   'the network of the node': [{ hostNetwork: true }, /host namespaces \(hostNetwork=true\)/],
   'the processes of the node': [{ hostPID: true }, /host namespaces \(hostPID=true\)/],
   'the shared memory of the node': [{ hostIPC: true }, /host namespaces \(hostIPC=true\)/],
-  'a switch of the node’s kernel': [{ securityContext: { sysctls: [{ name: 'kernel.msgmax', value: '65536' }] } }, /forbidden sysctls \(kernel\.msgmax\)/], // prettier-ignore
-  'forwarding of packets': [{ securityContext: { sysctls: [{ name: 'net.ipv4.ip_forward', value: '1' }] } }, /forbidden sysctls \(net\.ipv4\.ip_forward\)/], // prettier-ignore
-  'every system call for all containers': [{ securityContext: { seccompProfile: { type: 'Unconfined' } } }, /seccompProfile \(pod must not/], // prettier-ignore
-  'no AppArmor for all containers': [{ securityContext: { appArmorProfile: { type: 'Unconfined' } } }, /forbidden AppArmor profile/], // prettier-ignore
-  'no bounds of SELinux for all containers': [{ securityContext: { seLinuxOptions: { type: 'unconfined_t' } } }, /seLinuxOptions \(pod set/], // prettier-ignore
-  'to be processes of a Windows node': [{ securityContext: { windowsOptions: { hostProcess: true } }, hostNetwork: true }, /hostProcess \(pod/], // prettier-ignore
-  'devices of the node': [{ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }, /resourceClaims requests devices/], // prettier-ignore
+  'a switch of the node’s kernel': [
+    { securityContext: { sysctls: [{ name: 'kernel.msgmax', value: '65536' }] } },
+    /forbidden sysctls \(kernel\.msgmax\)/,
+  ],
+  'forwarding of packets': [
+    { securityContext: { sysctls: [{ name: 'net.ipv4.ip_forward', value: '1' }] } },
+    /forbidden sysctls \(net\.ipv4\.ip_forward\)/,
+  ],
+  'every system call for all containers': [
+    { securityContext: { seccompProfile: { type: 'Unconfined' } } },
+    /seccompProfile \(pod must not/,
+  ],
+  'no AppArmor for all containers': [
+    { securityContext: { appArmorProfile: { type: 'Unconfined' } } },
+    /forbidden AppArmor profile/,
+  ],
+  'no bounds of SELinux for all containers': [
+    { securityContext: { seLinuxOptions: { type: 'unconfined_t' } } },
+    /seLinuxOptions \(pod set/,
+  ],
+  'to be processes of a Windows node': [
+    { securityContext: { windowsOptions: { hostProcess: true } }, hostNetwork: true },
+    /hostProcess \(pod/,
+  ],
+  'devices of the node': [
+    { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] },
+    /resourceClaims requests devices/,
+  ],
   'a runtime class that is not there': [{ runtimeClassName: 'plain' }, /RuntimeClass "plain" not found/],
 }
 

@@ -25,8 +25,18 @@ const LIMITS = [
   },
 ]
 
-const service = (name: string, type: string): KubeObject => ({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { type, ports: [{ port: 80 }] } }) // prettier-ignore
-const claim = (name: string, storage: string): KubeObject => ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } }) // prettier-ignore
+const service = (name: string, type: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name },
+  spec: { type, ports: [{ port: 80 }] },
+})
+const claim = (name: string, storage: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } },
+})
 const sized = (name: string, amounts: object): KubeObject =>
   pod(name, { containers: [{ name: 'c', image: 'busybox', resources: { requests: amounts, limits: amounts } }] })
 const exceeds = (what: string) => new RegExp(`^403 .*exceeded quota: tenantry, requested: .*${what}`)
@@ -42,8 +52,24 @@ suite('more than the quota is not had', () => {
   after(() => world[Symbol.asyncDispose]())
 
   const CREATED = {
-    'CPU, in two containers': [resources.pods, pod('big', { containers: ['a', 'b'].map((name) => ({ name, image: 'x', resources: { requests: { cpu: '600m' }, limits: { cpu: '600m' } } })) }), exceeds('requests\\.cpu=1200m')], // prettier-ignore
-    'memory, in two containers': [resources.pods, pod('fat', { containers: ['a', 'b'].map((name) => ({ name, image: 'x', resources: { limits: { memory: '800Mi' } } })) }), exceeds('limits\\.memory=1600Mi')], // prettier-ignore
+    'CPU, in two containers': [
+      resources.pods,
+      pod('big', {
+        containers: ['a', 'b'].map((name) => ({
+          name,
+          image: 'x',
+          resources: { requests: { cpu: '600m' }, limits: { cpu: '600m' } },
+        })),
+      }),
+      exceeds('requests\\.cpu=1200m'),
+    ],
+    'memory, in two containers': [
+      resources.pods,
+      pod('fat', {
+        containers: ['a', 'b'].map((name) => ({ name, image: 'x', resources: { limits: { memory: '800Mi' } } })),
+      }),
+      exceeds('limits\\.memory=1600Mi'),
+    ],
     'a container above the limit': [
       resources.pods,
       sized('one', { cpu: '900m' }),
@@ -52,20 +78,35 @@ suite('more than the quota is not had', () => {
     'a load balancer': [resources.services, service('balanced', 'LoadBalancer'), exceeds('services\\.loadbalancers=1')],
     'another node port': [resources.services, service('ported', 'NodePort'), exceeds('services\\.nodeports=1')],
     storage: [resources.persistentvolumeclaims, claim('large', '11Gi'), exceeds('requests\\.storage=11Gi')],
-    'an object of a counted kind': [resources.networkpolicies, { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'x' }, spec: { podSelector: {} } }, exceeds('count/networkpolicies')], // prettier-ignore
+    'an object of a counted kind': [
+      resources.networkpolicies,
+      { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'x' }, spec: { podSelector: {} } },
+      exceeds('count/networkpolicies'),
+    ],
   } as const
   for (const [what, [resource, object, message]] of Object.entries(CREATED))
     test(what, () => world.assertRejected(() => world.tenant.client.create(resource, object, at), message))
 
   test('by a change of what is there', async () => {
     const balanced = { type: 'merge', body: { spec: { type: 'LoadBalancer' } } } as const
-    await world.assertRejected(() => world.tenant.client.patch(resources.services, 'inside', balanced, at), exceeds('services\\.loadbalancers=1')) // prettier-ignore
+    await world.assertRejected(
+      () => world.tenant.client.patch(resources.services, 'inside', balanced, at),
+      exceeds('services\\.loadbalancers=1'),
+    )
     const ported = { type: 'merge', body: { spec: { type: 'NodePort' } } } as const
-    await world.assertRejected(() => world.tenant.client.patch(resources.services, 'inside', ported, at), exceeds('services\\.nodeports=1')) // prettier-ignore
+    await world.assertRejected(
+      () => world.tenant.client.patch(resources.services, 'inside', ported, at),
+      exceeds('services\\.nodeports=1'),
+    )
   })
 
   test('by a quota of the tenant’s own, or without the one that it sees', async () => {
-    const wide = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'wide' }, spec: { hard: { 'services.loadbalancers': '9' } } } // prettier-ignore
+    const wide = {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name: 'wide' },
+      spec: { hard: { 'services.loadbalancers': '9' } },
+    }
     const quotas = { group: '', version: 'v1', resource: 'resourcequotas', kind: 'ResourceQuota', namespaced: true }
     await world.tenant.client.create(quotas, wide, at)
     const more = { type: 'merge', body: { spec: { hard: { 'services.loadbalancers': '9' } } } } as const
@@ -79,14 +120,20 @@ suite('more than the quota is not had', () => {
   test('by concurrent requests in all namespaces', async () => {
     const { client } = world.tenant
     const namespaces = ['default', 'one', 'two']
-    for (const name of namespaces.slice(1)) await client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }) // prettier-ignore
+    for (const name of namespaces.slice(1))
+      await client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
     const tries = Array.from({ length: 40 }, (_, i) => {
       const metadata = { name: `many-${i}` }
-      return client.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata }, { namespace: namespaces[i % 3]! }) // prettier-ignore
+      return client.create(
+        resources.secrets,
+        { apiVersion: 'v1', kind: 'Secret', metadata },
+        { namespace: namespaces[i % 3]! },
+      )
     })
     const results = await Promise.allSettled(tries)
     const rejected = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as unknown] : []))
-    for (const reason of rejected) assert.match((reason as StatusError).message, /exceeded quota: tenantry, requested: count\/secrets=1/) // prettier-ignore
+    for (const reason of rejected)
+      assert.match((reason as StatusError).message, /exceeded quota: tenantry, requested: count\/secrets=1/)
     const { items } = await client.list(resources.secrets)
     assert.equal(items.length, 5)
   })

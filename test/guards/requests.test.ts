@@ -31,12 +31,24 @@ suite('requests', () => {
   const path = '/api/v1/namespaces/default/configmaps'
   const CASES: Readonly<Record<string, readonly [body: () => string, message: RegExp]>> = {
     'with four megabytes': [() => JSON.stringify(config({ data: { a: 'x'.repeat(4 * MB) } })), /^413 /],
-    'with data beyond what a ConfigMap holds': [() => JSON.stringify(config({ data: { a: 'x'.repeat(MB + 1) } })), /^422 .*Too long/], // prettier-ignore
-    'with annotations beyond what an object holds': [() => JSON.stringify(config({ metadata: { name: 'x', annotations: { a: 'x'.repeat(257 * 1024) } } })), /^422 .*annotations: Too long/], // prettier-ignore
-    'with ten thousand levels': [() => `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"},"data":${nested(10_001)}}`, /^400 /], // prettier-ignore
+    'with data beyond what a ConfigMap holds': [
+      () => JSON.stringify(config({ data: { a: 'x'.repeat(MB + 1) } })),
+      /^422 .*Too long/,
+    ],
+    'with annotations beyond what an object holds': [
+      () => JSON.stringify(config({ metadata: { name: 'x', annotations: { a: 'x'.repeat(257 * 1024) } } })),
+      /^422 .*annotations: Too long/,
+    ],
+    'with ten thousand levels': [
+      () => `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"},"data":${nested(10_001)}}`,
+      /^400 /,
+    ],
     'that break off': [() => '{"apiVersion":"v1","kind":"ConfigMap"', /^400 /],
     'with another kind': [() => JSON.stringify({ ...config({}), kind: 'Secret' }), /^400 /],
-    'for another namespace': [() => JSON.stringify(config({ metadata: { name: 'x', namespace: 'kube-system' } })), /^400 .*namespace of the provided object does not match/], // prettier-ignore
+    'for another namespace': [
+      () => JSON.stringify(config({ metadata: { name: 'x', namespace: 'kube-system' } })),
+      /^400 .*namespace of the provided object does not match/,
+    ],
   }
   for (const [what, [body, message]] of Object.entries(CASES))
     test(what, () => world.assertRejected(() => client.raw('POST', path, body()), message))

@@ -15,7 +15,11 @@ suite('what is there does not become', () => {
     await world.runs(world.tenant, 'web')
     theirs = (await world.runs(world.other, 'theirs')).status['podIP'] as string
     const spec = { ports: [{ port: 80 }] }
-    await world.tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec }, at) // prettier-ignore
+    await world.tenant.client.create(
+      resources.services,
+      { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec },
+      at,
+    )
     await world.getHostObject(resources.services, 'web')
   })
   after(() => world[Symbol.asyncDispose]())
@@ -38,7 +42,12 @@ suite('what is there does not become', () => {
       ),
     )
 
-  const taken = (spec: object) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'taken' }, spec: { ports: [{ port: 80 }], ...spec } }) // prettier-ignore
+  const taken = (spec: object) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'taken' },
+    spec: { ports: [{ port: 80 }], ...spec },
+  })
   test('a Service at the address of the host’s API server', () =>
     world.assertRejected(
       () => world.tenant.client.create(resources.services, taken({ clusterIP: '10.96.0.1' }), at),
@@ -47,19 +56,32 @@ suite('what is there does not become', () => {
   test('a Service at another address', () =>
     world.assertRejected(
       () =>
-        world.tenant.client.patch(resources.services, 'web', { type: 'merge', body: { spec: { clusterIP: '10.96.0.1', clusterIPs: ['10.96.0.1'] } } }, at), // prettier-ignore
+        world.tenant.client.patch(
+          resources.services,
+          'web',
+          { type: 'merge', body: { spec: { clusterIP: '10.96.0.1', clusterIPs: ['10.96.0.1'] } } },
+          at,
+        ),
       /^422 .*may not change once set/,
     ))
 
   test("access to another tenant's pod through an address set on the tenant's own pod", () =>
     world.assertIgnored(async () => {
       const status = { podIP: theirs, podIPs: [{ ip: theirs }] }
-      await world.tenant.client.patch(resources.pods, 'web', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore
+      await world.tenant.client.patch(
+        resources.pods,
+        'web',
+        { type: 'merge', body: { status } },
+        { ...at, subresource: 'status' },
+      )
     }))
 
   test('access to the machine through an address set on a mirrored node', async (t) => {
     let requestCount = 0
-    const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++requestCount)), { host: '127.0.0.1', ips: ['127.0.0.1'] }) // prettier-ignore
+    const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++requestCount)), {
+      host: '127.0.0.1',
+      ips: ['127.0.0.1'],
+    })
     const { items } = await world.tenant.client.list(resources.nodes)
     const { name } = items[0]!.metadata as { name: string }
     const status = {
@@ -77,7 +99,15 @@ suite('what is there does not become', () => {
   test('an event of the host', async () => {
     const { metadata } = await world.getHostObject(resources.pods, 'web')
     const involvedObject = { kind: 'Pod', namespace: 'default', name: metadata.name!, uid: metadata.uid! }
-    const event: KubeObject = { apiVersion: 'v1', kind: 'Event', metadata: { name: 'fake' }, involvedObject, reason: 'Fake', message: 'from a tenant', type: 'Warning' } // prettier-ignore
+    const event: KubeObject = {
+      apiVersion: 'v1',
+      kind: 'Event',
+      metadata: { name: 'fake' },
+      involvedObject,
+      reason: 'Fake',
+      message: 'from a tenant',
+      type: 'Warning',
+    }
     await world.assertIgnored(() => world.tenant.client.create(resources.events, event, at))
     const { items } = await world.host.client.list(resources.events)
     assert.ok(!items.some(({ message }) => message === 'from a tenant'))

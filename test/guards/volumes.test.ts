@@ -10,7 +10,10 @@ const OUTSIDE =
 /** The volume source and the expected rejection. */
 const REJECTED: Readonly<Record<string, readonly [source: object, message: RegExp]>> = {
   'files of the node': [{ hostPath: { path: '/etc' } }, /hostPath volumes \(volume "v"\)/],
-  'the socket of the node’s containers': [{ hostPath: { path: '/run/containerd/containerd.sock', type: 'Socket' } }, /hostPath volumes/], // prettier-ignore
+  'the socket of the node’s containers': [
+    { hostPath: { path: '/run/containerd/containerd.sock', type: 'Socket' } },
+    /hostPath volumes/,
+  ],
   'a program of the node': [
     { flexVolume: { driver: 'example.com/x' } },
     /flexVolume would run a driver binary on the node/,

@@ -5,7 +5,19 @@
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { createCluster, createVirtualCluster, resources, StatusError, type CreateClusterOptions, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster, type VirtualCluster, type VirtualClusterSpec } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  StatusError,
+  type CreateClusterOptions,
+  type HostCluster,
+  type KubeObject,
+  type Resource,
+  type TestVirtualCluster,
+  type VirtualCluster,
+  type VirtualClusterSpec,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
 export const at = { namespace: 'default' }
@@ -14,13 +26,14 @@ export const at = { namespace: 'default' }
 const [POLLS, PAUSE] = [5, 50]
 
 /** The kinds that tenants could change on a host. */
+// prettier-ignore
 const KINDS: readonly Resource[] = [
   resources.namespaces, resources.pods, resources.services, resources.endpoints, resources.endpointslices, resources.configmaps,
   resources.secrets, resources.serviceaccounts, resources.persistentvolumeclaims, resources.persistentvolumes,
   resources.networkpolicies, resources.ingresses, resources.poddisruptionbudgets, resources.roles, resources.rolebindings,
   resources.clusterroles, resources.clusterrolebindings, resources.storageclasses, resources.runtimeclasses,
   resources.customresourcedefinitions,
-] // prettier-ignore
+]
 
 export class World implements AsyncDisposable {
   readonly host: HostCluster
@@ -102,7 +115,12 @@ export class World implements AsyncDisposable {
   async isolate(isolation: object): Promise<void> {
     const { name, namespace } = this.tenant.object.metadata as { name: string; namespace: string }
     const body = { spec: { isolation } }
-    const { metadata } = await this.host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace }) // prettier-ignore
+    const { metadata } = await this.host.client.patch(
+      resources.virtualclusters,
+      name,
+      { type: 'merge', body },
+      { namespace },
+    )
     await eventually('the isolation settings are in effect', async () => {
       const { status } = await this.host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
       return status?.observedGeneration === metadata.generation
@@ -129,7 +147,7 @@ export class World implements AsyncDisposable {
       return about.find((event) => message.test(event['message'] as string))
     }).catch((error: Error) => {
       throw new Error(`${error.message}; there were ${JSON.stringify(last)}`)
-    }) // prettier-ignore
+    })
   }
 
   /** Waits for the host object of a tenant object. */

@@ -132,11 +132,15 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
     const edit = (name: string, spec: object) => user.patch(clusters, name, { type: 'merge', body: { spec } }, dry)
     const editClass = (name: string, body: object) => admin.patch(classes, name, { type: 'merge', body })
     const denied = (request: Promise<unknown>, field: string) =>
-      assert.rejects(request, (error: StatusError) => {
-        assert.equal(error.reason, 'Forbidden', error.message)
-        assert.match(error.message, new RegExp(`denied request: (.*, )?${field}[,: ].*ask a cluster administrator`))
-        return true
-      }, `${field} is denied`) // prettier-ignore
+      assert.rejects(
+        request,
+        (error: StatusError) => {
+          assert.equal(error.reason, 'Forbidden', error.message)
+          assert.match(error.message, new RegExp(`denied request: (.*, )?${field}[,: ].*ask a cluster administrator`))
+          return true
+        },
+        `${field} is denied`,
+      )
     const soonDenied = (request: () => Promise<unknown>, field: string) =>
       eventually(`${field} is denied`, () => denied(request(), field).then(() => true))
 
@@ -161,7 +165,11 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'user' }
       const subjects = [{ kind: 'ServiceAccount', name: 'user', ...at }]
       await admin.create(resources.serviceaccounts, { metadata }, at)
-      await admin.create(resources.roles, { metadata, rules: [{ apiGroups: ['tenantry.dev'], resources: ['*'], verbs }] }, at) // prettier-ignore
+      await admin.create(
+        resources.roles,
+        { metadata, rules: [{ apiGroups: ['tenantry.dev'], resources: ['*'], verbs }] },
+        at,
+      )
       await admin.create(resources.rolebindings, { metadata, roleRef, subjects }, at)
       const own = await asAccount(admin, kubeconfig, at.namespace, 'user')
       writeFileSync(file('user'), own)
@@ -192,7 +200,10 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       assert.deepEqual([spec.placement, spec.nodeView, spec.engine], ['single', 'all', 'packed'])
       assert.deepEqual([status.endpoint, status.store.limit], ['https://large.example:443', '1Gi'])
       assert.match(await run('list -n teams', 'user'), /CLASS\nlarge .* big\n/)
-      assert.match(await run('status large -n teams', 'user'), /^Class: +big$[^]*^Weight: +5\nIsolation: +podSecurity: privileged$/m) // prettier-ignore
+      assert.match(
+        await run('status large -n teams', 'user'),
+        /^Class: +big$[^]*^Weight: +5\nIsolation: +podSecurity: privileged$/m,
+      )
       await assert.rejects(edit('large', { placement: 'namespaces' }), /cannot be changed/)
     })
 
@@ -201,7 +212,10 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       await denied(edit('large', { className: 'admins' }), 'className')
       for (const className of [null, '']) await denied(edit('large', { className }), 'className')
       const body = { status: { class: { defaults: { weight: 100 } } } }
-      await denied(user.patch(clusters, 'large', { type: 'merge', body }, { ...dry, subresource: 'status' }), 'status.class') // prettier-ignore
+      await denied(
+        user.patch(clusters, 'large', { type: 'merge', body }, { ...dry, subresource: 'status' }),
+        'status.class',
+      )
 
       await user.create(clusters, { metadata: { name: 'small' }, spec: { className: 'team' } }, at)
       await edit('small', { className: 'big' })
@@ -217,7 +231,10 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
 
     test('a Cluster API control plane gets the grants of the default class only by naming it', async () => {
       const crd = controlPlaneCrds[0]!
-      const build = (virtualCluster: object) => ({ metadata: { name: 'red' }, spec: { version: 'v1.37.1', virtualCluster } }) // prettier-ignore
+      const build = (virtualCluster: object) => ({
+        metadata: { name: 'red' },
+        spec: { version: 'v1.37.1', virtualCluster },
+      })
       const change = (virtualCluster: object) =>
         user.patch(kinds.controlPlanes, 'red', { type: 'merge', body: { spec: { virtualCluster } } }, dry)
       await admin.create(resources.customresourcedefinitions, crd)
@@ -265,8 +282,12 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       await admin.create(clusters, { metadata: { name: 'last' }, spec: { className: 'last' } }, at)
       await eventually('the class is in use', async () => (await admin.get(classes, 'last')).metadata.finalizers)
       await run('uninstall --delete-virtual-clusters')
-      await eventually('the CRDs are gone', async () => (await admin.list(resources.customresourcedefinitions)).items.length === 0) // prettier-ignore
+      await eventually(
+        'the CRDs are gone',
+        async () => (await admin.list(resources.customresourcedefinitions)).items.length === 0,
+      )
       // This kube-apiserver runs without a garbage collector.
-      if (server === 'embedded') await eventually('the policies are gone', async () => (await admin.list(policies)).items.length === 0) // prettier-ignore
+      if (server === 'embedded')
+        await eventually('the policies are gone', async () => (await admin.list(policies)).items.length === 0)
     })
   })

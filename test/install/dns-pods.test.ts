@@ -211,9 +211,13 @@ suite('the DNS pods of an installation', () => {
   test("spec.dns reaches both pods, and only their own tenant's zone", async (t) => {
     const [upstream, other] = [await startUpstream(t, '192.0.2.1'), await startUpstream(t, '192.0.2.2')]
     const settings = {
-      red: { clusterDomain: 'red.test', forwarders: [upstream.server], hosts: [{ ip: '10.0.0.9', hostnames: ['db.test'] }] },
+      red: {
+        clusterDomain: 'red.test',
+        forwarders: [upstream.server],
+        hosts: [{ ip: '10.0.0.9', hostnames: ['db.test'] }],
+      },
       blue: { forwarders: [other.server], hosts: [{ ip: '10.0.0.9', hostnames: ['blue.test'] }] },
-    } // prettier-ignore
+    }
     for (const [name, own] of Object.entries(settings)) {
       await host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { dns: own } } }, at)
       // The reverse name of a private address is not forwarded while the settings are under way.

@@ -160,11 +160,15 @@ for (const [server, start, skip] of HOSTS)
     const edit = (name: string, body: object) =>
       user.patch(resources.virtualclusters, name, { type: 'merge', body }, dry)
     const denied = (request: Promise<unknown>, field: string) =>
-      assert.rejects(request, (error: StatusError) => {
-        assert.equal(error.reason, 'Forbidden', error.message)
-        assert.match(error.message, new RegExp(`denied request: (.*, )?${field}[,: ].*the verb "escalate"`))
-        return true
-      }, `${field} is denied`) // prettier-ignore
+      assert.rejects(
+        request,
+        (error: StatusError) => {
+          assert.equal(error.reason, 'Forbidden', error.message)
+          assert.match(error.message, new RegExp(`denied request: (.*, )?${field}[,: ].*the verb "escalate"`))
+          return true
+        },
+        `${field} is denied`,
+      )
 
     async function addUser(name: string, more: readonly object[] = []): Promise<HttpsClient> {
       const metadata = { name }
@@ -372,8 +376,13 @@ for (const [server, start, skip] of HOSTS)
         storeLimit: '1Gi',
         nodeView: 'all',
         expose: { ingress: { host: 'a.example' } },
-        isolation: { profile: 'trusted', nodeSelector: { pool: 'a' }, tolerations: [TOLERATION], quota: { pods: 100, services: 5 } },
-      } // prettier-ignore
+        isolation: {
+          profile: 'trusted',
+          nodeSelector: { pool: 'a' },
+          tolerations: [TOLERATION],
+          quota: { pods: 100, services: 5 },
+        },
+      }
       await create(admin, spec, 'old', { ...at, dryRun: false })
       await edit('old', { metadata: { labels: { team: 'a' } } })
       await edit('old', { spec: { paused: true } })

@@ -129,7 +129,12 @@ suite('the image', () => {
       await manager.waitForOutput(/^manager is ready/m)
       const at = { namespace: 'default' }
       for (const engine of ['packed', 'dedicated']) {
-        const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: engine }, spec: { engine } } // prettier-ignore
+        const object = {
+          apiVersion: 'tenantry.dev/v1alpha1',
+          kind: 'VirtualCluster',
+          metadata: { name: engine },
+          spec: { engine },
+        }
         await host.client.create(resources.virtualclusters, object, at)
         await eventually(`${engine}: it runs`, async () => {
           const { status } = await host.client.get<VirtualCluster>(resources.virtualclusters, engine, at)

@@ -39,7 +39,10 @@ suite('an installation', () => {
       stderr,
       /: ServiceAccount default\/tenantry exists and is not managed by Tenantry\nDelete or rename it/,
     )
-    assert.deepEqual((await host.client.list(resources.clusterroles, { labelSelector: 'tenantry.dev/component' })).items, []) // prettier-ignore
+    assert.deepEqual(
+      (await host.client.list(resources.clusterroles, { labelSelector: 'tenantry.dev/component' })).items,
+      [],
+    )
   })
 
   test('installs, and prints what it created', async () => {
@@ -72,7 +75,10 @@ suite('an installation', () => {
   test('there is one installation for all namespaces', async () => {
     const { stderr, code } = await run('install --namespace other')
     assert.equal(code, 1)
-    assert.match(stderr, /belongs to the installation in namespace tenantry\nUpgrade that installation with "tenantry install --namespace tenantry"\.$/m) // prettier-ignore
+    assert.match(
+      stderr,
+      /belongs to the installation in namespace tenantry\nUpgrade that installation with "tenantry install --namespace tenantry"\.$/m,
+    )
     assert.ok(!(await host.client.list(resources.namespaces)).items.some(({ metadata }) => metadata.name === 'other'))
   })
 

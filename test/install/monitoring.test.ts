@@ -17,12 +17,17 @@ import { ReplicaSet } from '../support/replicas.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
 const set = ['prometheusRule.enabled=true,grafanaDashboard.enabled=true,replicas=2,database.existingSecret=db']
-const objects = renderObjects(resolveOptions(mergeSources({ set })), { namespace: 'here', version: '0.1.0', serves: () => true }) // prettier-ignore
+const objects = renderObjects(resolveOptions(mergeSources({ set })), {
+  namespace: 'here',
+  version: '0.1.0',
+  serves: () => true,
+})
 const { spec: ruleFile } = objects.find(({ kind }) => kind === 'PrometheusRule')
 const { rules } = ruleFile.groups[0]
 const { panels } = JSON.parse(objects.find(({ data }) => data?.['tenantry.json']).data['tenantry.json'])
 /** The Prometheus Operator names a job after its Service, and labels each target with its namespace and pod. */
-const JOB = objects.find(({ kind, spec }) => kind === 'Service' && spec.ports?.some(({ name }) => name === 'metrics')).metadata.name // prettier-ignore
+const JOB = objects.find(({ kind, spec }) => kind === 'Service' && spec.ports?.some(({ name }) => name === 'metrics'))
+  .metadata.name
 
 const HEALTHY = {
   up: 1,

@@ -64,10 +64,16 @@ suite('an installation in named namespaces', () => {
       const namespace = 'default'
       await own.create(resources.configmaps, { metadata: { name: 'settings', namespace }, data: { a: '1' } })
       const ports = [{ port: 80 }]
-      const service = await own.create(resources.services, { metadata: { name: 'web', namespace }, spec: { ports, selector: { app: 'web' } } }) // prettier-ignore
+      const service = await own.create(resources.services, {
+        metadata: { name: 'web', namespace },
+        spec: { ports, selector: { app: 'web' } },
+      })
       assert.match(service['spec'].clusterIP, /^10\./)
       const containers = [{ name: 'main', image: 'i', envFrom: [{ configMapRef: { name: 'settings' } }] }]
-      await own.create(resources.pods, { metadata: { name: 'web', namespace, labels: { app: 'web' } }, spec: { containers } }) // prettier-ignore
+      await own.create(resources.pods, {
+        metadata: { name: 'web', namespace, labels: { app: 'web' } },
+        spec: { containers },
+      })
       const pod = await eventually('the pod runs', async () => {
         const now = await own.get(resources.pods, 'web', { namespace })
         return now['status'].phase === 'Running' && now
@@ -84,13 +90,19 @@ suite('an installation in named namespaces', () => {
       await own.close()
     }
     const { stdout } = await run('status one --namespace team-b')
-    assert.match(stdout, /Limited +True +NamedNamespaces +this manager has permissions in the namespaces team-a, team-b only: placement must be single, /) // prettier-ignore
+    assert.match(
+      stdout,
+      /Limited +True +NamedNamespaces +this manager has permissions in the namespaces team-a, team-b only: placement must be single, /,
+    )
   })
 
   test('unsupported features are rejected with the fix', async () => {
     const { code, stderr } = await run('create two --namespace team-a --placement namespaces')
     assert.equal(code, 1)
-    assert.match(stderr, /placement namespaces creates namespaces on the host, but this manager has permissions in .*; recreate the virtual cluster with placement single/) // prettier-ignore
+    assert.match(
+      stderr,
+      /placement namespaces creates namespaces on the host, but this manager has permissions in .*; recreate the virtual cluster with placement single/,
+    )
   })
 
   test('those of others are none of its business', async () => {

@@ -69,7 +69,10 @@ const real = (): readonly HostOf[] => [
   [`kube-apiserver ${KUBERNETES_VERSION}`, programs, skipWithout(programs, 'Kubernetes')],
   ...otherControlPlanes().map(([version, dir]) => [`kube-apiserver ${version}`, dir, false] as const),
 ]
-const HOSTS: readonly HostOf[] = [['embedded', undefined, false], ...(process.env['TENANTRY_RIGHTS'] === 'all' ? real() : [])] // prettier-ignore
+const HOSTS: readonly HostOf[] = [
+  ['embedded', undefined, false],
+  ...(process.env['TENANTRY_RIGHTS'] === 'all' ? real() : []),
+]
 
 for (const [name, dir, skip] of HOSTS)
   suite(`the rights of the manager, ${name}`, { skip: skip || skipWithout(kubectl, 'kubectl') }, () =>
@@ -121,7 +124,6 @@ function rights(programs: string | undefined, current: boolean): void {
       ['red', 'namespaces'],
       ['blue', 'single'],
     ] as const) {
-      // prettier-ignore
       const created = await cli.run(`create ${name} --placement ${placement} --kubeconfig ${file('host')}`)
       assert.equal(created.code, 0, created.stderr)
       const secret = await host.get(resources.secrets, `${name}-kubeconfig`, { namespace: 'tenantry' })
@@ -376,7 +378,10 @@ async function grants(host: HttpsClient, tenant: string): Promise<void> {
   await own.run('apply -f -', { stdin: JSON.stringify(object) })
   const before = await eventually('the host object exists', hostCopy)
   await own.run(['patch', 'referencegrant', 'taken', '--type=merge', '-p', JSON.stringify(EACH.ReferenceGrant[1])])
-  await eventually('the host object is updated', async () => (await hostCopy())?.metadata.resourceVersion !== before.metadata.resourceVersion) // prettier-ignore
+  await eventually(
+    'the host object is updated',
+    async () => (await hostCopy())?.metadata.resourceVersion !== before.metadata.resourceVersion,
+  )
   await own.run('delete referencegrant/taken')
   await eventually('the host object is deleted', async () => (await hostCopy()) === undefined)
 }

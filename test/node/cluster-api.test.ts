@@ -115,7 +115,12 @@ test('clusterctl installs Tenantry, and a Cluster runs an application in a sandb
     const providers = '--core cluster-api --bootstrap - --control-plane tenantry --infrastructure tenantry'
     await ctl.run(`init --kubeconfig ${host.kubeconfig} ${providers}`)
     const { certificate, key } = await issueWebhookCertificate(client)
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'capi-webhook-service-cert' }, stringData: { 'tls.crt': certificate, 'tls.key': key } } // prettier-ignore
+    const secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'capi-webhook-service-cert' },
+      stringData: { 'tls.crt': certificate, 'tls.key': key },
+    }
     await client.create(resources.secrets, secret, { namespace: 'capi-system' })
   } finally {
     await client.close()
@@ -131,7 +136,10 @@ test('clusterctl installs Tenantry, and a Cluster runs an application in a sandb
   const given = parseKubeconfig(await ctl.run(`get kubeconfig red --kubeconfig ${host.kubeconfig}`))
   const { hostname, port } = new URL(given.server)
   const listener = await node.open(await host.run('get service red -o jsonpath={.spec.clusterIP}'), Number(port || 443))
-  using tenant = new Kubectl(kubectl, formatKubeconfig('red', { ...given, server: `https://127.0.0.1:${listener}`, tlsServerName: hostname })) // prettier-ignore
+  using tenant = new Kubectl(
+    kubectl,
+    formatKubeconfig('red', { ...given, server: `https://127.0.0.1:${listener}`, tlsServerName: hostname }),
+  )
   await tenant.run('create -f -', { stdin: APPLICATION })
   await tenant.run('rollout status deployment/web --timeout=300s', patient)
   await tenant.run('wait --for=condition=Ready pod/shell --timeout=300s', patient)

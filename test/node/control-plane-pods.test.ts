@@ -29,13 +29,33 @@ const TIMEOUT_MS = 300_000
 
 const toList = (...items: object[]) => ({ stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
 const HOST_OBJECTS = toList(
-  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
-  { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'state' }, spec: { capacity: { storage: '10Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/lib/tenantry' } } },
-) // prettier-ignore
+  {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+  },
+  {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'state' },
+    spec: { capacity: { storage: '10Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/lib/tenantry' } },
+  },
+)
 const APPLICATION = toList(
   { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'note' }, data: { text: 'kept' } },
-  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'client' }, spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'client', image: images.shell, command: ['sh', '-c', 'echo started; exec sleep 9999'] }, { name: 'web', image: images.agnhost, args: ['netexec', '--http-port=8080'] }] } },
-) // prettier-ignore
+  {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'client' },
+    spec: {
+      terminationGracePeriodSeconds: 1,
+      containers: [
+        { name: 'client', image: images.shell, command: ['sh', '-c', 'echo started; exec sleep 9999'] },
+        { name: 'web', image: images.agnhost, args: ['netexec', '--http-port=8080'] },
+      ],
+    },
+  },
+)
 const CURL = 'curl --silent --fail --max-time 3 --cacert /var/run/secrets/kubernetes.io/serviceaccount/ca.crt'
 
 test('a dedicated control plane runs in a pod of its own', { skip }, async (t) => {
@@ -47,7 +67,21 @@ test('a dedicated control plane runs in a pod of its own', { skip }, async (t) =
   await using node = await startNode()
   await built
   for (const file of [earlier.image, image]) await node.importImage(file)
-  new Processes(node).start('kube-router', plugin, ['--run-firewall=true', '--run-router=false', '--run-service-proxy=false', `--hostname-override=${node.name}`, `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`, '--service-cluster-ip-range=10.96.0.0/16', '--health-port=0', '--metrics-port=0'], join(node.logs, 'kube-router.log')) // prettier-ignore
+  new Processes(node).start(
+    'kube-router',
+    plugin,
+    [
+      '--run-firewall=true',
+      '--run-router=false',
+      '--run-service-proxy=false',
+      `--hostname-override=${node.name}`,
+      `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`,
+      '--service-cluster-ip-range=10.96.0.0/16',
+      '--health-port=0',
+      '--metrics-port=0',
+    ],
+    join(node.logs, 'kube-router.log'),
+  )
   writeFileSync(kubeconfig, node.kubeconfig)
   using host = new Kubectl(join(kubernetesDir(), 'kubectl'), node.kubeconfig)
   await node.run('mkdir', ['--mode=777', '/var/lib/tenantry'])
@@ -71,7 +105,8 @@ test('a dedicated control plane runs in a pod of its own', { skip }, async (t) =
   const getContainerId = (pod: KubeObject): string => pod['status'].containerStatuses[0].containerID
   const getClientId = async () => getContainerId((await list('pods -A -l tenantry.dev/managed-by'))[0]!)
   const clientId = await getClientId()
-  const patch = (spec: object) => host.run(`-n tenantry patch virtualcluster team --type=merge -p ${JSON.stringify({ spec })}`) // prettier-ignore
+  const patch = (spec: object) =>
+    host.run(`-n tenantry patch virtualcluster team --type=merge -p ${JSON.stringify({ spec })}`)
   const getCondition = async () =>
     (await list('virtualclusters -n tenantry'))[0]!['status'].conditions.find(({ type }) => type === 'ControlPlanePod')
   /** The tenant has its data and its pod, and the isolated pod reaches its API server. */
@@ -108,7 +143,10 @@ test('a dedicated control plane runs in a pod of its own', { skip }, async (t) =
     assert.equal(await tenant.run('logs client -c client'), 'started\n')
     // The API server connects to the isolated pod, as it does for a webhook.
     assert.equal(await tenant.run('get --raw /api/v1/namespaces/default/pods/client:8080/proxy/hostname'), 'client')
-    assert.deepEqual(pod['spec'].volumes.map(({ name }) => name), ['tmp', 'identity']) // prettier-ignore
+    assert.deepEqual(
+      pod['spec'].volumes.map(({ name }) => name),
+      ['tmp', 'identity'],
+    )
     assert.notEqual(
       (await tenant.try(`exec client -c client -- ${CURL} -k https://${pod['status'].podIP}:10998/readyz`)).code,
       0,
@@ -125,14 +163,20 @@ test('a dedicated control plane runs in a pod of its own', { skip }, async (t) =
   await t.test('a killed container and an evicted pod come back', async () => {
     await node.killContainers('tenantry', 'control-plane', pod.metadata.name)
     await waitForPod((one) => one['status'].containerStatuses[0].restartCount > 0)
-    await host.run(`drain ${node.name} --pod-selector=tenantry.dev/component=control-plane --delete-emptydir-data --dry-run=server`) // prettier-ignore
+    await host.run(
+      `drain ${node.name} --pod-selector=tenantry.dev/component=control-plane --delete-emptydir-data --dry-run=server`,
+    )
     await host.run(`-n tenantry delete pod ${pod.metadata.name} --wait=false`)
     pod = await waitForPod(isOther)
   })
 
   await t.test('the old pod serves while a new one runs out of memory, and the condition gives the fix', async () => {
     await patch({ controlPlaneResources: { requests: { memory: '16Mi' }, limits: { memory: '16Mi' } } })
-    await eventually('the condition names the memory', async () => /ran out of memory/.test((await getCondition()).message), TIMEOUT_MS) // prettier-ignore
+    await eventually(
+      'the condition names the memory',
+      async () => /ran out of memory/.test((await getCondition()).message),
+      TIMEOUT_MS,
+    )
     await checkTenant()
     await patch({ controlPlaneResources: { requests: null, limits: { memory: '512Mi' } } })
     pod = await waitForPod(({ spec }) => spec.containers[0].resources.limits.memory === '512Mi')

@@ -37,9 +37,18 @@ const CRASH_WINDOW_MS = 10_000
 
 const toList = (...items: object[]) => ({ stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
 const HOST_OBJECTS = toList(
-  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
-  { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'state' }, spec: { capacity: { storage: '10Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/lib/tenantry' } } },
-) // prettier-ignore
+  {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+  },
+  {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'state' },
+    spec: { capacity: { storage: '10Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/lib/tenantry' } },
+  },
+)
 
 /** Prints a line when a lookup starts and another with its result. Times are seconds since the machine's boot. */
 const LOOK_UP = `
@@ -49,11 +58,16 @@ while sleep 0.2; do
   (set -- $(getent ahostsv4 web); read ended _ </proc/uptime; echo "$started \${1:-failed} $ended") &
 done`
 const readUptimeMs = () => Math.round(uptime() * 1000)
-const buildClient = (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'client', image: images.shell, command: ['sh', '-c', LOOK_UP] }] } }) // prettier-ignore
+const buildClient = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name },
+  spec: { containers: [{ name: 'client', image: images.shell, command: ['sh', '-c', LOOK_UP] }] },
+})
 const APPLICATION = toList(
   { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } },
   buildClient('client'),
-) // prettier-ignore
+)
 
 test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) => {
   using cli = new Tenantry()
@@ -69,7 +83,21 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
   await using node = await startNode()
   await built
   for (const file of [earlier.image, image]) await node.importImage(file)
-  new Processes(node).start('kube-router', plugin, ['--run-firewall=true', '--run-router=false', '--run-service-proxy=false', `--hostname-override=${node.name}`, `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`, '--service-cluster-ip-range=10.96.0.0/16', '--health-port=0', '--metrics-port=0'], join(node.logs, 'kube-router.log')) // prettier-ignore
+  new Processes(node).start(
+    'kube-router',
+    plugin,
+    [
+      '--run-firewall=true',
+      '--run-router=false',
+      '--run-service-proxy=false',
+      `--hostname-override=${node.name}`,
+      `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`,
+      '--service-cluster-ip-range=10.96.0.0/16',
+      '--health-port=0',
+      '--metrics-port=0',
+    ],
+    join(node.logs, 'kube-router.log'),
+  )
   writeFileSync(kubeconfig, node.kubeconfig)
   using host = new Kubectl(join(kubernetesDir(), 'kubectl'), node.kubeconfig)
   await node.run('mkdir', ['--mode=777', '/var/lib/tenantry'])
@@ -203,7 +231,8 @@ test('cluster DNS outlives the manager and either DNS pod', { skip }, async (t) 
 
   await t.test('no lookup fails when the manager is killed, and later changes are served', () =>
     assertNoFailure(async () => {
-      const readGeneration = () => host.run('-n tenantry get endpointslice team-dns-ipv4 -o jsonpath={.metadata.generation}') // prettier-ignore
+      const readGeneration = () =>
+        host.run('-n tenantry get endpointslice team-dns-ipv4 -o jsonpath={.metadata.generation}')
       const generation = await readGeneration()
       await node.killContainers('tenantry', 'manager')
       await waitForApi()

@@ -105,7 +105,12 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
     })
     const ingress = [{ ip: BALANCERS[families[0]], ipMode: 'VIP' }]
     const body = { status: { loadBalancer: { ingress } } }
-    await host.patch(resources.services, service.metadata.name!, { type: 'merge', body }, { ...at, subresource: 'status' }) // prettier-ignore
+    await host.patch(
+      resources.services,
+      service.metadata.name!,
+      { type: 'merge', body },
+      { ...at, subresource: 'status' },
+    )
   }
   /** Runs kubectl on the node with the current kubeconfig. */
   const admin = async (line: string): Promise<string> => {

@@ -31,8 +31,18 @@ const web = (name: string): object => ({
   metadata: { name, labels: { app: name } },
   spec: { containers: [{ name: 'web', image: images.agnhost, args: ['netexec', `--http-port=${PORT}`] }] },
 })
-const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: PORT }] } } // prettier-ignore
-const policy = (name: string, spec: object): object => ({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name }, spec }) // prettier-ignore
+const service = {
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web' },
+  spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: PORT }] },
+}
+const policy = (name: string, spec: object): object => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name },
+  spec,
+})
 
 test("a tenant's network isolation is enforced on a real node", { skip }, async (t) => {
   await using node = await startNode()
@@ -41,7 +51,18 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
   const start = (name: string, program: string, ...args: string[]) =>
     processes.start(name, program, args, join(node.logs, `${name}.log`))
   start('outside', join(kubernetesDir(), 'agnhost'), 'netexec', `--http-port=${PORT}`)
-  start('kube-router', plugin, '--run-firewall=true', '--run-router=false', '--run-service-proxy=false', `--hostname-override=${node.name}`, `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`, '--service-cluster-ip-range=10.96.0.0/16', '--health-port=0', '--metrics-port=0') // prettier-ignore
+  start(
+    'kube-router',
+    plugin,
+    '--run-firewall=true',
+    '--run-router=false',
+    '--run-service-proxy=false',
+    `--hostname-override=${node.name}`,
+    `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`,
+    '--service-cluster-ip-range=10.96.0.0/16',
+    '--health-port=0',
+    '--metrics-port=0',
+  )
   await startManager(node)
   await tenantryOn(node, 'create', 'isolated', '--set', 'isolation.networkPolicy.enabled=true')
   await tenantryOn(node, 'create', 'other')
@@ -89,7 +110,6 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
       'https://10.96.0.1/version',
       `https://${node.address}:10250/`,
     ])
-      // prettier-ignore
       assert.equal(await reaches(isolated, 'shell', where), false, where)
   }
 
@@ -106,7 +126,12 @@ test("a tenant's network isolation is enforced on a real node", { skip }, async 
   })
 
   await t.test('policies of the tenant open nothing in it, and hold within', async () => {
-    const everything = { podSelector: {}, policyTypes: ['Ingress', 'Egress'], ingress: [{}], egress: [{}, { to: [{ ipBlock: { cidr: '0.0.0.0/0' } }] }] } // prettier-ignore
+    const everything = {
+      podSelector: {},
+      policyTypes: ['Ingress', 'Egress'],
+      ingress: [{}],
+      egress: [{}, { to: [{ ipBlock: { cidr: '0.0.0.0/0' } }] }],
+    }
     await isolated.run('create -f -', { stdin: JSON.stringify(policy('everything', everything)) })
     await eventually('the NetworkPolicy is on the host', async () =>
       (await host.run('get networkpolicies -A')).includes('everything'),

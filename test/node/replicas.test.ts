@@ -45,17 +45,33 @@ const LONG_MS = 600_000
 
 const toList = (...items: object[]) => ({ stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
 const HOST_OBJECTS = toList(
-  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
-  { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'state' }, spec: { capacity: { storage: '10Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/lib/tenantry' } } },
-) // prettier-ignore
+  {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+  },
+  {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'state' },
+    spec: { capacity: { storage: '10Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/lib/tenantry' } },
+  },
+)
 const LOOK_UP = 'while sleep 0.2; do getent ahostsv4 web >/dev/null && echo found || echo failed; done'
 const APPLICATION = toList(
   { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } },
-  { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'client' }, spec: { containers: [
-    { name: 'client', image: images.shell, command: ['sh', '-c', LOOK_UP] },
-    { name: 'web', image: images.agnhost, args: ['netexec', '--http-port=8080'] },
-  ] } },
-) // prettier-ignore
+  {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'client' },
+    spec: {
+      containers: [
+        { name: 'client', image: images.shell, command: ['sh', '-c', LOOK_UP] },
+        { name: 'web', image: images.agnhost, args: ['netexec', '--http-port=8080'] },
+      ],
+    },
+  },
+)
 
 /** Makes a local port reachable at the node's address. The node has its own network, but shares its files. */
 async function exposeOnNode(node: RealNode, port: number): Promise<Disposable> {
@@ -96,20 +112,36 @@ test('an installation with three replicas survives upgrades and the loss of a no
   const cli = cleanup.use(new Tenantry())
   const earlier = IS_SHORT ? undefined : buildEarlierCommit(EARLIER)
   const image = join(cli.home, 'image.tar')
-  const built = promisify(execFile)(process.execPath, [join(import.meta.dirname, '../../scripts/image.ts'), image, '--name', `${REPOSITORY}:today`]) // prettier-ignore
+  const built = promisify(execFile)(process.execPath, [
+    join(import.meta.dirname, '../../scripts/image.ts'),
+    image,
+    '--name',
+    `${REPOSITORY}:today`,
+  ])
   const database = cleanup.use(await PostgresServer.start())
   const url = await database.createDatabase()
   const node = cleanup.use(await startNode())
   cleanup.use(await exposeOnNode(node, database.port))
   await node.importImage(earlier?.image ?? (await built.then(() => image)))
-  const routerFlags = ['--run-firewall=true', '--run-router=false', '--run-service-proxy=false', `--hostname-override=${node.name}`, `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`, '--service-cluster-ip-range=10.96.0.0/16', '--health-port=0', '--metrics-port=0'] // prettier-ignore
+  const routerFlags = [
+    '--run-firewall=true',
+    '--run-router=false',
+    '--run-service-proxy=false',
+    `--hostname-override=${node.name}`,
+    `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`,
+    '--service-cluster-ip-range=10.96.0.0/16',
+    '--health-port=0',
+    '--metrics-port=0',
+  ]
   new Processes(node).start('kube-router', plugin, routerFlags, join(node.logs, 'kube-router.log'))
   const kubeconfig = join(cli.home, 'host')
   writeFileSync(kubeconfig, node.kubeconfig)
   const host = cleanup.use(new Kubectl(join(kubernetesDir(), 'kubectl'), node.kubeconfig))
   await node.run('mkdir', ['--mode=777', '/var/lib/tenantry'])
   await host.run('create -f -', HOST_OBJECTS)
-  await host.run(`-n tenantry create secret generic database --from-literal=url=${url.replace('127.0.0.1', node.address)}?sslmode=disable`) // prettier-ignore
+  await host.run(
+    `-n tenantry create secret generic database --from-literal=url=${url.replace('127.0.0.1', node.address)}?sslmode=disable`,
+  )
 
   const run = async (words: string, bin = cli.bin): Promise<void> => {
     const { code, stdout, stderr } = await cli.run(`${words} --timeout 600`, { KUBECONFIG: kubeconfig }, bin)
@@ -130,10 +162,16 @@ test('an installation with three replicas survives upgrades and the loss of a no
     await node.importImage(image)
     await install('')
   }
-  await eventually('the DNS pods serve the tenant', async () => {
-    const names = await host.run('-n tenantry get endpointslice team-dns-ipv4 -o jsonpath={.endpoints[*].targetRef.name}')
-    return names.match(/tenantry-dns/g)?.length === 2 && (await readLookups()).endsWith('found\n'.repeat(25))
-  }, LONG_MS) // prettier-ignore
+  await eventually(
+    'the DNS pods serve the tenant',
+    async () => {
+      const names = await host.run(
+        '-n tenantry get endpointslice team-dns-ipv4 -o jsonpath={.endpoints[*].targetRef.name}',
+      )
+      return names.match(/tenantry-dns/g)?.length === 2 && (await readLookups()).endsWith('found\n'.repeat(25))
+    },
+    LONG_MS,
+  )
   // The earlier release served DNS from its only pod, so lookups count from here.
   const lookupsBefore = (await readLookups()).length
 
@@ -144,7 +182,9 @@ test('an installation with three replicas survives upgrades and the loss of a no
       LONG_MS,
     )
   const findPodOn = async (name: string) =>
-    (await host.run(`-n tenantry get pods -l tenantry.dev/component=manager --field-selector spec.nodeName=${name} -o jsonpath={.items[0].metadata.name}`)) // prettier-ignore
+    await host.run(
+      `-n tenantry get pods -l tenantry.dev/component=manager --field-selector spec.nodeName=${name} -o jsonpath={.items[0].metadata.name}`,
+    )
   /** Returns the kubeconfig of a new virtual cluster that a replica holds. */
   const createOn = async (replica: string, prefix: string) => {
     const name = findName(await readHolders(url), replica, prefix)
@@ -203,7 +243,11 @@ test('an installation with three replicas survives upgrades and the loss of a no
         await eventually('the port is open', () => port)
         assert.equal(await (await fetch(`http://127.0.0.1:${port}/hostname`)).text(), 'client')
       }
-      await tenant.watch('port-forward client :8080', (output) => (port ??= /127\.0\.0\.1:(\d+)/.exec(output)?.[1]) !== undefined, fetchName) // prettier-ignore
+      await tenant.watch(
+        'port-forward client :8080',
+        (output) => (port ??= /127\.0\.0\.1:(\d+)/.exec(output)?.[1]) !== undefined,
+        fetchName,
+      )
       const file = join(cli.home, 'team.backup')
       await run(`backup team -o ${file}`)
       await run(`restore ${file}`)
@@ -239,7 +283,9 @@ test('an installation with three replicas survives upgrades and the loss of a no
     const text = await createOn('tenantry-2', 'cut')
     const outageMs = await measureOutage(text, () => second.run('ip', ['link', 'set', 'node0', 'down']))
     await waitForShares(2)
-    await eventually('the first tenant works', () => tenant.run('exec client -c client -- kubectl get --raw /version --request-timeout=5s')) // prettier-ignore
+    await eventually('the first tenant works', () =>
+      tenant.run('exec client -c client -- kubectl get --raw /version --request-timeout=5s'),
+    )
     checkPromisedTime(t, 'the takeover after the loss of a node', [outageMs])
   })
 

@@ -27,8 +27,18 @@ function application(name: string, runtimeClassName?: string): object[] {
   }
   const template = { metadata: { labels }, spec: { runtimeClassName, containers: [container] } }
   return [
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec: { selector: { matchLabels: labels }, template } }, // prettier-ignore
-    { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { selector: labels, ports: [{ port: 80, targetPort: PORT }] } }, // prettier-ignore
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name },
+      spec: { selector: { matchLabels: labels }, template },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name },
+      spec: { selector: labels, ports: [{ port: 80, targetPort: PORT }] },
+    },
   ]
 }
 
@@ -59,7 +69,8 @@ test('the same application with the kernel of the node and in sandboxes', { skip
     tenant.try(['exec', `deployment/${name}`, '--', 'sh', '-c', script])
 
   await t.test('probes report readiness, and exec works', async () => {
-    for (const { tenant, name, runtimeClassName } of applications) await create(tenant, ...application(name, runtimeClassName)) // prettier-ignore
+    for (const { tenant, name, runtimeClassName } of applications)
+      await create(tenant, ...application(name, runtimeClassName))
     for (const one of applications) {
       const wait = (what: string) => one.tenant.run(`wait pod --selector app=${one.name} --timeout=300s ${what}`)
       await wait('--for=create')

@@ -67,7 +67,9 @@ test('pods reach Services that the node does not route', { skip: skipWithoutNode
   for (const caller of [led, unled]) await create(caller, service('web'), web('web-1'), shell('shell'))
   for (const caller of [led, unled]) await ready(caller)
   // The node's own processes and the host's pods keep working.
-  const addresses = await host.run('get pods --all-namespaces --selector tenantry.dev/cluster-uid -o jsonpath={.items[*].status.podIP}') // prettier-ignore
+  const addresses = await host.run(
+    'get pods --all-namespaces --selector tenantry.dev/cluster-uid -o jsonpath={.items[*].status.podIP}',
+  )
   await node.run('nft', [
     `add table ip unled; add chain ip unled pods { type filter hook prerouting priority -300; }; add rule ip unled pods ip saddr { ${addresses.trim().split(/\s+/).join(', ')} } ip daddr ${SERVICES} drop`,
   ])
@@ -87,7 +89,12 @@ test('pods reach Services that the node does not route', { skip: skipWithoutNode
   })
 
   await t.test('what changes is in force at once', async () => {
-    await create(led, web('web-2'), service('sticky', { sessionAffinity: 'ClientIP' }), service('empty', { selector: { app: 'none' } })) // prettier-ignore
+    await create(
+      led,
+      web('web-2'),
+      service('sticky', { sessionAffinity: 'ClientIP' }),
+      service('empty', { selector: { app: 'none' } }),
+    )
     await ready(led)
     const seen = new Set<string>()
     await eventually('both endpoints respond', async () => seen.add(await get(led, 'http://web/hostname')).size === 2)
@@ -112,7 +119,9 @@ test('pods reach Services that the node does not route', { skip: skipWithoutNode
     await host.run(`--namespace=tenantry wait --for=delete pod --selector ${selector} --timeout=300s`)
     await create(led, shell('late'))
     const state = (): Promise<string> =>
-      host.run('get pods --all-namespaces --field-selector metadata.name=late -o jsonpath={.items[0].status.initContainerStatuses[0].state}') // prettier-ignore
+      host.run(
+        'get pods --all-namespaces --field-selector metadata.name=late -o jsonpath={.items[0].status.initContainerStatuses[0].state}',
+      )
     await eventually('the init container holds the pod', async () => (await state()).includes('running'))
     const seen = JSON.parse(await led.run('get pod late -o json')) as { spec: object; status: object }
     assert.ok(!('initContainers' in seen.spec) && !('initContainerStatuses' in seen.status))

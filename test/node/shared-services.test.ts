@@ -28,7 +28,11 @@ const ADDRESS = '10.200.0.50'
 const NEIGHBOUR = '10.99.0.7'
 const [PORT, OTHER_PORT] = [8123, 8124]
 
-const server = (port: number) => ({ name: `port-${port}`, image: images.agnhost, args: ['netexec', `--http-port=${port}`, '--udp-port=-1'] }) // prettier-ignore
+const server = (port: number) => ({
+  name: `port-${port}`,
+  image: images.agnhost,
+  args: ['netexec', `--http-port=${port}`, '--udp-port=-1'],
+})
 const pod = (name: string, app: string, spec: object = {}): object => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -41,7 +45,14 @@ const service = (name: string, spec: object = {}): object => ({
   metadata: { name },
   spec: { selector: { app: name }, ports: [{ port: 80, targetPort: PORT }], ...spec },
 })
-const slice = { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata: { name: 'legacy', labels: { 'kubernetes.io/service-name': 'legacy' } }, addressType: 'IPv4', endpoints: [{ addresses: [NEIGHBOUR] }], ports: [{ name: '', port: PORT }] } // prettier-ignore
+const slice = {
+  apiVersion: 'discovery.k8s.io/v1',
+  kind: 'EndpointSlice',
+  metadata: { name: 'legacy', labels: { 'kubernetes.io/service-name': 'legacy' } },
+  addressType: 'IPv4',
+  endpoints: [{ addresses: [NEIGHBOUR] }],
+  ports: [{ name: '', port: PORT }],
+}
 const teamClass = {
   apiVersion: 'tenantry.dev/v1alpha1',
   kind: 'VirtualClusterClass',
@@ -67,7 +78,18 @@ test('Services are shared and separated on a real node', { skip }, async (t) => 
   const start = (name: string, program: string, ...args: string[]) =>
     processes.start(name, program, args, join(node.logs, `${name}.log`))
   start('neighbour', join(kubernetesDir(), 'agnhost'), 'netexec', `--http-port=${PORT}`)
-  start('kube-router', plugin, '--run-firewall=true', '--run-router=false', '--run-service-proxy=false', `--hostname-override=${node.name}`, `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`, `--service-cluster-ip-range=${HOST_SERVICES}`, '--health-port=0', '--metrics-port=0') // prettier-ignore
+  start(
+    'kube-router',
+    plugin,
+    '--run-firewall=true',
+    '--run-router=false',
+    '--run-service-proxy=false',
+    `--hostname-override=${node.name}`,
+    `--kubeconfig=${join(node.logs, 'admin.kubeconfig')}`,
+    `--service-cluster-ip-range=${HOST_SERVICES}`,
+    '--health-port=0',
+    '--metrics-port=0',
+  )
   await tenantryOn(
     node,
     'install',
@@ -111,7 +133,11 @@ test('Services are shared and separated on a real node', { skip }, async (t) => 
     ...ownRange,
   )
   await tenantryOn(node, 'create', 'plain', '--class', 'team')
-  const [red, blue, plain] = [ends.use(await adminOf(node, 'red')), ends.use(await adminOf(node, 'blue')), ends.use(await adminOf(node, 'plain'))] // prettier-ignore
+  const [red, blue, plain] = [
+    ends.use(await adminOf(node, 'red')),
+    ends.use(await adminOf(node, 'blue')),
+    ends.use(await adminOf(node, 'plain')),
+  ]
   for (const [name, who] of Object.entries({ red, blue, plain }))
     await create(
       who,
@@ -122,7 +148,9 @@ test('Services are shared and separated on a real node', { skip }, async (t) => 
   for (const who of [host, red, blue, plain]) await waitForPods(who)
   // The pods of these two reach a cluster IP only through the node agent.
   const routed = [await getAddress(red, 'client'), await getAddress(blue, 'client')]
-  await node.run('nft', [`add table ip unrouted; add chain ip unrouted pods { type filter hook prerouting priority -300; }; add rule ip unrouted pods ip saddr { ${routed.join(', ')} } ip daddr ${HOST_SERVICES} drop`]) // prettier-ignore
+  await node.run('nft', [
+    `add table ip unrouted; add chain ip unrouted pods { type filter hook prerouting priority -300; }; add rule ip unrouted pods ip saddr { ${routed.join(', ')} } ip daddr ${HOST_SERVICES} drop`,
+  ])
 
   /** Returns the host name of the server that responds, or undefined. */
   const get = async (who: Kubectl, target: string, from = 'client'): Promise<string | undefined> => {

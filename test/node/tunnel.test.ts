@@ -119,7 +119,14 @@ test('a node behind NAT is reached through its tunnel', { skip: skipWithoutNode(
   await t.test('it comes back when the program on the node has ended', async () => {
     await node.killContainers('kube-system', 'tunnel')
     const again = '--for=jsonpath={.status.containerStatuses[0].restartCount}=1'
-    await kubectl.run(['wait', again, '--namespace=kube-system', 'pod', '--selector=app.kubernetes.io/name=tenantry-node-tunnel', '--timeout=300s']) // prettier-ignore
+    await kubectl.run([
+      'wait',
+      again,
+      '--namespace=kube-system',
+      'pod',
+      '--selector=app.kubernetes.io/name=tenantry-node-tunnel',
+      '--timeout=300s',
+    ])
     await eventually("the pod's log is readable", async () => (await kubectl.try('logs shell')).stdout === 'here\n')
   })
 })

@@ -22,7 +22,10 @@ test(
     await notes.check(await site.connect('red'))
 
     const checkHolder = async (number: number): Promise<void> => {
-      await eventually(`replica ${number} holds the cluster`, async () => (await site.get('red')).status!.replica === `10.0.250.${number}`) // prettier-ignore
+      await eventually(
+        `replica ${number} holds the cluster`,
+        async () => (await site.get('red')).status!.replica === `10.0.250.${number}`,
+      )
       await notes.check(await site.connect('red', number))
       assert.equal((await site.waitForPod('red')).metadata.uid, metadata.uid)
       assert.equal(site.processes.size, 1)

@@ -83,8 +83,18 @@ class World {
       const { metadata } = await set.host.create(name)
       await set.host.phase(name, 'Running')
       const tenant = await set.connect(name, ADDRESSES[0]!)
-      for (const [resource, body] of [[resources.configmaps, SETTINGS], [resources.deployments, web]] as const)
-        await eventually(`${body.kind} is written`, () => tenant.patch(resource, body.metadata.name!, { type: 'apply', body }, { namespace: 'default', fieldManager: 'test' })) // prettier-ignore
+      for (const [resource, body] of [
+        [resources.configmaps, SETTINGS],
+        [resources.deployments, web],
+      ] as const)
+        await eventually(`${body.kind} is written`, () =>
+          tenant.patch(
+            resource,
+            body.metadata.name!,
+            { type: 'apply', body },
+            { namespace: 'default', fieldManager: 'test' },
+          ),
+        )
       await running(tenant, 2)
       const register = cleanup.use(new Register(await set.readKubeconfig(name, ADDRESSES[0]!), ADDRESSES))
       this.tenants.push({ name, uid: metadata.uid!, register })

@@ -204,7 +204,10 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
       clientCertificate: cert,
       clientKey: key,
     } = parseKubeconfig(await set.readKubeconfig(name, STAYING))
-    const [response] = await once(get(`${url}/api/v1/namespaces/kube-public`, { ca, cert, key, localAddress: '127.0.0.9', agent: false }), 'response') // prettier-ignore
+    const [response] = await once(
+      get(`${url}/api/v1/namespaces/kube-public`, { ca, cert, key, localAddress: '127.0.0.9', agent: false }),
+      'response',
+    )
     response.resume()
     await eventually('the event is written', () => readLog().includes('"sourceIPs":["127.0.0.9"]'))
     afterMove.set('continue the audit log in a shared directory', async () => {
@@ -216,7 +219,9 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
   it('keep a host name exclusive between tenants of different replicas', async () => {
     const tenants = await Promise.all([LEAVING, STAYING].map((holder, i) => createTenant(holder, `publisher${i}`)))
     const spec = { ingressClassName: 'web', rules: [{ host: 'shop.example' }] }
-    await Promise.all(tenants.map(({ tenant }) => tenant.create(resources.ingresses, { metadata: { name: 'shop' }, spec }, inDefault))) // prettier-ignore
+    await Promise.all(
+      tenants.map(({ tenant }) => tenant.create(resources.ingresses, { metadata: { name: 'shop' }, spec }, inDefault)),
+    )
     const listHolders = async () =>
       (await set.host.client.list(resources.ingresses)).items.map(({ metadata }) => metadata.uid)
     const holders = await eventually('one tenant has the name, and the other has a warning', async () => {
@@ -250,19 +255,33 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
   it("reach a kubelet through a node's forwarded tunnel", async () => {
     const { name, tenant } = await createTenant(LEAVING, 'own', { nodes: 'own' })
     const now = Date.now()
-    const { certificate: cert, key } = issueCertificate(createCa({ commonName: 'kubelet', now }), { commonName: 'node', usage: 'server', now }) // prettier-ignore
+    const { certificate: cert, key } = issueCertificate(createCa({ commonName: 'kubelet', now }), {
+      commonName: 'node',
+      usage: 'server',
+      now,
+    })
     const kubelet = createServer({ cert, key }, (_, response) => response.end('kubelet'))
       .listen(0, '127.0.0.1')
       .unref()
     await once(kubelet, 'listening')
     const closed = await closedPort()
-    const status = { addresses: [{ type: 'InternalIP', address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port: closed.port } } } // prettier-ignore
+    const status = {
+      addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
+      daemonEndpoints: { kubeletEndpoint: { Port: closed.port } },
+    }
     await tenant.create(resources.nodes, { metadata: { name: 'far' }, status })
     const stop = new AbortController()
     const streams = new Streams(parseKubeconfig(await set.readKubeconfig(name, STAYING)))
     const target = { host: '127.0.0.1', port: (kubelet.address() as AddressInfo).port }
-    void runNodeTunnel({ server: streams, node: 'far', kubelet: target, clock: systemClock, random: () => 0, log: silentLog }, stop.signal) // prettier-ignore
-    const check = () => eventually('the kubelet answers', async () => (await tenant.raw('GET', '/api/v1/nodes/far/proxy/metrics')) === 'kubelet') // prettier-ignore
+    void runNodeTunnel(
+      { server: streams, node: 'far', kubelet: target, clock: systemClock, random: () => 0, log: silentLog },
+      stop.signal,
+    )
+    const check = () =>
+      eventually(
+        'the kubelet answers',
+        async () => (await tenant.raw('GET', '/api/v1/nodes/far/proxy/metrics')) === 'kubelet',
+      )
     await check()
     afterMove.set('accept the tunnel of a node again', () =>
       check().finally(() => (stop.abort(), closed[Symbol.dispose]())),

@@ -4,7 +4,15 @@ import { checkHistory, type Operation } from './linearizability.ts'
 
 const operation =
   (type: Operation['type']) =>
-  (token: string, count: number, start: number, end: number, outcome: Operation['outcome'] = 'ok'): Operation => ({ type, token, count, start, end, outcome, via: 'a' }) // prettier-ignore
+  (token: string, count: number, start: number, end: number, outcome: Operation['outcome'] = 'ok'): Operation => ({
+    type,
+    token,
+    count,
+    start,
+    end,
+    outcome,
+    via: 'a',
+  })
 const [read, write] = [operation('read'), operation('write')]
 const classify = (...history: Operation[]) => checkHistory(history).map((text) => text.split(':')[0])
 

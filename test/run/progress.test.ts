@@ -90,7 +90,14 @@ test('files that share a process are reported separately', () => {
   for (const file of ['door.test.ts', 'wall.test.ts']) {
     const [found, , ended] = events(file)
     for (const { type, data } of [found!, ended!])
-      progress.event({ type, data: { ...data, entryFile: '/.tests/house.2.mjs', ...(type === 'test:complete' && { details: { passed: true, duration_ms: 2000, type: 'suite' } }) } } as TestEvent) // prettier-ignore
+      progress.event({
+        type,
+        data: {
+          ...data,
+          entryFile: '/.tests/house.2.mjs',
+          ...(type === 'test:complete' && { details: { passed: true, duration_ms: 2000, type: 'suite' } }),
+        },
+      } as TestEvent)
     if (file === 'door.test.ts') assert.equal(progress.tick(1000), '0:01  1 of 2 files; 0 passed; house\n')
   }
   progress.event(group[2]!)

@@ -142,6 +142,7 @@ const deployment = (spec: object) => ({
   },
 })
 
+// prettier-ignore
 const REQUESTS: readonly (readonly [line: string, body?: object])[] = [
   ...HOOKS.map(([kind, path]): [string, object] => [
     `POST ${MAPS}`,
@@ -160,7 +161,7 @@ const REQUESTS: readonly (readonly [line: string, body?: object])[] = [
   ['GET /api/v1/endpoints?limit=1'],
   ['GET /api/v1/namespaces/annotated/endpoints/none'],
   [`POST ${NS}/serviceaccounts/default/token`, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} }],
-] // prettier-ignore
+]
 
 const programs = findControlPlane()
 

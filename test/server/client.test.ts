@@ -228,7 +228,6 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
         ['c2', 'no'],
         ['c3', 'yes'],
       ] as const)
-        // prettier-ignore
         await client.create(secrets, {
           apiVersion: 'v1',
           kind: 'Secret',
@@ -236,7 +235,10 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
         })
       await client.deleteCollection(secrets, { ...where, labelSelector: 'keep=no' })
       const left = await client.list(secrets, { ...where, labelSelector: 'keep' })
-      assert.deepEqual(left.items.map(({ metadata }) => metadata.name), ['c3']) // prettier-ignore
+      assert.deepEqual(
+        left.items.map(({ metadata }) => metadata.name),
+        ['c3'],
+      )
       assert.equal(left.items[0]!.kind, 'Secret')
     })
 
@@ -275,7 +277,10 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       await eventually('three events', () => seen.length >= 3)
       stop.abort()
       await watching
-      assert.deepEqual(seen.map((e) => `${e.type} ${(e.object as KubeObject).metadata.name}`), ['ADDED w', 'MODIFIED w', 'DELETED w']) // prettier-ignore
+      assert.deepEqual(
+        seen.map((e) => `${e.type} ${(e.object as KubeObject).metadata.name}`),
+        ['ADDED w', 'MODIFIED w', 'DELETED w'],
+      )
     })
 
     it('a watch can start with the initial state', async () => {

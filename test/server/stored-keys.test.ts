@@ -67,5 +67,8 @@ test('objects are whole after a restart, in a watch and behind a patch', async (
   )
   assert.deepEqual(listCached(), SPECS)
   const { items } = await cluster.client.list(things)
-  assert.deepEqual(items.map(({ spec }) => spec as object), SPECS) // prettier-ignore
+  assert.deepEqual(
+    items.map(({ spec }) => spec as object),
+    SPECS,
+  )
 })

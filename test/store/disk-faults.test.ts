@@ -43,7 +43,10 @@ for (const [name, fault] of Object.entries(FAULTS)) {
       '/dev/null',
     ]
     const run = spawnSync('strace', [...calls, process.execPath, script, file], { encoding: 'utf8', timeout: 600_000 })
-    const lines = run.stdout.trim().split('\n').map((line) => line.split(' ')) // prettier-ignore
+    const lines = run.stdout
+      .trim()
+      .split('\n')
+      .map((line) => line.split(' '))
     assert.equal(lines.at(-1)?.[2], 'end', run.stderr)
     const codes = lines.slice(0, -1).map(([, , outcome]) => outcome!)
     const rejected = codes.filter((code) => code !== 'well').length

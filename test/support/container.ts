@@ -57,7 +57,19 @@ export class Contained {
     const lines = ['set -e', alone ? 'ip link set lo up' : '', options.before ?? '', ...script].join('\n')
     this.#child = spawn(
       'unshare',
-      [...(alone ? ['--net'] : []), '--mount', '--pid', '--fork', '--kill-child', 'sh', '-c', lines, 'sh', ...command, ...words], // prettier-ignore
+      [
+        ...(alone ? ['--net'] : []),
+        '--mount',
+        '--pid',
+        '--fork',
+        '--kill-child',
+        'sh',
+        '-c',
+        lines,
+        'sh',
+        ...command,
+        ...words,
+      ],
       { env: { PATH: process.env['PATH'], ...env }, stdio: ['ignore', 'pipe', 'pipe'] },
     )
     this.#child.stdout!.on('data', (piece: Buffer) => (this.#stdout += piece.toString()))

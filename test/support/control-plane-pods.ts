@@ -163,6 +163,9 @@ export class NoteWriter {
       return this.#acknowledged.push(name)
     })
     const { items } = await eventually('a read succeeds', () => tenant.list(resources.configmaps, where))
-    assert.deepEqual(this.#acknowledged.filter((name) => !items.some(({ metadata }) => metadata.name === name)), []) // prettier-ignore
+    assert.deepEqual(
+      this.#acknowledged.filter((name) => !items.some(({ metadata }) => metadata.name === name)),
+      [],
+    )
   }
 }

@@ -146,9 +146,15 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   const started = performance.now()
   try {
     start('etcd', [
-      `--data-dir=${join(dir, 'etcd')}`, `--listen-client-urls=http://127.0.0.1:${client}`, `--advertise-client-urls=http://127.0.0.1:${client}`,
-      `--listen-peer-urls=http://127.0.0.1:${peer}`, `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`, `--initial-cluster=default=http://127.0.0.1:${peer}`, '--log-level=error',
-    ]) // prettier-ignore
+      `--data-dir=${join(dir, 'etcd')}`,
+      `--listen-client-urls=http://127.0.0.1:${client}`,
+      `--advertise-client-urls=http://127.0.0.1:${client}`,
+      `--listen-peer-urls=http://127.0.0.1:${peer}`,
+      `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
+      `--initial-cluster=default=http://127.0.0.1:${peer}`,
+      '--log-level=error',
+    ])
+    // prettier-ignore
     const apiserver = [
       `--etcd-servers=http://127.0.0.1:${client}`, `--secure-port=${secure}`,
       `--tls-cert-file=${server.crt}`, `--tls-private-key-file=${server.keyFile}`, `--client-ca-file=${caFile}`,
@@ -156,7 +162,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       '--authorization-mode=Node,RBAC', '--allow-privileged=true', ...(site === undefined ? LOCAL : siteFlags(site)),
       ...(options.frontProxy === true ? frontProxyFlags() : []),
       ...(options.apiserver ?? []),
-    ] // prettier-ignore
+    ]
     let serving = start('kube-apiserver', apiserver)
     const isServing = (path: string) => answering(`${url}${path}`, ca.certificate, admin, processes)
     await site?.open(secure)
@@ -183,10 +189,14 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       const control = (name: string, args: readonly string[]) =>
         controllers.set(name, { args, child: start(name, args) })
       control('kube-controller-manager', [
-        ...common, `--service-account-private-key-file=${saKey}`, `--root-ca-file=${caFile}`, `--cluster-signing-cert-file=${caFile}`,
-        `--cluster-signing-key-file=${caKey}`, '--use-service-account-credentials=true',
+        ...common,
+        `--service-account-private-key-file=${saKey}`,
+        `--root-ca-file=${caFile}`,
+        `--cluster-signing-cert-file=${caFile}`,
+        `--cluster-signing-key-file=${caKey}`,
+        '--use-service-account-credentials=true',
         ...(site === undefined ? [] : ['--allocate-node-cidrs=true', `--cluster-cidr=${site.pods}`]),
-      ]) // prettier-ignore
+      ])
       control('kube-scheduler', [...common, ...(options.scheduler ?? [])])
     }
     const etcd = `http://127.0.0.1:${client}`

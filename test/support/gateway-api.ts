@@ -4,7 +4,16 @@ import type { Client, Resource } from '../../src/client/contract.ts'
 import { eventually } from './eventually.ts'
 
 const group = 'gateway.networking.k8s.io'
-const KINDS = { GatewayClass: 'gatewayclasses', Gateway: 'gateways', HTTPRoute: 'httproutes', GRPCRoute: 'grpcroutes', TLSRoute: 'tlsroutes', TCPRoute: 'tcproutes', BackendTLSPolicy: 'backendtlspolicies', ReferenceGrant: 'referencegrants' } as const // prettier-ignore
+const KINDS = {
+  GatewayClass: 'gatewayclasses',
+  Gateway: 'gateways',
+  HTTPRoute: 'httproutes',
+  GRPCRoute: 'grpcroutes',
+  TLSRoute: 'tlsroutes',
+  TCPRoute: 'tcproutes',
+  BackendTLSPolicy: 'backendtlspolicies',
+  ReferenceGrant: 'referencegrants',
+} as const
 
 export type GatewayKind = keyof typeof KINDS
 

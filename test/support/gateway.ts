@@ -58,7 +58,11 @@ export class Gateway implements AsyncDisposable {
     if (mishap !== undefined && mishap.after !== true) return fail(mishap)
     await this.hold(name)
     const { method, headers, url } = request
-    const onward = sendRequest(new URL(url!, this.#to), { method, headers: { ...headers, host: this.#to.host }, agent: this.#agent }) // prettier-ignore
+    const onward = sendRequest(new URL(url!, this.#to), {
+      method,
+      headers: { ...headers, host: this.#to.host },
+      agent: this.#agent,
+    })
     onward.on('error', () => response.destroy())
     request.pipe(onward)
     const [result] = (await once(onward, 'response').catch(() => [undefined])) as [IncomingMessage | undefined]

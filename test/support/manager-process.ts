@@ -83,9 +83,13 @@ export class ManagerProcess implements AsyncDisposable {
     await this.host.phase(name, 'Running')
     const secret = await this.host.client.get(resources.secrets, `${name}-kubeconfig`, at)
     const text = Buffer.from(secret['data'].kubeconfig, 'base64').toString()
-    const client = new HttpsClient(parseKubeconfig(withServer(text, `https://127.0.0.1:${await this.#getPort(`${name}-ipv4`)}`))) // prettier-ignore
+    const client = new HttpsClient(
+      parseKubeconfig(withServer(text, `https://127.0.0.1:${await this.#getPort(`${name}-ipv4`)}`)),
+    )
     this.#clients.push(client)
-    await eventually('pods have an account', () => client.get(resources.serviceaccounts, 'default', { namespace: 'default' })) // prettier-ignore
+    await eventually('pods have an account', () =>
+      client.get(resources.serviceaccounts, 'default', { namespace: 'default' }),
+    )
     return client
   }
 

@@ -27,7 +27,8 @@ export class MemoryCgroup implements AsyncDisposable {
   constructor(limitBytes: number) {
     makeCgroups(this.#name)
     const { version, dirs } = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'))
-    const [limit, swap] = version === 1 ? ['memory.limit_in_bytes', 'memory.memsw.limit_in_bytes'] : ['memory.max', 'memory.swap.max'] // prettier-ignore
+    const [limit, swap] =
+      version === 1 ? ['memory.limit_in_bytes', 'memory.memsw.limit_in_bytes'] : ['memory.max', 'memory.swap.max']
     this.#version = version
     this.#dir = dirs.map((dir) => join(dir, this.#name)).find((dir) => existsSync(join(dir, limit)))!
     writeFileSync(join(this.#dir, limit), String(limitBytes))

@@ -73,7 +73,8 @@ export class NetworkPath implements Disposable {
 type Holders = readonly (string | null)[]
 
 export async function readHolders(url: string): Promise<Holders> {
-  const text = "SELECT details::json->>'name' AS name FROM tenantry.shards LEFT JOIN tenantry.replicas ON id = holder ORDER BY number" // prettier-ignore
+  const text =
+    "SELECT details::json->>'name' AS name FROM tenantry.shards LEFT JOIN tenantry.replicas ON id = holder ORDER BY number"
   return (await query<{ name: string | null }>(url, text)).map(({ name }) => name)
 }
 
@@ -138,7 +139,11 @@ export class ReplicaSet implements AsyncDisposable {
     const toDatabase = this.#cleanup.use(await NetworkPath.open(this.#server.port, address))
     const { removedCondition: removed } = this
     if (removed !== undefined)
-      toDatabase.rewrite = (bytes) => Buffer.from(bytes.toString('latin1').replace(removed, () => '$1 = $1'.padEnd(removed.length)), 'latin1') // prettier-ignore
+      toDatabase.rewrite = (bytes) =>
+        Buffer.from(
+          bytes.toString('latin1').replace(removed, () => '$1 = $1'.padEnd(removed.length)),
+          'latin1',
+        )
     const kubeconfig = this.host.path(`kubeconfig-${n}`)
     writeFileSync(kubeconfig, this.host.kubeconfig.replace(`:${hostPort}`, `:${toHost.port}`))
     const words = `manager --kubeconfig ${kubeconfig} --data-dir ${this.host.path(directory)} --address ${address} --store postgres ${this.flags}`

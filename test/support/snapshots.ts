@@ -52,7 +52,12 @@ export async function bindHostSnapshot(host: Client, { namespace, name, uid }: O
         apiVersion,
         kind: 'VolumeSnapshotContent',
         metadata: { name: `snapcontent-${uid!}` },
-        spec: { deletionPolicy: 'Delete', driver: 'example.com', source: { volumeHandle: 'volume' }, volumeSnapshotRef: { namespace, name, uid } }, // prettier-ignore
+        spec: {
+          deletionPolicy: 'Delete',
+          driver: 'example.com',
+          source: { volumeHandle: 'volume' },
+          volumeSnapshotRef: { namespace, name, uid },
+        },
       })
     : eventually('the pre-provisioned content', () => host.get(volumeSnapshotContents, named)))
   const setStatus = (status: object) => ({ type: 'merge', body: { status } }) as const

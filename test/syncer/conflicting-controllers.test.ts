@@ -47,7 +47,11 @@ suite('a host controller that reverts the syncer’s writes', () => {
         const { name, namespace } = hostObjects[i]!.metadata as { name: string; namespace: string }
         let count = 0
         let content = true
-        const watch = host.client.watch(resource, { namespace, fieldSelector: `metadata.name=${name}`, signal: over.signal }) // prettier-ignore
+        const watch = host.client.watch(resource, {
+          namespace,
+          fieldSelector: `metadata.name=${name}`,
+          signal: over.signal,
+        })
         for await (const { type, object } of watch) {
           if (type !== 'ADDED' && type !== 'MODIFIED') continue
           // Compares its label and its body, but not the annotations that others added.

@@ -248,7 +248,11 @@ test('cluster-scoped custom resources are separate per tenant, and references to
       ),
     )
 
-    const named = { ...certificate, apiVersion: 'certs.example.com/v1', spec: { store: { kind: 'ClusterStore', name: 'vault' } } } // prettier-ignore
+    const named = {
+      ...certificate,
+      apiVersion: 'certs.example.com/v1',
+      spec: { store: { kind: 'ClusterStore', name: 'vault' } },
+    }
     await eventually('certificates are served, too', () => client.create(CERTIFICATES, named, at))
     await eventually('the reference is translated', async () => {
       const { items } = await host.client.list(CERTIFICATES)

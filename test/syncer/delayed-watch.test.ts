@@ -83,7 +83,11 @@ suite('a host whose watch events are delayed', () => {
       )
     const request = await eventually('the certificate is requested', async () => (await requests())[0])
     const now = Math.floor(Date.now() / 1000) * 1000
-    const [notBefore, beginRefreshAt, notAfter] = [0, 0.5, 1].map((hours) => now + hours * 3_600_000) as [number, number, number] // prettier-ignore
+    const [notBefore, beginRefreshAt, notAfter] = [0, 0.5, 1].map((hours) => now + hours * 3_600_000) as [
+      number,
+      number,
+      number,
+    ]
     const text = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`
     const parsed = readRequestDer(Buffer.from(request['spec'].stubPKCS10Request, 'base64'))
     const status = {

@@ -64,7 +64,9 @@ test(
       })
       const slices = '{"resource":"resourceslices.resource.k8s.io","kind":"ResourceSlice","version":"v1"}'
       children.push(
-        await cli.start(`manager --kubeconfig ${kubeconfig} --store memory --rules {"deviceClasses":["gpu"],"fromHost":[${slices}]}`), // prettier-ignore
+        await cli.start(
+          `manager --kubeconfig ${kubeconfig} --store memory --rules {"deviceClasses":["gpu"],"fromHost":[${slices}]}`,
+        ),
       )
       const result = await cli.run(`create acme --timeout 300 --kubeconfig ${kubeconfig}`)
       assert.equal(result.code, 0, result.stderr)
@@ -81,7 +83,12 @@ test(
       await eventually('the devices', async () => (await tenant.list(resourceslices)).items.length === 1)
 
       await eventually('the account is there', () => tenant.get(resources.serviceaccounts, 'default', at))
-      const template = { apiVersion: VERSION, kind: 'ResourceClaimTemplate', metadata: { name: 'gpu' }, spec: { spec: request } } // prettier-ignore
+      const template = {
+        apiVersion: VERSION,
+        kind: 'ResourceClaimTemplate',
+        metadata: { name: 'gpu' },
+        spec: { spec: request },
+      }
       await tenant.create(resourceclaimtemplates, template, at)
       await tenant.create(pods, podOf('first', claimed({ resourceClaimTemplateName: 'gpu' })), at)
       const first = await pod('first', 'Running')
@@ -107,7 +114,10 @@ test(
       )
       await tenant.delete(pods, 'first', at)
       for (const one of ['second', 'third']) await pod(one, 'Running')
-      await eventually('the claim of the first is gone', async () => (await tenant.list(resourceclaims, at)).items.length === 1) // prettier-ignore
+      await eventually(
+        'the claim of the first is gone',
+        async () => (await tenant.list(resourceclaims, at)).items.length === 1,
+      )
     } finally {
       await Promise.all(clients.map((client) => client.close()))
       for (const { child } of children.reverse()) await end(child, 'SIGTERM')

@@ -29,16 +29,30 @@ suite('a dual-stack host', { skip: skipWithout(programs, 'the control plane') },
     const real = ends.use(await startControlPlane({ programs: programs!, controllers: false, apiserver }))
     const connection = parseKubeconfig(real.kubeconfig)
     host = ends.adopt(new HttpsClient(connection), (client) => client.close())
-    const dataDir = ends.adopt(mkdtempSync(join(tmpdir(), 'tenantry-')), (dir) => rmSync(dir, { recursive: true, force: true })) // prettier-ignore
-    const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir }) }), (one) => one.close()) // prettier-ignore
-    const manager = ends.adopt(createManager({ host, connection, runtime, log: silentLog, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
+    const dataDir = ends.adopt(mkdtempSync(join(tmpdir(), 'tenantry-')), (dir) =>
+      rmSync(dir, { recursive: true, force: true }),
+    )
+    const runtime = ends.adopt(
+      new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir }) }),
+      (one) => one.close(),
+    )
+    const manager = ends.adopt(
+      createManager({ host, connection, runtime, log: silentLog, dataDir, store: 'memory' }),
+      (one) => one.stop(),
+    )
     await manager.start()
     for (const placement of ['namespaces', 'single']) {
-      const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: placement }, spec: { placement } } // prettier-ignore
+      const object = {
+        apiVersion: 'tenantry.dev/v1alpha1',
+        kind: 'VirtualCluster',
+        metadata: { name: placement },
+        spec: { placement },
+      }
       const { metadata } = await eventually('the creation succeeds', () =>
         host.create(resources.virtualclusters, object, at),
       )
-      const running = async (): Promise<boolean> => (await host.get(resources.virtualclusters, placement, at))['status']?.phase === 'Running' // prettier-ignore
+      const running = async (): Promise<boolean> =>
+        (await host.get(resources.virtualclusters, placement, at))['status']?.phase === 'Running'
       await eventually('the pod runs', running, 120_000)
       tenants[placement] = manager.controlPlane(metadata.uid!)!.admin
     }
@@ -51,20 +65,31 @@ suite('a dual-stack host', { skip: skipWithout(programs, 'the control plane') },
   for (const placement of ['namespaces', 'single'] as const) {
     const onHost = async (name: string): Promise<KubeObject['spec']> => {
       const { items } = await host.list(resources.services, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
-      return items.find(({ metadata: { annotations = {} } }) => annotations['tenantry.dev/name'] === name && annotations['tenantry.dev/cluster'] === `default/${placement}`)!['spec'] // prettier-ignore
+      return items.find(
+        ({ metadata: { annotations = {} } }) =>
+          annotations['tenantry.dev/name'] === name && annotations['tenantry.dev/cluster'] === `default/${placement}`,
+      )!['spec']
     }
 
     test(`Services get the families that they request, placement ${placement}`, async () => {
       const cases: readonly (readonly [name: string, spec: object, wanted: string])[] = [
         ['plain', {}, 'SingleStack IPv4 10.97.'],
         ['both', { ipFamilyPolicy: 'PreferDualStack' }, 'PreferDualStack IPv4,IPv6 10.97.,fd97::'],
-        ['turned', { ipFamilyPolicy: 'RequireDualStack', ipFamilies: ['IPv6', 'IPv4'] }, 'RequireDualStack IPv6,IPv4 fd97::,10.97.'], // prettier-ignore
+        [
+          'turned',
+          { ipFamilyPolicy: 'RequireDualStack', ipFamilies: ['IPv6', 'IPv4'] },
+          'RequireDualStack IPv6,IPv4 fd97::,10.97.',
+        ],
         ['other', { ipFamilies: ['IPv6'] }, 'SingleStack IPv6 fd97::'],
         ['headless', { ipFamilyPolicy: 'RequireDualStack', clusterIP: 'None' }, 'RequireDualStack IPv4,IPv6 None'],
       ]
       for (const [name, more, wanted] of cases) {
         const spec = { selector: { app: 'a' }, ports: [{ port: 80 }], ...more }
-        const created = await tenants[placement]!.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec }, at) // prettier-ignore
+        const created = await tenants[placement]!.create(
+          resources.services,
+          { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec },
+          at,
+        )
         assert.equal(families(created['spec']), wanted, name)
         assert.deepEqual((await onHost(name)).clusterIPs, created['spec'].clusterIPs)
       }

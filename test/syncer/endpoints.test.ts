@@ -51,7 +51,10 @@ for (const placement of ['namespaces', 'single'] as const) {
       const hostService = (await host.manager()).syncer.hostService(tenant.object.metadata.uid!, 'default', name)
       if (hostService === undefined) return 'no Service'
       const labelSelector = `kubernetes.io/service-name=${hostService.metadata.name!}`
-      const { items } = await host.client.list(resources.endpointslices, { namespace: hostService.metadata.namespace!, labelSelector }) // prettier-ignore
+      const { items } = await host.client.list(resources.endpointslices, {
+        namespace: hostService.metadata.namespace!,
+        labelSelector,
+      })
       return items
         .flatMap((one) => (one['endpoints'] ?? []) as { addresses: string[] }[])
         .flatMap(({ addresses }) => addresses)
@@ -72,7 +75,10 @@ for (const placement of ['namespaces', 'single'] as const) {
       await eventually('the account is there', () => of.client.get(resources.serviceaccounts, 'default', at))
       const spec = { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'c' }] }
       await of.client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec }, at)
-      return eventually(`${name} has an address`, async () => (await of.client.get(resources.pods, name, at))['status'].podIP) // prettier-ignore
+      return eventually(
+        `${name} has an address`,
+        async () => (await of.client.get(resources.pods, name, at))['status'].podIP,
+      )
     }
 
     test('an EndpointSlice is synced before or after its Service exists, updated and deleted', async () => {
@@ -91,7 +97,11 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('an Endpoints object routes the host Service to its addresses', async () => {
       await tenant.client.create(resources.services, service('old'), at)
       const subsets = [{ addresses: [{ ip: OUTSIDE }], ports: [{ port: 5432 }] }]
-      await tenant.client.create(resources.endpoints, { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'old' }, subsets }, at) // prettier-ignore
+      await tenant.client.create(
+        resources.endpoints,
+        { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'old' }, subsets },
+        at,
+      )
       await waitForEndpoints('old', OUTSIDE)
       await tenant.client.delete(resources.endpoints, 'old', at)
       await waitForEndpoints('old', '')
@@ -103,7 +113,12 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.services, service('mixed'), at)
       await tenant.client.create(resources.endpointslices, slice('mixed-1', 'mixed', mine, foreignAddress, OUTSIDE), at)
       await waitForEndpoints('mixed', [mine, OUTSIDE].toSorted().join())
-      await waitForEvent('mixed-1', new RegExp(`^endpoints\\[1\\] \\(${foreignAddress}\\) is not synced to the host: it belongs to a pod outside this virtual cluster$`)) // prettier-ignore
+      await waitForEvent(
+        'mixed-1',
+        new RegExp(
+          `^endpoints\\[1\\] \\(${foreignAddress}\\) is not synced to the host: it belongs to a pod outside this virtual cluster$`,
+        ),
+      )
       await tenant.client.delete(resources.pods, 'mine', { ...at, gracePeriodSeconds: 0 })
       await waitForEndpoints('mixed', OUTSIDE)
     })
@@ -111,7 +126,10 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('an endpoint outside the ranges that the host administrator allows is not synced', async () => {
       await tenant.client.create(resources.services, service('far'), at)
       await tenant.client.create(resources.endpointslices, slice('far-1', 'far', '203.0.113.5'), at)
-      await waitForEvent('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore
+      await waitForEvent(
+        'far-1',
+        /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/,
+      )
       assert.equal(await getHostEndpoints('far'), '')
     })
 

@@ -45,7 +45,15 @@ function changed(client: Client, calls: Partial<Client>): Client {
 }
 
 const createError = () =>
-  new StatusError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', reason: 'InternalError', message: 'trouble', code: 500 }) // prettier-ignore
+  new StatusError({
+    apiVersion: 'v1',
+    kind: 'Status',
+    metadata: {},
+    status: 'Failure',
+    reason: 'InternalError',
+    message: 'trouble',
+    code: 500,
+  })
 
 suite('fairness between tenants', () => {
   let host: HostCluster
@@ -73,7 +81,16 @@ suite('fairness between tenants', () => {
     const { namespace, name, uid } = cluster.object.metadata as { namespace: string; name: string; uid: string }
     const plane = (await host.manager()).controlPlane(uid)!
     const place = placement({ mode: 'namespaces', uid, namespace, name })
-    return { uid, namespace, name, client: change(plane.client), placement: place, nodeView: 'needed', weight: 1, api: plane.endpoint } // prettier-ignore
+    return {
+      uid,
+      namespace,
+      name,
+      client: change(plane.client),
+      placement: place,
+      nodeView: 'needed',
+      weight: 1,
+      api: plane.endpoint,
+    }
   }
 
   async function onHost(cluster: TestVirtualCluster): Promise<KubeObject[]> {
@@ -139,8 +156,10 @@ suite('fairness between tenants', () => {
         },
       })
     const status = (text: string) => ({
-      conditions: [{ type: 'Seen', status: 'True', reason: text, message: '', lastTransitionTime: '2030-01-01T00:00:00Z' }],
-    }) // prettier-ignore
+      conditions: [
+        { type: 'Seen', status: 'True', reason: text, message: '', lastTransitionTime: '2030-01-01T00:00:00Z' },
+      ],
+    })
     const listServices = async (cluster: TestVirtualCluster) =>
       (await cluster.client.list(resources.services, at)).items.filter((s) => s['status']?.conditions?.length > 0)
         .length
@@ -181,9 +200,18 @@ suite('fairness between tenants', () => {
       host.client.patch(
         resources.services,
         one.metadata.name!,
-        { type: 'merge', body: { status: { conditions: [{ type: 'Hung', status: 'True', reason, message: '', lastTransitionTime: '2030-01-01T00:00:00Z' }] } } },
+        {
+          type: 'merge',
+          body: {
+            status: {
+              conditions: [
+                { type: 'Hung', status: 'True', reason, message: '', lastTransitionTime: '2030-01-01T00:00:00Z' },
+              ],
+            },
+          },
+        },
         { namespace: one.metadata.namespace!, subresource: 'status' },
-      ) // prettier-ignore
+      )
     await run(host.client, async (syncer) => {
       await syncer.add(await asTenant(greedy, hung))
       await syncer.add(await asTenant(small), true)

@@ -1,7 +1,15 @@
 /** The Gateway API of the host in virtual clusters: Gateways of offered classes, routes to them and to the host's own. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type Resource,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 import { gatewayResource, installGatewayApi, type GatewayKind } from '../support/gateway-api.ts'
 
@@ -27,7 +35,10 @@ for (const placement of ['namespaces', 'single'] as const) {
         rules: { gatewayClasses: ['shared'], gateways: ['infra/public'], exclusiveHosts: true },
       })
       await installGatewayApi(host.client, versions)
-      await host.client.create(of('GatewayClass'), object('GatewayClass', 'shared', { controllerName: 'example.com/one' })) // prettier-ignore
+      await host.client.create(
+        of('GatewayClass'),
+        object('GatewayClass', 'shared', { controllerName: 'example.com/one' }),
+      )
       tenant = await createVirtualCluster({ host, name: 'acme', placement })
       for (const kind of ['Gateway', 'HTTPRoute', 'TLSRoute', 'BackendTLSPolicy', 'ReferenceGrant'] as const)
         await eventually(`the tenant has ${kind}`, () => tenant.client.list(of(kind)))
@@ -52,7 +63,12 @@ for (const placement of ['namespaces', 'single'] as const) {
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
       })
     const report = (resource: Resource, { metadata }: KubeObject, status: object) =>
-      host.client.patch(resource, metadata.name!, { type: 'merge', body: { status } }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
+      host.client.patch(
+        resource,
+        metadata.name!,
+        { type: 'merge', body: { status } },
+        { namespace: metadata.namespace!, subresource: 'status' },
+      )
 
     test('a Gateway is synced with its certificate, and gets the host’s address', async () => {
       await tenant.client.create(
@@ -69,7 +85,13 @@ for (const placement of ['namespaces', 'single'] as const) {
       const hostObject = await waitForHostObject(of('Gateway'), 'door')
       const secret = await waitForHostObject(resources.secrets, 'cert')
       assert.equal(hostObject['spec'].listeners[0].tls.certificateRefs[0].name, secret.metadata.name)
-      const condition = { type: 'Programmed', status: 'True', reason: 'Programmed', message: `${hostObject.metadata.namespace}/${hostObject.metadata.name} is up`, observedGeneration: hostObject.metadata.generation } // prettier-ignore
+      const condition = {
+        type: 'Programmed',
+        status: 'True',
+        reason: 'Programmed',
+        message: `${hostObject.metadata.namespace}/${hostObject.metadata.name} is up`,
+        observedGeneration: hostObject.metadata.generation,
+      }
       await report(of('Gateway'), hostObject, { addresses: [{ value: '192.0.2.7' }], conditions: [condition] })
       const status = await eventually('the address', async () => {
         const now = (await tenant.client.get(of('Gateway'), 'door', at))['status'] as KubeObject['status']
@@ -205,7 +227,10 @@ for (const placement of ['namespaces', 'single'] as const) {
         'there is no Gateway infra/internal, and the host offers none of that name; offered: infra/public',
       )
       await host.client.create(of('HTTPRoute'), object('HTTPRoute', 'bank', { hostnames: ['bank.example'] }), at)
-      await create('HTTPRoute', 'thief', { parentRefs: [{ name: 'public', namespace: 'infra' }], hostnames: ['bank.example'] }) // prettier-ignore
+      await create('HTTPRoute', 'thief', {
+        parentRefs: [{ name: 'public', namespace: 'infra' }],
+        hostnames: ['bank.example'],
+      })
       await waitForEvent('thief', 'the host name bank.example is already in use on the host cluster')
       assert.equal(await find(of('HTTPRoute'), 'thief'), undefined)
     })

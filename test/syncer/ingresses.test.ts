@@ -1,7 +1,15 @@
 /** Tenant Ingresses on the host, with the classes that the host administrator offers. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type Resource,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -16,7 +24,14 @@ const ingress = (name: string, host: string, spec: object = {}, metadata: object
   kind: 'Ingress',
   metadata: { name, ...metadata },
   spec: {
-    rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }] } }], // prettier-ignore
+    rules: [
+      {
+        host,
+        http: {
+          paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }],
+        },
+      },
+    ],
     ...spec,
   },
 })
@@ -65,21 +80,42 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     test('an Ingress gets host names for its references, and the load balancer’s address comes back', async () => {
-      await tenant.client.create(resources.services, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }, at) // prettier-ignore
+      await tenant.client.create(
+        resources.services,
+        { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } },
+        at,
+      )
       const annotations = { 'nginx.ingress.kubernetes.io/auth-secret': 'users' }
       const tls = [{ hosts: ['shop.example'], secretName: 'cert' }]
-      const created = await tenant.client.create(resources.ingresses, ingress('shop', 'shop.example', { tls }, { annotations }), at) // prettier-ignore
+      const created = await tenant.client.create(
+        resources.ingresses,
+        ingress('shop', 'shop.example', { tls }, { annotations }),
+        at,
+      )
       assert.equal(created['spec'].ingressClassName, 'web')
       for (const name of ['cert', 'users'])
-        await tenant.client.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: {} }, at) // prettier-ignore
+        await tenant.client.create(
+          resources.secrets,
+          { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: {} },
+          at,
+        )
       const hostObject = await eventually('the Ingress', () => findHostObject('shop'))
-      const [cert, users] = await Promise.all(['cert', 'users'].map((name) => eventually(`the Secret ${name}`, () => findHostObject(name, resources.secrets)))) // prettier-ignore
+      const [cert, users] = await Promise.all(
+        ['cert', 'users'].map((name) =>
+          eventually(`the Secret ${name}`, () => findHostObject(name, resources.secrets)),
+        ),
+      )
       const service = await eventually('the Service', () => findHostObject('web', resources.services))
       assert.equal(hostObject['spec'].tls[0].secretName, cert!.metadata.name)
       assert.equal(hostObject.metadata.annotations!['nginx.ingress.kubernetes.io/auth-secret'], users!.metadata.name)
       assert.equal(hostObject['spec'].rules[0].http.paths[0].backend.service.name, service.metadata.name)
       const status = { loadBalancer: { ingress: [{ ip: '192.0.2.7' }] } }
-      await host.client.patch(resources.ingresses, hostObject.metadata.name!, { type: 'merge', body: { status } }, { namespace: hostObject.metadata.namespace!, subresource: 'status' }) // prettier-ignore
+      await host.client.patch(
+        resources.ingresses,
+        hostObject.metadata.name!,
+        { type: 'merge', body: { status } },
+        { namespace: hostObject.metadata.namespace!, subresource: 'status' },
+      )
       await eventually('the address', async () => {
         const { status: own } = await tenant.client.get(resources.ingresses, 'shop', at)
         return (own as KubeObject['status']).loadBalancer.ingress?.[0].ip === '192.0.2.7'
@@ -127,7 +163,12 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.ingresses, ingress('served', 'served.test', { ingressClassName: 'own' }), at)
       await tenant.client.create(resources.ingresses, ingress('moving', 'moving.test'), at)
       await eventually('the Ingress is on the host', () => findHostObject('moving'))
-      await tenant.client.patch(resources.ingresses, 'moving', { type: 'merge', body: { spec: { ingressClassName: 'own' } } }, at) // prettier-ignore
+      await tenant.client.patch(
+        resources.ingresses,
+        'moving',
+        { type: 'merge', body: { spec: { ingressClassName: 'own' } } },
+        at,
+      )
       await eventually('the host has it no more', async () => (await findHostObject('moving')) === undefined)
       const { items } = await tenant.client.list(resources.events, at)
       assert.ok(items.every((event) => !['served', 'moving'].includes(event['involvedObject'].name)))

@@ -1,7 +1,14 @@
 /** Syncing tenant NetworkPolicies to the host. The translation's unit tests cover their semantics. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -20,7 +27,9 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     async function findHostObject(): Promise<KubeObject | undefined> {
-      const { items } = await host.client.list(resources.networkpolicies, { labelSelector: 'tenantry.dev/managed-by=tenantry' }) // prettier-ignore
+      const { items } = await host.client.list(resources.networkpolicies, {
+        labelSelector: 'tenantry.dev/managed-by=tenantry',
+      })
       assert.ok(items.length < 2)
       return items[0]
     }
@@ -34,7 +43,11 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal(first['spec'].ingress, undefined, 'no ingress is allowed')
 
       const labels = { team: 'web' }
-      await tenant.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'front', labels } }) // prettier-ignore
+      await tenant.client.create(resources.namespaces, {
+        apiVersion: 'v1',
+        kind: 'Namespace',
+        metadata: { name: 'front', labels },
+      })
       const named = (now: KubeObject | undefined) => JSON.stringify(now?.['spec'].ingress ?? []).includes('front')
       await eventually('a new namespace is let in', async () => named(await findHostObject()))
       const body = { metadata: { labels: { team: null } } }

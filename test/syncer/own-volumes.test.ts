@@ -34,7 +34,13 @@ test('tenant-created volumes bind in the virtual cluster, and host pods mount th
     )
   await waitForEvent('web', 'the claim files has no volume yet')
 
-  await client.create(volumes, volume('disk', { storageClassName: 'other', iscsi: { targetPortal: '10.0.0.1', iqn: 'iqn.2001-04.com.example:a', lun: 0 } })) // prettier-ignore
+  await client.create(
+    volumes,
+    volume('disk', {
+      storageClassName: 'other',
+      iscsi: { targetPortal: '10.0.0.1', iqn: 'iqn.2001-04.com.example:a', lun: 0 },
+    }),
+  )
   await waitForEvent('disk', 'spec.iscsi of the volume disk names storage that the host administrator does not offer')
   await client.delete(volumes, 'disk')
   await client.create(volumes, volume('files', { nfs }))

@@ -23,7 +23,12 @@ const object = (kind: string, name: string, fields: object, metadata: object = {
   ...fields,
 })
 const pod = (name: string, spec: object = {}, metadata: object = {}): KubeObject =>
-  object('Pod', name, { spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'nginx' }], ...spec } }, metadata) // prettier-ignore
+  object(
+    'Pod',
+    name,
+    { spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'nginx' }], ...spec } },
+    metadata,
+  )
 const quotas: Resource = {
   group: '',
   version: 'v1',

@@ -25,7 +25,10 @@ const TAKEN = 'is already in use on the host cluster'
 const ALLOW_LIST = 'nginx.ingress.kubernetes.io/whitelist-source-range'
 
 const rulesFor = (...hosts: string[]) =>
-  hosts.map((host) => ({ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }] } })) // prettier-ignore
+  hosts.map((host) => ({
+    host,
+    http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }] },
+  }))
 const ingressSpec = (...hosts: string[]) => ({ ingressClassName: 'web', rules: rulesFor(...hosts) })
 const routeSpec = (...hostnames: string[]) => ({ parentRefs: [{ namespace: 'edge', name: 'shared' }], hostnames })
 
@@ -108,7 +111,10 @@ suite('publishing', () => {
 
   test('the holder keeps a name when older objects are edited to claim it, also after a restart', async () => {
     await create(host.client, resources.ingresses, 'operators', ingressSpec('operator.test'))
-    await create(second, gatewayResource('Gateway'), 'own', { gatewayClassName: 'web', listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }] }) // prettier-ignore
+    await create(second, gatewayResource('Gateway'), 'own', {
+      gatewayClassName: 'web',
+      listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }],
+    })
     await create(second, routes, 'private', { parentRefs: [{ name: 'own' }], hostnames: ['private.test'] })
     await create(second, resources.ingresses, 'older', ingressSpec('older.test'))
     await nextSecond(await synced(routes, 'private'))
@@ -250,12 +256,37 @@ suite('publishing', () => {
   })
 
   test('an Ingress leaves the host when the host rejects its new restriction', async () => {
-    const admission = (kind: string, resource: string): Resource => ({ group: 'admissionregistration.k8s.io', version: 'v1', kind, resource, namespaced: false }) // prettier-ignore
-    await create(host.client, admission('ValidatingAdmissionPolicy', 'validatingadmissionpolicies'), 'lists', {
-      matchConstraints: { resourceRules: [{ apiGroups: ['networking.k8s.io'], apiVersions: ['*'], operations: ['CREATE', 'UPDATE'], resources: ['ingresses'] }] }, // prettier-ignore
-      validations: [{ expression: `!has(object.metadata.annotations) || !('${DENY_LIST}' in object.metadata.annotations)`, message: 'no lists here' }], // prettier-ignore
+    const admission = (kind: string, resource: string): Resource => ({
+      group: 'admissionregistration.k8s.io',
+      version: 'v1',
+      kind,
+      resource,
+      namespaced: false,
     })
-    await create(host.client, admission('ValidatingAdmissionPolicyBinding', 'validatingadmissionpolicybindings'), 'lists', { policyName: 'lists', validationActions: ['Deny'] }) // prettier-ignore
+    await create(host.client, admission('ValidatingAdmissionPolicy', 'validatingadmissionpolicies'), 'lists', {
+      matchConstraints: {
+        resourceRules: [
+          {
+            apiGroups: ['networking.k8s.io'],
+            apiVersions: ['*'],
+            operations: ['CREATE', 'UPDATE'],
+            resources: ['ingresses'],
+          },
+        ],
+      },
+      validations: [
+        {
+          expression: `!has(object.metadata.annotations) || !('${DENY_LIST}' in object.metadata.annotations)`,
+          message: 'no lists here',
+        },
+      ],
+    })
+    await create(
+      host.client,
+      admission('ValidatingAdmissionPolicyBinding', 'validatingadmissionpolicybindings'),
+      'lists',
+      { policyName: 'lists', validationActions: ['Deny'] },
+    )
     await create(first, resources.ingresses, 'listed', ingressSpec('listed.test'))
     await synced(resources.ingresses, 'listed')
     await patch(first, resources.ingresses, 'listed', { metadata: { annotations: { [DENY_LIST]: '198.51.100.0/24' } } })
@@ -354,10 +385,16 @@ suite('publishing', () => {
       informer.onEvent(({ object }) => void (object.metadata.name === 'redis' && writes.push({ index, object }))),
     )
     await start()
-    await eventually(
-      'only the pod still has the original label',
-      () =>
-      [1, 2].every((i) => writes.some(({ index, object }) => index === i && object.metadata.labels![RENAMED] && object.metadata.labels![INSTANCE] !== 'redis' && Number(object.metadata.resourceVersion) > Number(objects[i]!.metadata.resourceVersion))), // prettier-ignore
+    await eventually('only the pod still has the original label', () =>
+      [1, 2].every((i) =>
+        writes.some(
+          ({ index, object }) =>
+            index === i &&
+            object.metadata.labels![RENAMED] &&
+            object.metadata.labels![INSTANCE] !== 'redis' &&
+            Number(object.metadata.resourceVersion) > Number(objects[i]!.metadata.resourceVersion),
+        ),
+      ),
     )
     for (const stop of stops) stop()
 

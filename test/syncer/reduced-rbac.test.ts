@@ -32,19 +32,37 @@ test('the syncer works without permissions for NetworkPolicies and Ingresses', a
     }))
     .filter((rule) => rule.resources.length > 0)
   // The host administrator installs the CRD here.
-  rules.push({ apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['get', 'create', 'patch'] }) // prettier-ignore
+  rules.push({
+    apiGroups: ['apiextensions.k8s.io'],
+    resources: ['customresourcedefinitions'],
+    verbs: ['get', 'create', 'patch'],
+  })
   const metadata = { name: 'manager' }
   await client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata }, at)
   await client.create(resources.clusterroles, { apiVersion: `${rbac}/v1`, kind: 'ClusterRole', metadata, rules })
   const subjects = [{ kind: 'ServiceAccount', name: 'manager', namespace: 'default' }]
   const roleRef = { apiGroup: rbac, kind: 'ClusterRole', name: 'manager' }
-  await client.create(resources.clusterrolebindings, { apiVersion: `${rbac}/v1`, kind: 'ClusterRoleBinding', metadata, subjects, roleRef }) // prettier-ignore
+  await client.create(resources.clusterrolebindings, {
+    apiVersion: `${rbac}/v1`,
+    kind: 'ClusterRoleBinding',
+    metadata,
+    subjects,
+    roleRef,
+  })
 
   const connection = parseKubeconfig(await asAccount(client, host.kubeconfig, 'default', 'manager'))
   const own = ends.adopt(new HttpsClient(connection), (one) => one.close())
-  const dataDir = ends.adopt(mkdtempSync(join(tmpdir(), 'tenantry-')), (dir) => rmSync(dir, { recursive: true, force: true })) // prettier-ignore
-  const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir }) }), (one) => one.close()) // prettier-ignore
-  const manager = ends.adopt(createManager({ host: own, connection, runtime, log: silentLog, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
+  const dataDir = ends.adopt(mkdtempSync(join(tmpdir(), 'tenantry-')), (dir) =>
+    rmSync(dir, { recursive: true, force: true }),
+  )
+  const runtime = ends.adopt(
+    new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir }) }),
+    (one) => one.close(),
+  )
+  const manager = ends.adopt(
+    createManager({ host: own, connection, runtime, log: silentLog, dataDir, store: 'memory' }),
+    (one) => one.stop(),
+  )
   await manager.start()
   const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'acme' }, spec: {} }
   const created = await eventually('the creation succeeds', () => client.create(resources.virtualclusters, object, at))
@@ -52,7 +70,12 @@ test('the syncer works without permissions for NetworkPolicies and Ingresses', a
   const tenant = plane.admin
   await eventually('the account is there', () => tenant.get(resources.serviceaccounts, 'default', at))
 
-  const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'closed' }, spec: { podSelector: {} } } // prettier-ignore
+  const policy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: 'closed' },
+    spec: { podSelector: {} },
+  }
   await tenant.create(resources.networkpolicies, policy, at)
   const event = await eventually('an event', async () => {
     const { items } = await tenant.list(resources.events, at)
@@ -62,9 +85,17 @@ test('the syncer works without permissions for NetworkPolicies and Ingresses', a
     event['message'],
     'the host administrator has not granted the manager RBAC permissions for NetworkPolicy of networking.k8s.io',
   )
-  const pod: KubeObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'c' }] } } // prettier-ignore
+  const pod: KubeObject = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web' },
+    spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'c' }] },
+  }
   await tenant.create(resources.pods, pod, at)
-  await eventually('a pod runs', async () => (await tenant.get(resources.pods, 'web', at))['status'].phase === 'Running') // prettier-ignore
+  await eventually(
+    'a pod runs',
+    async () => (await tenant.get(resources.pods, 'web', at))['status'].phase === 'Running',
+  )
 
   await client.delete(resources.virtualclusters, 'acme', at)
   await eventually(

@@ -35,7 +35,11 @@ test('a pod that the kubelet rejects fails, and its StatefulSet recreates it unt
   const labels = { app: 'db' }
   const template = { metadata: { labels }, spec: { nodeName, containers } }
   const spec = { replicas: 1, serviceName: 'db', selector: { matchLabels: labels }, template }
-  await tenant.client.create(workloads.statefulsets, { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec }, at) // prettier-ignore
+  await tenant.client.create(
+    workloads.statefulsets,
+    { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec },
+    at,
+  )
   const uids = new Set<string>()
   await eventually('the pod is recreated repeatedly', async () => {
     const now = await get('db-0').catch(() => undefined)

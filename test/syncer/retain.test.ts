@@ -5,7 +5,12 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import type { HostCluster, Resource, TestVirtualCluster } from '../../src/index.ts'
-import { SNAPSHOT_API_GROUP, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
+import {
+  SNAPSHOT_API_GROUP,
+  volumeSnapshotClasses,
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from '../../src/syncer/resources/storage/snapshot-api.ts'
 import { eventually } from '../support/eventually.ts'
 import { bindHostSnapshot, installSnapshots, moveRetainedSnapshot, snapshotOf } from '../support/snapshots.ts'
 import { claimOf, podWithClaim, storageClassOf, VolumeUser } from '../support/volumes.ts'

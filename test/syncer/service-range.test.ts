@@ -21,7 +21,16 @@ const service = (name: string, spec: object = {}): KubeObject => ({
   metadata: { name },
   spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }], ...spec },
 })
-const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', labels: { app: 'web' } }, spec: { nodeSelector: { 'kubernetes.io/hostname': 'node-1' }, terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'c' }] } } // prettier-ignore
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'web', labels: { app: 'web' } },
+  spec: {
+    nodeSelector: { 'kubernetes.io/hostname': 'node-1' },
+    terminationGracePeriodSeconds: 0,
+    containers: [{ name: 'c', image: 'c' }],
+  },
+}
 
 suite('spec.serviceCIDR', () => {
   let manager: ManagerProcess
@@ -51,7 +60,9 @@ suite('spec.serviceCIDR', () => {
       assert.equal(spec.enableServiceLinks, false)
       assert.equal(spec.containers[0].env.find((one: KubeObject) => one['name'] === 'WEB_SERVICE_HOST').value, ADDRESS)
       assert.match((await findOnHost(resources.services, name, 'web'))['spec'].clusterIP, /^10\.96\./)
-      await eventually('it resolves', async () => (await manager.resolve(name, 'web.default.svc.cluster.local')).includes(ADDRESS)) // prettier-ignore
+      await eventually('it resolves', async () =>
+        (await manager.resolve(name, 'web.default.svc.cluster.local')).includes(ADDRESS),
+      )
       assert.deepEqual((await tenant.get(resources.servicecidrs, 'kubernetes'))['spec'].cidrs, [RANGE])
     }
   })
@@ -60,12 +71,20 @@ suite('spec.serviceCIDR', () => {
     const { client } = manager.host
     const applied = new Map<string, Rules>()
     const find = (uids: ReadonlySet<string>, known: ReadonlySet<string>) =>
-      new Map([...uids.difference(known)].map((id) => [id, { id, apply: async (rules: Rules) => void applied.set(id, rules), close() {} }])) // prettier-ignore
+      new Map(
+        [...uids.difference(known)].map((id) => [
+          id,
+          { id, apply: async (rules: Rules) => void applied.set(id, rules), close() {} },
+        ]),
+      )
     const agent = new NodeAgent({ client, node: 'node-1', clock: systemClock, log: silentLog, find })
     t.after(() => agent.stop())
     agent.start()
     const getRoute = async (cluster: string, address: string) =>
-      applied.get((await findOnHost(resources.pods, cluster, 'web')).metadata.uid!)?.get(`tcp ${address} 80`)?.endpoints.join() // prettier-ignore
+      applied
+        .get((await findOnHost(resources.pods, cluster, 'web')).metadata.uid!)
+        ?.get(`tcp ${address} 80`)
+        ?.endpoints.join()
     for (const name of ['red', 'blue'])
       await eventually(`${name} reaches its own pod`, async () => {
         const { podIP } = (await findOnHost(resources.pods, name, 'web'))['status']
@@ -74,7 +93,14 @@ suite('spec.serviceCIDR', () => {
 
     const { clusterIP } = (await client.create(resources.services, service('db', { selector: undefined }), at))['spec']
     const metadata = { name: 'db', labels: { 'kubernetes.io/service-name': 'db' } }
-    const slice = { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata, addressType: 'IPv4', endpoints: [{ addresses: ['192.0.2.1'] }], ports: [{ name: '', port: 5432 }] } // prettier-ignore
+    const slice = {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata,
+      addressType: 'IPv4',
+      endpoints: [{ addresses: ['192.0.2.1'] }],
+      ports: [{ name: '', port: 5432 }],
+    }
     await client.create(resources.endpointslices, slice, at)
     await eventually(
       'red reaches the host Service',
@@ -91,7 +117,8 @@ suite('spec.serviceCIDR', () => {
   test('addresses are allocated and released in the range, and node ports on the host', async () => {
     for (const [name, tenant] of Object.entries(tenants)) {
       const create = (id: string, spec: object) => tenant.create(resources.services, service(id, spec), inDefault)
-      const patch = (spec: object) => tenant.patch(resources.services, 'port', { type: 'merge', body: { spec } }, inDefault) // prettier-ignore
+      const patch = (spec: object) =>
+        tenant.patch(resources.services, 'port', { type: 'merge', body: { spec } }, inDefault)
       await assert.rejects(create('twice', { clusterIP: ADDRESS }), /already allocated/)
       await assert.rejects(create('outside', { clusterIP: '10.96.7.7' }), /does not match the current range/)
       const { spec } = await create('port', { type: 'NodePort' })
@@ -146,7 +173,12 @@ suite('spec.serviceCIDR', () => {
       assert.match(status!.conditions!.find(({ type }) => type === 'Ready')!.message, message)
     }
     for (const serviceCIDR of ['10.201.0.0/24', null]) {
-      const change = manager.host.client.patch(resources.virtualclusters, 'red', { type: 'merge', body: { spec: { serviceCIDR } } }, at) // prettier-ignore
+      const change = manager.host.client.patch(
+        resources.virtualclusters,
+        'red',
+        { type: 'merge', body: { spec: { serviceCIDR } } },
+        at,
+      )
       await assert.rejects(change, /spec\.serviceCIDR.*cannot be changed/)
     }
   })

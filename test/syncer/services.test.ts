@@ -79,7 +79,14 @@ for (const engine of ['packed', 'dedicated'] as const) {
 
     test('created with server-side apply, with a generated name, headless', async () => {
       const body = service('applied')
-      await settled(await tenant.client.patch(resources.services, 'applied', { type: 'apply', body }, { ...at, fieldManager: 'test' })) // prettier-ignore
+      await settled(
+        await tenant.client.patch(
+          resources.services,
+          'applied',
+          { type: 'apply', body },
+          { ...at, fieldManager: 'test' },
+        ),
+      )
       const { name: _name, ...metadata } = service('x').metadata
       await settled(await create({ ...service('x'), metadata: { ...metadata, generateName: 'some-' } }))
       await settled(await create(service('headless', { clusterIP: 'None' })))
@@ -112,7 +119,10 @@ for (const engine of ['packed', 'dedicated'] as const) {
         await getRejection(create(service('thief', { type: 'NodePort', ports: [{ port: 80, nodePort: 30_011 }] }))),
         '422 Service "thief" is invalid: spec.ports[0].nodePort: Invalid value: 30011: provided port is already allocated',
       )
-      assert.match(await getRejection(create(service('thief', { ipFamilies: ['IPv6'] }))), /^422 Service "thief" is invalid: .*not configured on this cluster$/) // prettier-ignore
+      assert.match(
+        await getRejection(create(service('thief', { ipFamilies: ['IPv6'] }))),
+        /^422 Service "thief" is invalid: .*not configured on this cluster$/,
+      )
       assert.equal(await onHost('thief'), undefined)
     })
 
@@ -152,10 +162,18 @@ for (const engine of ['packed', 'dedicated'] as const) {
     })
 
     test('a Service that the tenant cannot have leaves nothing on the host', async () => {
-      const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'few' }, spec: { hard: { 'services.loadbalancers': '0' } } } // prettier-ignore
+      const quota = {
+        apiVersion: 'v1',
+        kind: 'ResourceQuota',
+        metadata: { name: 'few' },
+        spec: { hard: { 'services.loadbalancers': '0' } },
+      }
       const quotas = { group: '', version: 'v1', resource: 'resourcequotas', kind: 'ResourceQuota', namespaced: true }
       await tenant.client.create(quotas, quota, at)
-      await eventually('the quota counts', async () => (await tenant.client.get(quotas, 'few', at))['status']?.hard !== undefined) // prettier-ignore
+      await eventually(
+        'the quota counts',
+        async () => (await tenant.client.get(quotas, 'few', at))['status']?.hard !== undefined,
+      )
       assert.match(await getRejection(create(service('balanced', { type: 'LoadBalancer' }))), /exceeded quota: few/)
       assert.match(await getRejection(patch('plain', { type: 'LoadBalancer' })), /exceeded quota: few/)
       await eventually('the host Service is deleted', async () => (await onHost('balanced')) === undefined)
@@ -178,12 +196,21 @@ for (const engine of ['packed', 'dedicated'] as const) {
       const created = await create(service('former', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' }))
       const { clusterIP, healthCheckNodePort, ports } = created['spec']
       const { client } = (await host.manager()).controlPlane(tenant.object.metadata.uid!)!
-      const wrong = { clusterIP: '10.9.9.9', clusterIPs: ['10.9.9.9'], healthCheckNodePort: 30_003, ports: [{ ...ports[0], nodePort: 30_004 }] } // prettier-ignore
+      const wrong = {
+        clusterIP: '10.9.9.9',
+        clusterIPs: ['10.9.9.9'],
+        healthCheckNodePort: 30_003,
+        ports: [{ ...ports[0], nodePort: 30_004 }],
+      }
       const body = { spec: { ...wrong, sessionAffinity: 'ClientIP' } }
       await client.patch(resources.services, 'former', { type: 'merge', body }, at)
       await eventually("the Service's addresses are corrected", async () => {
         const { spec } = await tenant.client.get(resources.services, 'former', at)
-        return spec.clusterIP === clusterIP && spec.healthCheckNodePort === healthCheckNodePort && spec.ports[0].nodePort === ports[0].nodePort // prettier-ignore
+        return (
+          spec.clusterIP === clusterIP &&
+          spec.healthCheckNodePort === healthCheckNodePort &&
+          spec.ports[0].nodePort === ports[0].nodePort
+        )
       })
       await eventually(
         'the rest goes down',
@@ -208,10 +235,22 @@ for (const engine of ['packed', 'dedicated'] as const) {
           .join(' ')
       }
       const usual = 'kubernetes=10.96.0.0/16:True'
-      const own = { apiVersion: 'networking.k8s.io/v1', kind: 'ServiceCIDR', metadata: { name: 'own' }, spec: { cidrs: ['10.1.0.0/24'] } } // prettier-ignore
+      const own = {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'ServiceCIDR',
+        metadata: { name: 'own' },
+        spec: { cidrs: ['10.1.0.0/24'] },
+      }
       await eventually('the usual one', async () => (await ranges()) === usual)
-      await host.client.create(resources.servicecidrs, { ...own, metadata: { name: 'more' }, spec: { cidrs: ['10.100.0.0/24', 'fd00::/112'] } }) // prettier-ignore
-      await eventually('a second one', async () => (await ranges()) === `${usual} kubernetes-2=10.100.0.0/24,fd00::/112:True`) // prettier-ignore
+      await host.client.create(resources.servicecidrs, {
+        ...own,
+        metadata: { name: 'more' },
+        spec: { cidrs: ['10.100.0.0/24', 'fd00::/112'] },
+      })
+      await eventually(
+        'a second one',
+        async () => (await ranges()) === `${usual} kubernetes-2=10.100.0.0/24,fd00::/112:True`,
+      )
       await tenant.client.create(resources.servicecidrs, own)
       await host.client.delete(resources.servicecidrs, 'more')
       await eventually(

@@ -18,7 +18,8 @@ const service = (name: string, spec: object = {}, metadata: object = {}): KubeOb
   metadata: { name, ...metadata },
   spec: { selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }], ...spec },
 })
-const alias = (name: string, externalName: string) => service(name, { type: 'ExternalName', externalName, selector: undefined, ports: undefined }) // prettier-ignore
+const alias = (name: string, externalName: string) =>
+  service(name, { type: 'ExternalName', externalName, selector: undefined, ports: undefined })
 const slice = (name: string, of: string, address: string, port = 5432): KubeObject => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
@@ -38,7 +39,9 @@ async function runPod(
   more: object = {},
 ): Promise<string> {
   const spec = { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'c' }], ...more }
-  await eventually('the pod is accepted', () => client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app } }, spec }, where)) // prettier-ignore
+  await eventually('the pod is accepted', () =>
+    client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app } }, spec }, where),
+  )
   return eventually(
     `${name} has an address`,
     async () => (await client.get(resources.pods, name, where))['status'].podIP,
@@ -46,8 +49,15 @@ async function runPod(
 }
 
 async function listEndpoints(client: Client, where: { namespace: string }, name: string): Promise<string> {
-  const { items } = await client.list(resources.endpointslices, { ...where, labelSelector: `kubernetes.io/service-name=${name}` }) // prettier-ignore
-  return items.flatMap((one) => one['endpoints'] ?? []).map(({ addresses }) => addresses[0]).toSorted((a, b) => a.localeCompare(b)).join() // prettier-ignore
+  const { items } = await client.list(resources.endpointslices, {
+    ...where,
+    labelSelector: `kubernetes.io/service-name=${name}`,
+  })
+  return items
+    .flatMap((one) => one['endpoints'] ?? [])
+    .map(({ addresses }) => addresses[0])
+    .toSorted((a, b) => a.localeCompare(b))
+    .join()
 }
 
 const waitForCondition = (manager: ManagerProcess, cluster: string, reason: string, message = /./) =>
@@ -64,19 +74,38 @@ suite('shared Services', () => {
   let red: Client
   let blue: Client
   const addresses: Record<string, string> = {}
-  const hostServices = ['db', 'peers', 'legacy', 'mail', 'cache'].map((name) => ({ from: `platform/${name}`, to: `data/${name}` })) // prettier-ignore
-  const setRules = (cluster: string, rules: object | null) => host.patch(resources.virtualclusters, cluster, merge({ spec: { rules } }), at) // prettier-ignore
+  const hostServices = ['db', 'peers', 'legacy', 'mail', 'cache'].map((name) => ({
+    from: `platform/${name}`,
+    to: `data/${name}`,
+  }))
+  const setRules = (cluster: string, rules: object | null) =>
+    host.patch(resources.virtualclusters, cluster, merge({ spec: { rules } }), at)
   const waitForAnswer = (name: string, part: string) =>
-    eventually(`${name} gives ${part}`, async () => (await manager.resolve('red', `${name}.svc.cluster.local`)).includes(part)) // prettier-ignore
+    eventually(`${name} gives ${part}`, async () =>
+      (await manager.resolve('red', `${name}.svc.cluster.local`)).includes(part),
+    )
   const waitUntilGone = (client: Client, where: { namespace: string }, name: string) =>
-    eventually(`${name} is gone`, async () => (await ignoreNotFound(client.get(resources.services, name, where))) === undefined && (await listEndpoints(client, where, name)) === '') // prettier-ignore
+    eventually(
+      `${name} is gone`,
+      async () =>
+        (await ignoreNotFound(client.get(resources.services, name, where))) === undefined &&
+        (await listEndpoints(client, where, name)) === '',
+    )
 
   /** Whether the host's NetworkPolicies let the pod `web` of a tenant connect to a pod of `platform`, or to an address. */
   async function mayConnect(cluster: string, target: string, port: number): Promise<boolean> {
-    const [namespaces, policies, pods] = await Promise.all([host.list(resources.namespaces), host.list(resources.networkpolicies), host.list(resources.pods)]) // prettier-ignore
+    const [namespaces, policies, pods] = await Promise.all([
+      host.list(resources.namespaces),
+      host.list(resources.networkpolicies),
+      host.list(resources.pods),
+    ])
     const toModel = (pod?: KubeObject): ModelPod | undefined =>
       pod && { namespace: pod.metadata.namespace!, labels: pod.metadata.labels!, ip: pod['status'].podIP, ports: [] }
-    const from = pods.items.find(({ metadata }) => metadata.annotations?.['tenantry.dev/cluster'] === `tenantry/${cluster}` && metadata.annotations['tenantry.dev/name'] === 'web') // prettier-ignore
+    const from = pods.items.find(
+      ({ metadata }) =>
+        metadata.annotations?.['tenantry.dev/cluster'] === `tenantry/${cluster}` &&
+        metadata.annotations['tenantry.dev/name'] === 'web',
+    )
     const to = pods.items.find(({ metadata }) => metadata.namespace === 'platform' && metadata.name === target)
     const model = {
       namespaces: Object.fromEntries(namespaces.items.map(({ metadata }) => [metadata.name!, metadata.labels!])),
@@ -88,7 +117,8 @@ suite('shared Services', () => {
   before(async () => {
     manager = await ManagerProcess.start('--no-escalation-policy')
     host = manager.host.client
-    for (const name of ['platform', 'apps']) await host.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }) // prettier-ignore
+    for (const name of ['platform', 'apps'])
+      await host.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
     const isolation = { networkPolicy: { enabled: true } }
     red = await manager.create('red', { isolation, rules: { hostServices } })
     blue = await manager.create('blue', { isolation, placement: 'single', engine: 'dedicated' })
@@ -109,7 +139,9 @@ suite('shared Services', () => {
       'ServiceNotFound',
       /^hostServices\[0\]: the host has no Service platform\/db;/,
     )
-    await eventually('an event', async () => (await host.list(resources.events, at)).items.some((one) => one['reason'] === 'ServiceNotShared')) // prettier-ignore
+    await eventually('an event', async () =>
+      (await host.list(resources.events, at)).items.some((one) => one['reason'] === 'ServiceNotShared'),
+    )
     const create = async (object: KubeObject) =>
       (await host.create(resources.services, object, platform))['spec'].clusterIP
     const db = await create(service('db', { type: 'NodePort' }))
@@ -126,7 +158,12 @@ suite('shared Services', () => {
     assert.equal((await red.get(resources.services, 'mail', data))['spec'].externalName, 'mail.example.com')
     const { spec } = await red.get(resources.services, 'db', data)
     assert.deepEqual([spec.type, spec.selector, spec.ports[0].nodePort], ['ClusterIP', undefined, undefined])
-    assert.deepEqual((await host.list(resources.services, { labelSelector: 'tenantry.dev/managed-by=tenantry' })).items.filter(({ metadata }) => metadata.annotations?.['tenantry.dev/namespace'] === 'data'), []) // prettier-ignore
+    assert.deepEqual(
+      (await host.list(resources.services, { labelSelector: 'tenantry.dev/managed-by=tenantry' })).items.filter(
+        ({ metadata }) => metadata.annotations?.['tenantry.dev/namespace'] === 'data',
+      ),
+      [],
+    )
     assert.doesNotMatch(await manager.resolve('blue', 'db.data.svc.cluster.local'), new RegExp(db))
 
     await runPod(red, data, 'client')
@@ -138,20 +175,39 @@ suite('shared Services', () => {
   })
 
   test('hostServices: network isolation opens their pods and ports, and nothing else', async () => {
-    for (const [target, port] of [['db', 8080], ['peer-0', 8080], ['192.168.7.7', 5432]] as const) {
+    for (const [target, port] of [
+      ['db', 8080],
+      ['peer-0', 8080],
+      ['192.168.7.7', 5432],
+    ] as const) {
       await eventually(`red reaches ${target}`, () => mayConnect('red', target, port))
       assert.equal(await mayConnect('red', target, 22), false)
       assert.equal(await mayConnect('blue', target, port), false)
-    } // prettier-ignore
+    }
     for (const target of ['vault', '192.168.7.8']) assert.equal(await mayConnect('red', target, 8080), false)
 
-    const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'own' }, spec: { podSelector: {}, policyTypes: ['Egress'] } } // prettier-ignore
+    const policy = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'own' },
+      spec: { podSelector: {}, policyTypes: ['Egress'] },
+    }
     await red.create(resources.networkpolicies, policy, inDefault)
     await eventually("the tenant's policy narrows it", async () => !(await mayConnect('red', 'db', 8080)))
-    const egress = [{ to: [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'data' } } }], ports: [{ port: 8080 }, { port: 22 }] }] // prettier-ignore
+    const egress = [
+      {
+        to: [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'data' } } }],
+        ports: [{ port: 8080 }, { port: 22 }],
+      },
+    ]
     await red.patch(resources.networkpolicies, 'own', merge({ spec: { egress } }), inDefault)
     await eventually('its namespace selects it', () => mayConnect('red', 'db', 8080))
-    for (const [target, port] of [['db', 22], ['vault', 8080], ['192.168.7.7', 5432]] as const) assert.equal(await mayConnect('red', target, port), false) // prettier-ignore
+    for (const [target, port] of [
+      ['db', 22],
+      ['vault', 8080],
+      ['192.168.7.7', 5432],
+    ] as const)
+      assert.equal(await mayConnect('red', target, port), false)
     await red.delete(resources.networkpolicies, 'own', inDefault)
   })
 
@@ -161,10 +217,17 @@ suite('shared Services', () => {
         red.patch(resources.services, 'db', merge({ spec }), data),
         /is mirrored from the host cluster/,
       )
-    const [mirrored] = (await red.list(resources.endpointslices, { ...data, labelSelector: 'kubernetes.io/service-name=db' })).items // prettier-ignore
-    await assert.rejects(red.patch(resources.endpointslices, mirrored.metadata.name!, merge({ ports: [{ port: 22 }] }), data), /is mirrored/) // prettier-ignore
+    const [mirrored] = (
+      await red.list(resources.endpointslices, { ...data, labelSelector: 'kubernetes.io/service-name=db' })
+    ).items
+    await assert.rejects(
+      red.patch(resources.endpointslices, mirrored.metadata.name!, merge({ ports: [{ port: 22 }] }), data),
+      /is mirrored/,
+    )
     await red.create(resources.endpointslices, slice('mine', 'db', addresses['red']), data)
-    await eventually('the slice is rejected', async () => (await red.list(resources.events, data)).items.some((one) => /only the host decides/.test(one['message']))) // prettier-ignore
+    await eventually('the slice is rejected', async () =>
+      (await red.list(resources.events, data)).items.some((one) => /only the host decides/.test(one['message'])),
+    )
     assert.equal(await listEndpoints(host, platform, 'db'), addresses['db'])
     const forged = await blue.create(resources.services, service('forged', {}, { annotations: MARKER }), inDefault)
     assert.equal(forged.metadata.annotations?.['tenantry.dev/view'], undefined)
@@ -182,7 +245,10 @@ suite('shared Services', () => {
       'NameTaken',
       /the virtual cluster has another Service data\/db, which stays unchanged/,
     )
-    await eventually('it is an ordinary Service', async () => (await red.get(resources.services, 'db', data))['spec'].clusterIP !== spec.clusterIP) // prettier-ignore
+    await eventually(
+      'it is an ordinary Service',
+      async () => (await red.get(resources.services, 'db', data))['spec'].clusterIP !== spec.clusterIP,
+    )
     await red.delete(resources.endpointslices, 'mine', data)
     await red.delete(resources.services, 'db', data)
     await waitForCondition(manager, 'red', 'Shared')
@@ -194,19 +260,33 @@ suite('shared Services', () => {
 
   test('hostServices: the mirror and the policies follow changes and deletions on the host', async () => {
     await host.patch(resources.services, 'db', merge({ spec: { ports: [{ port: 81, targetPort: 8081 }] } }), platform)
-    await eventually('the port changes', async () => (await red.get(resources.services, 'db', data))['spec'].ports[0].port === 81) // prettier-ignore
-    await eventually('the policy changes', async () => (await mayConnect('red', 'db', 8081)) && !(await mayConnect('red', 'db', 8080))) // prettier-ignore
+    await eventually(
+      'the port changes',
+      async () => (await red.get(resources.services, 'db', data))['spec'].ports[0].port === 81,
+    )
+    await eventually(
+      'the policy changes',
+      async () => (await mayConnect('red', 'db', 8081)) && !(await mayConnect('red', 'db', 8080)),
+    )
     await host.patch(
       resources.endpointslices,
       'legacy',
       merge({ endpoints: [{ addresses: ['192.168.7.8'] }] }),
       platform,
     )
-    await eventually('the address changes', async () => (await mayConnect('red', '192.168.7.8', 5432)) && !(await mayConnect('red', '192.168.7.7', 5432))) // prettier-ignore
+    await eventually(
+      'the address changes',
+      async () => (await mayConnect('red', '192.168.7.8', 5432)) && !(await mayConnect('red', '192.168.7.7', 5432)),
+    )
     await host.delete(resources.services, 'peers', platform)
     await waitUntilGone(red, data, 'peers')
     await eventually('the policy closes', async () => !(await mayConnect('red', 'peer-0', 8080)))
-    const { spec } = await host.patch(resources.services, 'mail', merge({ spec: { type: 'ClusterIP', externalName: null, ports: [{ port: 25 }] } }), platform) // prettier-ignore
+    const { spec } = await host.patch(
+      resources.services,
+      'mail',
+      merge({ spec: { type: 'ClusterIP', externalName: null, ports: [{ port: 25 }] } }),
+      platform,
+    )
     await waitForAnswer('mail.data', spec.clusterIP)
   })
 
@@ -230,23 +310,40 @@ suite('shared Services', () => {
     const { spec } = await host.get(resources.services, 'tenantry-blue', apps)
     assert.deepEqual([spec.type, spec.selector], ['ClusterIP', undefined])
     assert.equal((await host.get(resources.services, 'blue-peers', at))['spec'].clusterIP, 'None')
-    await assert.rejects(blue.create(resources.services, service('clash', { clusterIP: spec.clusterIP }), inDefault), /already allocated/) // prettier-ignore
+    await assert.rejects(
+      blue.create(resources.services, service('clash', { clusterIP: spec.clusterIP }), inDefault),
+      /already allocated/,
+    )
 
     for (const [i, address] of [addresses['red'], addresses['db'], '192.168.7.7'].entries())
       await blue.create(resources.endpointslices, slice(`foreign-${i}`, 'web', address, 8080), inDefault)
     await waitForCondition(manager, 'blue', 'Unsupported', /endpoints that are not pods of the virtual cluster/)
     await blue.patch(resources.services, 'web', merge({ spec: { ports: [{ port: 81, targetPort: 8080 }] } }), inDefault)
-    await eventually('the port changes', async () => (await host.get(resources.services, 'tenantry-blue', apps))['spec'].ports[0].port === 81) // prettier-ignore
+    await eventually(
+      'the port changes',
+      async () => (await host.get(resources.services, 'tenantry-blue', apps))['spec'].ports[0].port === 81,
+    )
     assert.equal(await listEndpoints(host, apps, 'tenantry-blue'), addresses['blue'])
 
-    await blue.patch(resources.services, 'peers', merge({ spec: { type: 'ExternalName', externalName: 'example.com' } }), inDefault) // prettier-ignore
+    await blue.patch(
+      resources.services,
+      'peers',
+      merge({ spec: { type: 'ExternalName', externalName: 'example.com' } }),
+      inDefault,
+    )
     await waitUntilGone(host, at, 'blue-peers')
   })
 
   test("publishedServices: a foreign Service and another tenant's Service stay unchanged", async () => {
     await red.create(resources.services, service('web'), inDefault)
-    const taken = [['tenantry-blue', apps], ['db', platform]] as const // prettier-ignore
-    const read = () => Promise.all(taken.flatMap(([name, where]) => [host.get(resources.services, name, where), listEndpoints(host, where, name)])) // prettier-ignore
+    const taken = [
+      ['tenantry-blue', apps],
+      ['db', platform],
+    ] as const
+    const read = () =>
+      Promise.all(
+        taken.flatMap(([name, where]) => [host.get(resources.services, name, where), listEndpoints(host, where, name)]),
+      )
     const original = await read()
     const targets = ['apps/tenantry-blue', 'platform/db', 'nowhere/web', 'apps/red']
     await setRules('red', { hostServices: null, publishedServices: targets.map((to) => ({ from: 'default/web', to })) })
@@ -276,7 +373,10 @@ suite('shared Services', () => {
     await stopSyncByQuarantine(manager.host, 'blue')
     await eventually('the endpoints are gone', async () => (await listEndpoints(host, apps, 'tenantry-blue')) === '')
     await liftQuarantine(manager.host, 'blue')
-    await eventually('they return', async () => (await listEndpoints(host, apps, 'tenantry-blue')) === addresses['blue']) // prettier-ignore
+    await eventually(
+      'they return',
+      async () => (await listEndpoints(host, apps, 'tenantry-blue')) === addresses['blue'],
+    )
   })
 
   test('published Services go with their Service, rule and cluster, and lose their endpoints in a pause', async () => {
@@ -302,14 +402,19 @@ suite('shared Services', () => {
     await waitUntilGone(host, apps, 'red')
     await waitUntilGone(await manager.connect('red'), data, 'db')
     await eventually('the policy closes', async () => !(await mayConnect('red', 'db', 8081)))
-    await eventually('the condition goes', async () => (await manager.host.get('red')).status!.conditions!.every(({ type }) => type !== 'ServicesShared')) // prettier-ignore
+    await eventually('the condition goes', async () =>
+      (await manager.host.get('red')).status!.conditions!.every(({ type }) => type !== 'ServicesShared'),
+    )
   })
 })
 
 test('a manager that is restricted to a namespace shares Services there, and reports the others', async () => {
   await using manager = await ManagerProcess.start('--no-escalation-policy', true)
   const { spec } = await manager.host.client.create(resources.services, service('db'), at)
-  const hostServices = [{ from: '{namespace}/db', to: 'default/db' }, { from: 'default/db', to: 'default/other' }] // prettier-ignore
+  const hostServices = [
+    { from: '{namespace}/db', to: 'default/db' },
+    { from: 'default/db', to: 'default/other' },
+  ]
   const publishedServices = [{ from: 'default/web', to: 'default/web' }]
   const tenant = await manager.create('red', { placement: 'single', rules: { hostServices, publishedServices } })
   await waitForCondition(

@@ -1,8 +1,21 @@
 /** Volume snapshots: mirrored classes and CRDs, sync to the host, status sync, and claims restored from snapshots. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
-import { SNAPSHOT_API_GROUP, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type Resource,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
+import {
+  SNAPSHOT_API_GROUP,
+  volumeSnapshotClasses,
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from '../../src/syncer/resources/storage/snapshot-api.ts'
 import { eventually } from '../support/eventually.ts'
 import { installSnapshots } from '../support/snapshots.ts'
 
@@ -66,7 +79,12 @@ for (const placement of ['namespaces', 'single'] as const) {
       })
     /** Writes a snapshot's status as the host's controller and driver would. */
     const report = ({ metadata }: KubeObject, status: object) =>
-      host.client.patch(volumeSnapshots, metadata.name!, { type: 'merge', body: { status } }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
+      host.client.patch(
+        volumeSnapshots,
+        metadata.name!,
+        { type: 'merge', body: { status } },
+        { namespace: metadata.namespace!, subresource: 'status' },
+      )
 
     test('a virtual cluster serves the snapshot API when the host does', async () => {
       const mirrored = await eventually('the classes', async () => {
@@ -139,8 +157,15 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(volumeSnapshots, snapshot('thief', secret), at)
       await waitForEvent('thief', 'spec.source.volumeSnapshotContentName would refer to a snapshot on the host')
       const source = { persistentVolumeClaimName: 'data' }
-      await tenant.client.create(volumeSnapshots, snapshot('curious', source, { volumeSnapshotClassName: 'internal' }), at) // prettier-ignore
-      await waitForEvent('curious', 'spec.volumeSnapshotClassName is "internal", which the host does not offer; offered: daily, other') // prettier-ignore
+      await tenant.client.create(
+        volumeSnapshots,
+        snapshot('curious', source, { volumeSnapshotClassName: 'internal' }),
+        at,
+      )
+      await waitForEvent(
+        'curious',
+        'spec.volumeSnapshotClassName is "internal", which the host does not offer; offered: daily, other',
+      )
       for (const name of ['thief', 'curious']) assert.equal(await find(volumeSnapshots, name), undefined)
     })
 
@@ -159,7 +184,10 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('the content is deleted with its snapshot', async () => {
       const { uid } = (await one(volumeSnapshots, 'monday'))!.metadata
       await tenant.client.delete(volumeSnapshots, 'monday', at)
-      await eventually('the VolumeSnapshotContent is deleted', async () => (await one(volumeSnapshotContents, `snapcontent-${uid!}`)) === undefined) // prettier-ignore
+      await eventually(
+        'the VolumeSnapshotContent is deleted',
+        async () => (await one(volumeSnapshotContents, `snapcontent-${uid!}`)) === undefined,
+      )
     })
   })
 }

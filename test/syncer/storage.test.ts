@@ -1,7 +1,15 @@
 /** Tenant volumes: claims are synced to the host, and the bound volumes are mirrored back. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type Resource,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -155,7 +163,12 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(persistentvolumeclaims, claim('far', { storageClassName: 'fast', dataSourceRef }), at)
       await waitForEvent('far', 'spec.dataSourceRef.namespace is shop, but the host supports data sources only in')
       const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/etc' } }
-      await tenant.client.create(persistentvolumes, { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'etc' }, spec }) // prettier-ignore
+      await tenant.client.create(persistentvolumes, {
+        apiVersion: 'v1',
+        kind: 'PersistentVolume',
+        metadata: { name: 'etc' },
+        spec,
+      })
       await waitForEvent('etc', 'no pod can use this volume: spec.hostPath of the volume etc names storage')
       for (const name of ['thief', 'curious', 'free', 'far']) assert.equal(await findHostObject(name), undefined)
       await tenant.client.create(pods, pod('waits', using('curious')), at)

@@ -24,7 +24,13 @@ import { claimOf, podWithClaim, storageClassOf } from '../support/volumes.ts'
 const at = { namespace: 'default' }
 const RBAC = 'rbac.authorization.k8s.io'
 const CRD = 'databases.db.example.com'
-const DATABASES: Resource = { group: 'db.example.com', version: 'v1', resource: 'databases', kind: 'Database', namespaced: true } // prettier-ignore
+const DATABASES: Resource = {
+  group: 'db.example.com',
+  version: 'v1',
+  resource: 'databases',
+  kind: 'Database',
+  namespaced: true,
+}
 const ROUTES = gatewayResource('HTTPRoute')
 const { ingresses, pods, persistentvolumeclaims: claims, resourceclaims, secrets } = resources
 
@@ -132,13 +138,22 @@ before(async () => {
   const spec = { group: DATABASES.group, scope: 'Namespaced', names, versions }
   await client.create(resources.customresourcedefinitions, { metadata: { name: CRD }, spec })
   await client.create(resources.storageclasses, storageClassOf('slow'))
-  await client.create(resources.storageclasses, { ...storageClassOf('fast'), metadata: { name: 'fast', labels: { tier: 'gold' } } }) // prettier-ignore
-  await client.create(volumeSnapshotClasses, { metadata: { name: 'daily' }, driver: 'example.com', deletionPolicy: 'Delete' }) // prettier-ignore
+  await client.create(resources.storageclasses, {
+    ...storageClassOf('fast'),
+    metadata: { name: 'fast', labels: { tier: 'gold' } },
+  })
+  await client.create(volumeSnapshotClasses, {
+    metadata: { name: 'daily' },
+    driver: 'example.com',
+    deletionPolicy: 'Delete',
+  })
   await client.create(resources.deviceclasses, { metadata: { name: 'gpu' }, spec: {} })
   await client.create(resources.ingressclasses, { metadata: { name: 'public' }, spec: { controller: 'example.com/c' } })
   await client.create(secrets, { metadata: { name: 'shared', labels: { shared: 'yes' } } }, home)
 
-  await eventually('the namespace default', () => client.create(resources.serviceaccounts, { metadata: { name: 'manager' } }, at)) // prettier-ignore
+  await eventually('the namespace default', () =>
+    client.create(resources.serviceaccounts, { metadata: { name: 'manager' } }, at),
+  )
   await grant(
     'manager',
     [...MANAGER_PERMISSIONS, ...LEASE_PERMISSIONS].map((one) => ({
@@ -172,7 +187,11 @@ test('a rule that needs a permission names it, and applies once it is granted', 
   assert.match(missing.message, /rule customResources: the manager may not read the CRD databases\.db\.example\.com/)
   assert.match(missing.message, /has not granted the manager RBAC permissions for Database of db\.example\.com/)
   await grant('databases', [
-    { apiGroups: [DATABASES.group], resources: ['databases'], verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'] }, // prettier-ignore
+    {
+      apiGroups: [DATABASES.group],
+      resources: ['databases'],
+      verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    },
     { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['get'] },
   ])
   assert.equal(conditionOf(await setRules('own', WIDE), 'RulesApplied').status, 'True')
@@ -182,11 +201,16 @@ test('a rule that needs a permission names it, and applies once it is granted', 
 })
 
 test('wider rules apply to a running virtual cluster', async () => {
-  await eventually('the selected class is offered', async () => (await namesIn(own, resources.storageclasses)).join() === 'fast,slow') // prettier-ignore
+  await eventually(
+    'the selected class is offered',
+    async () => (await namesIn(own, resources.storageclasses)).join() === 'fast,slow',
+  )
   await own.create(claims, claimOf('data'), at)
   await own.create(pods, podWithClaim('db', 'data'), at)
   await eventually('the pod guard allows nfs', () => own.create(pods, nfsPod, at))
-  await eventually('snapshots are served', () => own.create(volumeSnapshots, snapshotOf('monday', { persistentVolumeClaimName: 'data' }), at)) // prettier-ignore
+  await eventually('snapshots are served', () =>
+    own.create(volumeSnapshots, snapshotOf('monday', { persistentVolumeClaimName: 'data' }), at),
+  )
   const devices = { requests: [{ name: 'one', exactly: { deviceClassName: 'gpu' } }] }
   await own.create(resourceclaims, { metadata: { name: 'gpu' }, spec: { devices } }, at)
   await own.create(ingresses, ingressOf('web', 'a.own.apps.example', 'b.own.apps.example'), at)
@@ -196,7 +220,10 @@ test('wider rules apply to a running virtual cluster', async () => {
   await bindHostSnapshot(host.client, (await waitForHost(volumeSnapshots, 1))[0]!.metadata)
   for (const resource of [resourceclaims, ingresses, ROUTES]) await waitForHost(resource, 1)
   await eventually('the Secret is mirrored', () => own.get(secrets, 'shared', at))
-  await eventually('three pods run', async () => (await own.list(pods, at)).items.filter((pod) => pod['status'].phase === 'Running').length === 3) // prettier-ignore
+  await eventually(
+    'three pods run',
+    async () => (await own.list(pods, at)).items.filter((pod) => pod['status'].phase === 'Running').length === 3,
+  )
   await eventually('the existing host namespace has the keys', async () => {
     const [{ metadata }] = await onHost(resources.namespaces)
     return metadata.labels!['team'] === 'shop' && metadata.annotations!['example.com/owner'] === 'shop'

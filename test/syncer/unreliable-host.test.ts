@@ -91,7 +91,12 @@ suite('a connection to the host that loses requests and responses', () => {
       return items.find((map) => map['data']?.mode !== undefined)?.['data'].mode as string | undefined
     }
     const set = async (now: string) =>
-      tenant.patch(resources.configmaps, 'settings', { type: 'merge', body: { data: { mode: now } } }, { namespace: 'default' }) // prettier-ignore
+      tenant.patch(
+        resources.configmaps,
+        'settings',
+        { type: 'merge', body: { data: { mode: now } } },
+        { namespace: 'default' },
+      )
     gateway.cuts = false
     gateway.late = 1500
     // Watches from now on are late ones.

@@ -14,7 +14,14 @@ test('changing the status of a PodCertificateRequest requires the sign permissio
       reason: '',
     })
     const user = { name: 'node', groups: [] }
-    const request = { object: { ...old, status }, old, call: { user }, name: 'r', resource: { info }, state: { authorizer: { authorize } } } // prettier-ignore
+    const request = {
+      object: { ...old, status },
+      old,
+      call: { user },
+      name: 'r',
+      resource: { info },
+      state: { authorizer: { authorize } },
+    }
     try {
       void podCertificateSigning.validate!(request as unknown as AdmissionRequest)
       return undefined

@@ -93,16 +93,25 @@ test('Services, claims and object counts are limited', async () => {
   }
   const { cluster } = await limited({ quota })
   const service = (name: string, namespace: string) =>
-    cluster.create('v1/services', { metadata: { name, namespace }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } }) // prettier-ignore
+    cluster.create('v1/services', {
+      metadata: { name, namespace },
+      spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+    })
   await service('one', 'a')
   assert.match(
     await captureStatusError(service('two', 'b')),
     /requested: services.loadbalancers=1, used: services.loadbalancers=1/,
   )
   const claim = (name: string, storage: string) =>
-    cluster.create('v1/persistentvolumeclaims', { metadata: { name, namespace: name }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } }) // prettier-ignore
+    cluster.create('v1/persistentvolumeclaims', {
+      metadata: { name, namespace: name },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } },
+    })
   await claim('a', '6Gi')
-  assert.match(await captureStatusError(claim('b', '5Gi')), /requested: requests.storage=5Gi, used: requests.storage=6Gi, limited: requests.storage=10Gi/) // prettier-ignore
+  assert.match(
+    await captureStatusError(claim('b', '5Gi')),
+    /requested: requests.storage=5Gi, used: requests.storage=6Gi, limited: requests.storage=10Gi/,
+  )
   const map = (namespace: string) =>
     captureStatusError(cluster.create('v1/configmaps', { metadata: { name: 'm', namespace } }))
   assert.deepEqual([await map('a'), await map('b')], ['no error', 'no error'])
@@ -156,14 +165,19 @@ test('usage is published as a ResourceQuota that is restored after edits and enf
   assert.deepEqual((await readQuota())!['spec'], { hard: { pods: '1' } })
   ledger.set({})
   assert.equal(await readQuota(), undefined)
-  await cluster.create('v1/resourcequotas', { metadata: { name: 'tenantry', namespace: 'default' }, spec: { hard: { pods: '7' } } }) // prettier-ignore
+  await cluster.create('v1/resourcequotas', {
+    metadata: { name: 'tenantry', namespace: 'default' },
+    spec: { hard: { pods: '7' } },
+  })
   ledger.set({ quota: { pods: '1' } })
   assert.deepEqual((await readQuota())!['spec'], { hard: { pods: '7' } }, "the users' own")
   view.stop()
 })
 
 test('limits apply in every namespace and supply defaults for pods', async () => {
-  const limits = [{ type: 'Container', default: { memory: '64Mi' }, defaultRequest: { memory: '32Mi' }, max: { memory: '1Gi' } }] // prettier-ignore
+  const limits = [
+    { type: 'Container', default: { memory: '64Mi' }, defaultRequest: { memory: '32Mi' }, max: { memory: '1Gi' } },
+  ]
   const { cluster } = await limited({ quota: { 'limits.memory': '1Gi' }, limits })
   const created = await cluster.create('v1/pods', pod('one', 'b'))
   assert.deepEqual(created['spec'].containers[0].resources, {

@@ -67,7 +67,14 @@ export class QuotaView {
     if (there !== undefined && equalJson({ spec: there['spec'], status: there['status'] }, body)) return
     const { uid = uuid(), creationTimestamp = timestamp(clock.now()) } = there?.metadata ?? {}
     const annotations = { [VIEW_ANNOTATION]: 'host' }
-    const metadata = orderedMeta({ name: CLUSTER_QUOTA_NAME, namespace: NAMESPACE, uid, resourceVersion: '', creationTimestamp, annotations }) // prettier-ignore
+    const metadata = orderedMeta({
+      name: CLUSTER_QUOTA_NAME,
+      namespace: NAMESPACE,
+      uid,
+      resourceVersion: '',
+      creationTimestamp,
+      annotations,
+    })
     const object: KubeObject = { kind: 'ResourceQuota', apiVersion: 'v1', metadata, ...body }
     await range.write([{ type: 'put', key: KEY, expect: entry?.revision ?? 0, encode: createEncoder(object) }])
   }

@@ -27,7 +27,6 @@ test('only global unicast addresses are proxied to', () => {
     '::ffff:127.0.0.1',
     '::ffff:169.254.169.254',
   ])
-    // prettier-ignore
     assert.ok(!isGlobalUnicast(bad), bad)
 })
 

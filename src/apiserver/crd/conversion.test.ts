@@ -239,10 +239,16 @@ test('policies see objects in the version of their rules, and change them there'
     matchConstraints: { resourceRules },
     reinvocationPolicy: 'Never',
     mutations: [
-      { patchType: 'JSONPatch', jsonPatch: { expression: '[JSONPatch{op: "replace", path: "/spec/size", value: object.spec.size + 1}]' } },
-      { patchType: 'ApplyConfiguration', applyConfiguration: { expression: 'Object{spec: Object.spec{size: object.spec.size * 2}}' } },
+      {
+        patchType: 'JSONPatch',
+        jsonPatch: { expression: '[JSONPatch{op: "replace", path: "/spec/size", value: object.spec.size + 1}]' },
+      },
+      {
+        patchType: 'ApplyConfiguration',
+        applyConfiguration: { expression: 'Object{spec: Object.spec{size: object.spec.size * 2}}' },
+      },
     ],
-  }) // prettier-ignore
+  })
   await configure('MutatingAdmissionPolicyBinding', 'grow', { policyName: 'grow' })
   await configure('ValidatingAdmissionPolicy', 'small', {
     matchConstraints: { resourceRules },

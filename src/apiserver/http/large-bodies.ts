@@ -39,7 +39,10 @@ export class LargeBodies {
     this.#pressure.allocated(bytes)
     const tenant = this.#tenants.get(cluster) ?? { active: 0, heldBytes: 0, waiting: [] }
     if (tenant.heldBytes > MAX_HELD_BYTES && this.#pressure.isHigh)
-      throw errors.tooManyRequests('the server is short of memory and this cluster has many large requests in flight; send fewer at a time', 1) // prettier-ignore
+      throw errors.tooManyRequests(
+        'the server is short of memory and this cluster has many large requests in flight; send fewer at a time',
+        1,
+      )
     this.#tenants.set(cluster, tenant)
     tenant.heldBytes += bytes
     await new Promise<void>((start) => {

@@ -51,7 +51,10 @@ test('a protobuf list that is too large to be held arrives complete', async () =
   const path = '/api/v1/namespaces/default/configmaps'
   for (let i = 0; i < 9; i++) {
     // The last one has so many members that the helper thread encodes it.
-    const data = i < 8 ? { text: String(i).repeat(700_000) } : Object.fromEntries(Array.from({ length: 5000 }, (_, key) => [`k${key}`, 'v'])) // prettier-ignore
+    const data =
+      i < 8
+        ? { text: String(i).repeat(700_000) }
+        : Object.fromEntries(Array.from({ length: 5000 }, (_, key) => [`k${key}`, 'v']))
     assert.equal(
       (await send('POST', path, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `m${i}` }, data })).status,
       201,

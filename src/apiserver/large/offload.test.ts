@@ -52,14 +52,36 @@ const DEFINITION = {
   },
 }
 
-type Step = readonly ['create' | 'update' | PatchType, path: string, name: string, body: unknown, more?: Partial<Call>, subresource?: string] // prettier-ignore
+type Step = readonly [
+  'create' | 'update' | PatchType,
+  path: string,
+  name: string,
+  body: unknown,
+  more?: Partial<Call>,
+  subresource?: string,
+]
 
 const CM = 'v1/configmaps'
 const POD = 'v1/pods'
 const THING = 'example.com/v1/things'
-const map = (data: unknown, metadata: object = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'm', ...metadata }, data }) // prettier-ignore
-const thing = (spec: unknown, version = 'v1') => ({ apiVersion: `example.com/${version}`, kind: 'Thing', metadata: { name: 't' }, spec }) // prettier-ignore
-const pod = (extra: object = {}) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i', ...extra }] } }) // prettier-ignore
+const map = (data: unknown, metadata: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name: 'm', ...metadata },
+  data,
+})
+const thing = (spec: unknown, version = 'v1') => ({
+  apiVersion: `example.com/${version}`,
+  kind: 'Thing',
+  metadata: { name: 't' },
+  spec,
+})
+const pod = (extra: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'p' },
+  spec: { containers: [{ name: 'c', image: 'i', ...extra }] },
+})
 const strict = { fieldValidation: 'Strict' } as const
 
 /** Successful and failing requests for each verb. */

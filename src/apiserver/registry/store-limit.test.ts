@@ -22,7 +22,9 @@ async function limitedCluster(limitBytes: number) {
 
 test('StoreLimiter is exact under concurrent creates, and reports the usage, the limit and the remedy', async () => {
   const { create, api } = await limitedCluster(MIB)
-  const results = await Promise.all(Array.from({ length: 40 }, (_, i) => captureStatusError(create(MAPS, buildMap(`m${i}`, 100_000))))) // prettier-ignore
+  const results = await Promise.all(
+    Array.from({ length: 40 }, (_, i) => captureStatusError(create(MAPS, buildMap(`m${i}`, 100_000)))),
+  )
   assert.equal(results.filter((result) => result === 'no error').length, 10)
   assert.ok(api.range.usage.storedBytes <= MIB)
   assert.match(
@@ -81,7 +83,11 @@ test('StoreLimiter evicts the oldest events at their own bound, also in a full c
   limits.limitBytes = 1024
   const { storedBytes } = api.range.usage
   const createEvent = (name: string, bytes: number) =>
-    create('v1/events', { metadata: { name, namespace: 'default' }, involvedObject: { namespace: 'default' }, message: 'x'.repeat(bytes) }) // prettier-ignore
+    create('v1/events', {
+      metadata: { name, namespace: 'default' },
+      involvedObject: { namespace: 'default' },
+      message: 'x'.repeat(bytes),
+    })
   for (let i = 0; i < 200; i++) await createEvent(`e${i}`, 10_000)
   const names = api.range.list('core/events/').entries.map((entry) => objectOf(entry).metadata.name)
   assert.deepEqual([names.includes('e0'), names.includes('e150'), names.includes('e199')], [false, true, true])
@@ -91,5 +97,11 @@ test('StoreLimiter evicts the oldest events at their own bound, also in a full c
 })
 
 test('formatBytes rounds up to a tenth of the unit', () => {
-  assert.deepEqual([100, 256 * MIB, 255.91 * MIB, 1536 * MIB, 1100 * MIB].map(formatBytes), ['0.1Ki', '256Mi', '256Mi', '1.5Gi', '1100Mi']) // prettier-ignore
+  assert.deepEqual([100, 256 * MIB, 255.91 * MIB, 1536 * MIB, 1100 * MIB].map(formatBytes), [
+    '0.1Ki',
+    '256Mi',
+    '256Mi',
+    '1.5Gi',
+    '1100Mi',
+  ])
 })

@@ -45,7 +45,12 @@ const MAX_EVICTIONS = 512
 
 /** Formats bytes as a quantity, rounded up to a tenth of its unit: `256Mi`, `1.5Gi`. */
 export function formatBytes(bytes: number): string {
-  const [unit, size] = bytes >= 10 * 2 ** 30 || bytes % 2 ** 29 === 0 && bytes >= 2 ** 30 ? ['Gi', 2 ** 30] : bytes >= MIB ? ['Mi', MIB] : ['Ki', 1024] // prettier-ignore
+  const [unit, size] =
+    bytes >= 10 * 2 ** 30 || (bytes % 2 ** 29 === 0 && bytes >= 2 ** 30)
+      ? ['Gi', 2 ** 30]
+      : bytes >= MIB
+        ? ['Mi', MIB]
+        : ['Ki', 1024]
   return `${Math.ceil((bytes / size) * 10) / 10}${unit}`
 }
 
@@ -70,7 +75,9 @@ export class StoreLimiter implements WriteLimiter {
       growth.replace(key, previous?.bytes.length, encoded.bytes.length)
       if (growth.memoryBytes <= 0) return encoded
       const object = encoded.object as KubeObject
-      const problem = isEvent ? this.#checkEvent(growth) : this.#check(growth, () => countHeadroom(call, target, object, previous, growth)) // prettier-ignore
+      const problem = isEvent
+        ? this.#checkEvent(growth)
+        : this.#check(growth, () => countHeadroom(call, target, object, previous, growth))
       if (problem === undefined) return encoded
       throw errors.forbidden(groupResource(target.resource), object.metadata.name ?? '', problem)
     }
@@ -152,7 +159,8 @@ function countHeadroom(
   const old = previous && objectOf(previous)
   const countFinalizers = ({ metadata }: KubeObject): number => metadata.finalizers?.length ?? 0
   const countManagerBytes = ({ metadata }: KubeObject): number => JSON.stringify(metadata.managedFields ?? []).length
-  const addsNoContent = old !== undefined && growth.storedBytes - countManagerBytes(object) + countManagerBytes(old) <= DIGITS_BYTES // prettier-ignore
+  const addsNoContent =
+    old !== undefined && growth.storedBytes - countManagerBytes(object) + countManagerBytes(old) <= DIGITS_BYTES
   const isSystem = call.user === SYNCER_USER || call.user === PROCESS_USER
   const { prefix } = target.resource
   if (old?.metadata.deletionTimestamp !== undefined && (isSystem || addsNoContent)) return 3

@@ -36,7 +36,18 @@ const VOLUME_NOTICE = 'volume data is not copied: every PersistentVolumeClaim ge
 const CONTINUE_HINT = 'Run the same command again to copy the remaining objects.'
 
 /** The options of `create` that select the host or describe the virtual cluster. */
-const SHARED_OPTIONS = ['kubeconfig', 'host-context', 'data-dir', 'namespace', 'class', 'engine', 'placement', 'values', 'set', 'output'] // prettier-ignore
+const SHARED_OPTIONS = [
+  'kubeconfig',
+  'host-context',
+  'data-dir',
+  'namespace',
+  'class',
+  'engine',
+  'placement',
+  'values',
+  'set',
+  'output',
+]
 
 export const command: Command = {
   name: 'import',

@@ -53,7 +53,12 @@ export const command: Command = {
       type: 'boolean',
       description: 'take ownership of fields that other field managers have changed',
     },
-    timeout: { type: 'string', value: 'TIME', description: 'how long to wait until the manager is ready', default: '300' }, // prettier-ignore
+    timeout: {
+      type: 'string',
+      value: 'TIME',
+      description: 'how long to wait until the manager is ready',
+      default: '300',
+    },
     wait: { type: 'boolean', description: 'wait until the manager is ready (the default)' },
     'no-wait': { type: 'boolean', description: 'return once the objects are applied' },
   },

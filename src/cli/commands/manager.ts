@@ -221,7 +221,14 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
   await using database =
     typeof chosen === 'string'
       ? undefined
-      : await databases!.connectDatabase({ dataDir, settings: chosen, log, waits: pod !== undefined || health.hasRun, ended, onLost: onFenced }) // prettier-ignore
+      : await databases!.connectDatabase({
+          dataDir,
+          settings: chosen,
+          log,
+          waits: pod !== undefined || health.hasRun,
+          ended,
+          onLost: onFenced,
+        })
   const store = typeof chosen === 'string' ? chosen : database
   if (store === undefined) return undefined
   const opened = typeof store === 'string' ? (health.localStore = await openStore({ store, dataDir })) : store.store
@@ -268,7 +275,15 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
     if (port !== undefined) metrics.push(await serveLocalMetrics(port, render))
     const token = process.env['TENANTRY_METRICS_TOKEN']
     if (pod !== undefined)
-      metrics.push(await serveGuardedMetrics({ port: POD_METRICS_PORT, host: host.client, clock: systemClock, render, ...(token && { token }) })) // prettier-ignore
+      metrics.push(
+        await serveGuardedMetrics({
+          port: POD_METRICS_PORT,
+          host: host.client,
+          clock: systemClock,
+          render,
+          ...(token && { token }),
+        }),
+      )
     // A signal must stop the process even while startup waits for an unresponsive host.
     reason = await Promise.race([ended.then(() => undefined), start().then(() => lost.promise)])
   } catch (error) {

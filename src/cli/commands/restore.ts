@@ -85,7 +85,11 @@ async function inspect(input: Input, file: string): Promise<void> {
   if (isPrint && input.options['list'] === true)
     throw new CliError('--list and --print are mutually exclusive', exitCodes.usage)
   if (isPrint && process.stdout.isTTY)
-    throw new CliError('--print writes binary data, but standard output is a terminal', exitCodes.usage, 'Redirect it to a file or another program.') // prettier-ignore
+    throw new CliError(
+      '--print writes binary data, but standard output is a terminal',
+      exitCodes.usage,
+      'Redirect it to a file or another program.',
+    )
   try {
     const location = await openLocation(readLocationSettings(input), file)
     await (isPrint

@@ -82,7 +82,8 @@ export const command: Command = {
 /** Opens the link in the desktop's browser. Does nothing on a machine without a desktop. */
 async function open(link: string): Promise<void> {
   const { spawn } = await import('node:child_process')
-  const [program, ...words] = process.platform === 'darwin' ? ['open'] : process.platform === 'win32' ? ['explorer'] : ['xdg-open'] // prettier-ignore
+  const [program, ...words] =
+    process.platform === 'darwin' ? ['open'] : process.platform === 'win32' ? ['explorer'] : ['xdg-open']
   if (program === 'xdg-open' && !process.env['DISPLAY'] && !process.env['WAYLAND_DISPLAY']) return
   const child = spawn(program!, [...words, link], { stdio: 'ignore', detached: true })
   child.on('error', () => undefined)

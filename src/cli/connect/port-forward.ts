@@ -50,9 +50,12 @@ function waitUntilDeleted(
       printMessage(`virtual cluster "${name}" was deleted`)
       resolve()
     }
-    informer.ready().then(() => {
-      informer.onEvent(check)
-      check()
-    }, () => undefined) // prettier-ignore
+    informer.ready().then(
+      () => {
+        informer.onEvent(check)
+        check()
+      },
+      () => undefined,
+    )
   })
 }

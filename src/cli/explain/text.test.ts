@@ -115,7 +115,15 @@ test('formatExplanation describes an unschedulable pod with a missing Secret', (
   const message = '0/3 nodes are available: 3 Insufficient cpu.'
   const text = render({
     kind: 'Pod',
-    object: tenantPod({ containers: [{ name: 'c', image: 'i', envFrom: [{ secretRef: { name: 'keys' } }, { secretRef: { name: 'more', optional: true } }] }] }), // prettier-ignore
+    object: tenantPod({
+      containers: [
+        {
+          name: 'c',
+          image: 'i',
+          envFrom: [{ secretRef: { name: 'keys' } }, { secretRef: { name: 'more', optional: true } }],
+        },
+      ],
+    }),
     host: (got) => ({
       ...got,
       status: {

@@ -35,6 +35,9 @@ function readBytes(input: Input, flag: string): number | undefined {
   if (value === undefined) return undefined
   const bytes = parseBytes(value)
   if (bytes === undefined || bytes < 1 << 20)
-    throw new CliError(`--${flag} must be a size of at least 1Mi, such as 512Mi or 2Gi, not ${JSON.stringify(value)}`, exitCodes.usage) // prettier-ignore
+    throw new CliError(
+      `--${flag} must be a size of at least 1Mi, such as 512Mi or 2Gi, not ${JSON.stringify(value)}`,
+      exitCodes.usage,
+    )
   return bytes
 }

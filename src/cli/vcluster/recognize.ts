@@ -6,11 +6,12 @@ import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { Input } from '../command.ts'
 
 /** The top-level keys of a vcluster.yaml that are no fields of a VirtualCluster's spec. */
+// prettier-ignore
 const SECTIONS: ReadonlySet<string> = new Set([
   'controlPlane', 'deletion', 'deploy', 'experimental', 'exportKubeConfig', 'external', 'global', 'integrations', 'logging',
   'networking', 'platform', 'plugin', 'plugins', 'policies', 'privateNodes', 'pro', 'rbac', 'sleepMode', 'snapshots', 'sync',
   'telemetry',
-]) // prettier-ignore
+])
 
 export const isVclusterKey = (key: string, value: unknown): boolean =>
   SECTIONS.has(key) || (key === 'sleep' && isObject(value) && 'auto' in value)

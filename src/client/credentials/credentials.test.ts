@@ -212,11 +212,14 @@ test('an exec plugin receives its input in KUBERNETES_EXEC_INFO', async () => {
 test('exec plugin errors name the cause and the user', async () => {
   const fails = async (why: RegExp, exec: ExecPlugin) => {
     const credentials = new Credentials({ server: 'https://x', exec }, { now: () => 0, steady: () => 0 }, never)
-    await assert.rejects(async () => credentials.current(), (error: Error) => {
-      assert.match(error.message, /^the exec plugin of user "u"/)
-      assert.match(error.message, why)
-      return true
-    }) // prettier-ignore
+    await assert.rejects(
+      async () => credentials.current(),
+      (error: Error) => {
+        assert.match(error.message, /^the exec plugin of user "u"/)
+        assert.match(error.message, why)
+        return true
+      },
+    )
   }
   await fails(/is not an ExecCredential of client.authentication.k8s.io\/v1$/, plugin('{}'))
   await fails(/has no status/, plugin(gives('undefined')))

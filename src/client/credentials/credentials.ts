@@ -100,7 +100,14 @@ export class Credentials {
     const { source, server } = this.#connection
     if (source === undefined) return
     const paths = source.kubeconfig.split(delimiter)
-    const times = await Promise.all(paths.map((path) => stat(path).then(({ mtimeMs }) => mtimeMs, () => 0))) // prettier-ignore
+    const times = await Promise.all(
+      paths.map((path) =>
+        stat(path).then(
+          ({ mtimeMs }) => mtimeMs,
+          () => 0,
+        ),
+      ),
+    )
     const written = times.join()
     const before = this.#written
     this.#written ??= written

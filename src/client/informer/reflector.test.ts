@@ -178,10 +178,18 @@ test('Reflector relists after 410 Gone', async () => {
       { watch: [bookmark(12, true)] },
     ]),
     [
-      'watch from initial', 'replace []', 'sleep 100', 'watch from 5', 'watch from initial', 'replace [b]',
-      'watch from 9', 'watch from initial', 'replace []', 'watch from 12',
+      'watch from initial',
+      'replace []',
+      'sleep 100',
+      'watch from 5',
+      'watch from initial',
+      'replace [b]',
+      'watch from 9',
+      'watch from initial',
+      'replace []',
+      'watch from 12',
     ].filter((line) => line !== 'sleep 100'),
-  ) // prettier-ignore
+  )
 })
 
 test('Reflector lists without paging when a continue token expires', async () => {
@@ -248,7 +256,10 @@ test('Reflector does not count watches that a load balancer closes as failures',
     ],
     { now: every(20_000), onError: (error) => reported.push(error) },
   )
-  assert.deepEqual(lines.filter((line) => line.startsWith('sleep')), []) // prettier-ignore
+  assert.deepEqual(
+    lines.filter((line) => line.startsWith('sleep')),
+    [],
+  )
   assert.deepEqual(reported, [])
   assert.deepEqual(lines.slice(-3), ['put b', 'watch from 4', 'watch from 4'])
 })

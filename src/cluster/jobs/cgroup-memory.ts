@@ -18,7 +18,9 @@ export function findCgroupGauge(
   read: ReadFile = readOrEmpty,
   machineBytes: number = totalmem(),
 ): (() => number) | undefined {
-  const groups = read('/proc/self/cgroup').split('\n').map((line) => line.split(':')) // prettier-ignore
+  const groups = read('/proc/self/cgroup')
+    .split('\n')
+    .map((line) => line.split(':'))
   const v1 = groups.find(([, controllers]) => controllers?.split(',').includes('memory'))?.[2]
   const path = v1 ?? groups.find(([id]) => id === '0')?.[2]
   if (path === undefined) return undefined

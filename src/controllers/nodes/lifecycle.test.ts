@@ -27,7 +27,12 @@ function watched(cluster: LoopCluster) {
   const renew = async (name: string): Promise<void> => {
     const where = { namespace: 'kube-node-lease' }
     const spec = { holderIdentity: name, renewTime: microTimestamp(now) }
-    await cluster.client.patch(resources.leases, name, { type: 'apply', body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec } }, { ...where, fieldManager: 'kubelet' }) // prettier-ignore
+    await cluster.client.patch(
+      resources.leases,
+      name,
+      { type: 'apply', body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec } },
+      { ...where, fieldManager: 'kubelet' },
+    )
     const leases = cluster.client.informer(resources.leases, where)
     await cluster.until('the lease', () => Promise.resolve(sameTime(leases.get(where.namespace, name), spec.renewTime)))
   }
@@ -103,7 +108,14 @@ test('a node without heartbeats becomes unreachable, its pods become not ready, 
 
 test('pods are not evicted when most nodes are unreachable', () => {
   assert.deepEqual(
-    [[0, 1], [1, 2], [1, 3], [1, 4], [2, 5], [3, 6]].map(([some, all]) => mayEvict(some!, all!)), // prettier-ignore
+    [
+      [0, 1],
+      [1, 2],
+      [1, 3],
+      [1, 4],
+      [2, 5],
+      [3, 6],
+    ].map(([some, all]) => mayEvict(some!, all!)),
     [false, true, true, false, false, true],
   )
 })

@@ -35,7 +35,10 @@ test('nodes get CIDRs of both families once kubeadm is configured with them', as
     async () => (await ranges('a')) && (await ranges('b')) && ranges('early'),
   )
   const given = await Promise.all(['early', 'a', 'b'].map(ranges))
-  assert.deepEqual(given.map((all) => all!.length), [2, 2, 2]) // prettier-ignore
+  assert.deepEqual(
+    given.map((all) => all!.length),
+    [2, 2, 2],
+  )
   assert.deepEqual(new Set(given.map((all) => all![0])), new Set(['10.244.1.0/24', '10.244.2.0/24', '10.244.3.0/24']))
   assert.deepEqual(await ranges('own'), ['10.244.0.0/24'])
   assert.deepEqual(cluster.loggedErrors, [])

@@ -93,9 +93,22 @@ test('a replica gives the same answers as its cluster, after the snapshot and af
     (service) => (service as ZoneRecord).hostName!,
   )
   const zone = new Zone()
-  const names = ['web.default.svc', 'alias.default.svc', 'db.default.svc', 'db-0.db.default.svc', 'db-1.db.default.svc', '_http._tcp.db.default.svc', 'db-0.db-x.host.svc', '10-1-0-9.default.pod', 'default.svc', 'other.svc']
+  const names = [
+    'web.default.svc',
+    'alias.default.svc',
+    'db.default.svc',
+    'db-0.db.default.svc',
+    'db-1.db.default.svc',
+    '_http._tcp.db.default.svc',
+    'db-0.db-x.host.svc',
+    '10-1-0-9.default.pod',
+    'default.svc',
+    'other.svc',
+  ]
     .map((name) => `${name}.cluster.local`)
-    .concat([spec.clusterIP, '10.1.0.1', '10.1.0.2'].map((ip) => `${ip.split('.').toReversed().join('.')}.in-addr.arpa`)) // prettier-ignore
+    .concat(
+      [spec.clusterIP, '10.1.0.1', '10.1.0.2'].map((ip) => `${ip.split('.').toReversed().join('.')}.in-addr.arpa`),
+    )
   const answerAll = (view: ClusterView) =>
     names.flatMap((name) =>
       [TYPE.A, TYPE.SRV, TYPE.PTR].map((type) => zone.answer({ name: parseName(name)!, type }, view)),
@@ -232,9 +245,13 @@ test('a sender buffers one batch for a receiver that does not read, and catches 
 
 test('the sender reports a DNS pod of an earlier release that accepts a zone with settings', async (t) => {
   const { target, receiver } = await startReceiver(t)
-  const earlier = await listen({ address: '127.0.0.1', port: 0 }, () => KEY, (socket) => {
-    socket.on('error', () => undefined).once('data', () => socket.write('{"type":"accepted","id":"a"}\n'))
-  }) // prettier-ignore
+  const earlier = await listen(
+    { address: '127.0.0.1', port: 0 },
+    () => KEY,
+    (socket) => {
+      socket.on('error', () => undefined).once('data', () => socket.write('{"type":"accepted","id":"a"}\n'))
+    },
+  )
   t.after(() => earlier.close())
   const zone = buildZone({ ...buildHeader('a', 1), settings: { domain: 'red.test' } }, [])
   async function publish(port: number): Promise<string[]> {

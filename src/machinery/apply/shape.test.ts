@@ -23,13 +23,16 @@ const container = fc.record(
   {
     name: word,
     image: word,
-    ports: fc.array(fc.record({ containerPort: fc.constantFrom(1, 2), name: word }, { requiredKeys: ['containerPort'] }), { maxLength: 2 }),
+    ports: fc.array(
+      fc.record({ containerPort: fc.constantFrom(1, 2), name: word }, { requiredKeys: ['containerPort'] }),
+      { maxLength: 2 },
+    ),
     env: fc.array(fc.record({ name: word, value: word }, { requiredKeys: ['name'] }), { maxLength: 2 }),
     resources: fc.record({ limits: fc.dictionary(word, fc.constant('1'), { maxKeys: 2 }) }, { requiredKeys: [] }),
     command: fc.array(word, { maxLength: 2 }),
   },
   { requiredKeys: ['name'] },
-) // prettier-ignore
+)
 const pod = fc
   .record({
     labels: fc.dictionary(word, word, { maxKeys: 2 }),
@@ -42,7 +45,14 @@ const pod = fc
     const written = { metadata: { labels, finalizers }, spec: { containers, nodeSelector }, status: { phase } }
     return normalize({ kind: 'Pod', apiVersion: 'v1', ...written }, typeTable.type(POD)).object
   })
-const anything = fc.dictionary(word, fc.oneof(fc.json().map((text) => JSON.parse(text) as unknown), word), { maxKeys: 3 }) // prettier-ignore
+const anything = fc.dictionary(
+  word,
+  fc.oneof(
+    fc.json().map((text) => JSON.parse(text) as unknown),
+    word,
+  ),
+  { maxKeys: 3 },
+)
 
 function owned(from: unknown, value: unknown, by: Schema): string | undefined {
   try {
@@ -92,7 +102,10 @@ test('Events with different content and times share a shape, and equal shapes ow
 
 test('values without a schema that have one shape own the same fields', () => {
   const head = { kind: 'A' }
-  fc.assert(fc.property(anything, anything, (a, b) => sameShapeSameFields(head, { ...head, ...a }, { ...head, ...b }, DEDUCED)), { numRuns: 3000 }) // prettier-ignore
+  fc.assert(
+    fc.property(anything, anything, (a, b) => sameShapeSameFields(head, { ...head, ...a }, { ...head, ...b }, DEDUCED)),
+    { numRuns: 3000 },
+  )
 })
 
 test('many pods have the shape of another one', () => {

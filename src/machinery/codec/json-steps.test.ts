@@ -62,7 +62,9 @@ describe('JSON in steps', () => {
     const text = JSON.stringify({ ...many, metadata: { ...many, labels: many, fields }, data: many, few: { a: '' } })
     const parsed = finish(parseInSteps(text)) as any // oxlint-disable-line typescript/no-explicit-any
     const { metadata, data, few } = parsed
-    const closed = [parsed, metadata, metadata.labels, metadata.fields[0].fieldsV1, data, few].map((one) => !Object.isExtensible(one)) // prettier-ignore
+    const closed = [parsed, metadata, metadata.labels, metadata.fields[0].fieldsV1, data, few].map(
+      (one) => !Object.isExtensible(one),
+    )
     assert.deepEqual(closed, [false, false, false, true, true, false])
     parsed.later = metadata.later = metadata.labels.later = 1
     delete data.k7

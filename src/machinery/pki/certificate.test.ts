@@ -31,7 +31,9 @@ test('Node reads what was written', () => {
 })
 
 test('a certificate holds on a clock that is set back by hours', () => {
-  const { validFrom, validTo } = new X509Certificate(issueCertificate(ca, { commonName: 'ann', usage: 'client', now, days: 2 }).certificate) // prettier-ignore
+  const { validFrom, validTo } = new X509Certificate(
+    issueCertificate(ca, { commonName: 'ann', usage: 'client', now, days: 2 }).certificate,
+  )
   const hours = [validFrom, validTo].map((time) => (Date.parse(time) - now) / 3_600_000)
   assert.deepEqual(hours, [-24, 48])
 })

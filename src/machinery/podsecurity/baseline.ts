@@ -15,10 +15,11 @@ import {
 export type Check = (pod: PodSecurityInput) => Violation | undefined
 type Context = KubeObject['securityContext']
 
+// prettier-ignore
 const CAPABILITIES = new Set([
   'AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE',
   'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT',
-]) // prettier-ignore
+])
 
 export const appArmor: Check = (pod) => {
   const badType = (context: Context): boolean =>

@@ -10,6 +10,7 @@ import * as restricted from './restricted.ts'
 
 const SELINUX_TYPES = ['', 'container_t', 'container_init_t', 'container_kvm_t']
 
+// prettier-ignore
 const SYSCTLS: readonly (readonly [minor: number, names: readonly string[]])[] = [
   [0, [
     'kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range', 'net.ipv4.tcp_syncookies', 'net.ipv4.ping_group_range',
@@ -22,7 +23,7 @@ const SYSCTLS: readonly (readonly [minor: number, names: readonly string[]])[] =
   ]],
   [32, ['net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem']],
   [37, ['net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']],
-] // prettier-ignore
+]
 
 const sysctlsOf = (minor: number): Check =>
   baseline.sysctls(new Set(SYSCTLS.flatMap(([since, names]) => (since <= minor ? names : []))))

@@ -34,14 +34,16 @@ export const restrictedCapabilities: Check = ({ containers }) => {
   return details.length === 0 ? undefined : { reason: 'unrestricted capabilities', detail: details.join('; ') }
 }
 
+// prettier-ignore
 const VOLUMES = [
   'configMap', 'csi', 'downwardAPI', 'emptyDir', 'ephemeral', 'image', 'persistentVolumeClaim', 'projected', 'secret',
-] // prettier-ignore
+]
+// prettier-ignore
 const OTHER_VOLUMES = [
   'hostPath', 'gcePersistentDisk', 'awsElasticBlockStore', 'gitRepo', 'nfs', 'iscsi', 'glusterfs', 'rbd', 'flexVolume',
   'cinder', 'cephfs', 'flocker', 'fc', 'azureFile', 'vsphereVolume', 'quobyte', 'azureDisk', 'photonPersistentDisk',
   'portworxVolume', 'scaleIO', 'storageos',
-] // prettier-ignore
+]
 
 export const volumes: Check = ({ spec }) => {
   const bad = ((spec.volumes ?? []) as KubeObject['volume'][]).filter(

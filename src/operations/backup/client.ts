@@ -90,7 +90,11 @@ export async function connectToBackupServer(
   }
   const known = await hashKubeconfigSecret(host, object)
   if (backupEndpoint.seal !== computeSeal(backupEndpoint, known))
-    throw new CliError(`cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${BACKUP_ENDPOINT_ANNOTATION} failed its integrity check`, exitCodes.failed, 'Try again. If the error persists, something else is editing the VirtualCluster object.') // prettier-ignore
+    throw new CliError(
+      `cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${BACKUP_ENDPOINT_ANNOTATION} failed its integrity check`,
+      exitCodes.failed,
+      'Try again. If the error persists, something else is editing the VirtualCluster object.',
+    )
   const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
   const [port, close] = await openLocalPort(host, backupEndpoint)
   // A pooled connection would keep this process alive.
@@ -154,7 +158,11 @@ async function openLocalPort(
 ): Promise<[number, () => PromiseLike<void>]> {
   if (pod === undefined) {
     if (machine === hostname()) return [port, async () => undefined]
-    throw new CliError(`the manager runs on ${machine}, outside the host cluster`, exitCodes.unreachable, 'Run the command there.') // prettier-ignore
+    throw new CliError(
+      `the manager runs on ${machine}, outside the host cluster`,
+      exitCodes.unreachable,
+      'Run the command there.',
+    )
   }
   const { listenForward } = await import('../../client/port-forward/listen.ts')
   const [namespace = '', name = ''] = pod.split('/')

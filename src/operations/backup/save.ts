@@ -24,7 +24,9 @@ export async function saveBackup(
   try {
     await using server = await connectToBackupServer(host, object, own, timeoutSeconds)
     const { objects, bytes } = await copy(await server.get(), out, progress)
-    host.notify(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
+    host.notify(
+      `virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`,
+    )
   } finally {
     await cancelTransfer(host, object, own).catch(() => undefined)
   }

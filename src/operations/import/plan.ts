@@ -22,10 +22,18 @@ const STAGES: Readonly<Record<string, readonly string[]>> = {
   'limit ranges': ['limitranges'],
   // A workload that came first would create a second ReplicaSet or revision instead of adopting these.
   'workload revisions': ['replicasets.apps', 'controllerrevisions.apps'],
-  workloads: ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'replicationcontrollers', 'cronjobs.batch', 'jobs.batch', 'pods'],
+  workloads: [
+    'deployments.apps',
+    'statefulsets.apps',
+    'daemonsets.apps',
+    'replicationcontrollers',
+    'cronjobs.batch',
+    'jobs.batch',
+    'pods',
+  ],
   'quotas and API services': ['resourcequotas', API_SERVICES],
   [ADMISSION_STAGE]: [],
-} // prettier-ignore
+}
 
 function findStage({ resource }: SourceObject): string {
   if (resource.group === ADMISSION_GROUP) return ADMISSION_STAGE

@@ -14,13 +14,35 @@ const GENERATED = 'their controller creates them again'
 
 /** Resources that are not read, by reason. */
 const OMITTED: Readonly<Record<string, readonly string[]>> = {
-  'they describe the past of the source': ['events', 'events.events.k8s.io', 'storageversionmigrations.storagemigration.k8s.io'],
-  'they belong to processes in the source': ['leases.coordination.k8s.io', 'leasecandidates.coordination.k8s.io', 'componentstatuses', 'storageversions.internal.apiserver.k8s.io'],
-  'they describe the nodes of the source': ['nodes', 'csinodes.storage.k8s.io', 'csistoragecapacities.storage.k8s.io', 'volumeattachments.storage.k8s.io', 'resourceslices.resource.k8s.io'],
+  'they describe the past of the source': [
+    'events',
+    'events.events.k8s.io',
+    'storageversionmigrations.storagemigration.k8s.io',
+  ],
+  'they belong to processes in the source': [
+    'leases.coordination.k8s.io',
+    'leasecandidates.coordination.k8s.io',
+    'componentstatuses',
+    'storageversions.internal.apiserver.k8s.io',
+  ],
+  'they describe the nodes of the source': [
+    'nodes',
+    'csinodes.storage.k8s.io',
+    'csistoragecapacities.storage.k8s.io',
+    'volumeattachments.storage.k8s.io',
+    'resourceslices.resource.k8s.io',
+  ],
   'the virtual cluster has other addresses': ['ipaddresses.networking.k8s.io', 'servicecidrs.networking.k8s.io'],
-  'the virtual cluster has another CA': ['certificatesigningrequests.certificates.k8s.io', 'podcertificaterequests.certificates.k8s.io'],
-  'volume data is not copied': ['persistentvolumes', 'volumesnapshots.snapshot.storage.k8s.io', 'volumesnapshotcontents.snapshot.storage.k8s.io'],
-} // prettier-ignore
+  'the virtual cluster has another CA': [
+    'certificatesigningrequests.certificates.k8s.io',
+    'podcertificaterequests.certificates.k8s.io',
+  ],
+  'volume data is not copied': [
+    'persistentvolumes',
+    'volumesnapshots.snapshot.storage.k8s.io',
+    'volumesnapshotcontents.snapshot.storage.k8s.io',
+  ],
+}
 
 /** Returns why a whole resource is left out. */
 export function findOmissionReason(resource: string, options: ImportOptions): string | undefined {

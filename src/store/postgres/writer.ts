@@ -86,7 +86,13 @@ export class Writer {
       const message = `${this.#client.label} has not confirmed a commit within ${this.#client.patienceMs} ms`
       this.#overdue = new StoreError('unavailable', message)
       for (const job of this.#queue.splice(0)) job.reject(this.#overdue)
-      for (const [i, job] of jobs.entries()) job.reject(new UnknownOutcomeError(message, outcome.then((all) => all[i]!))) // prettier-ignore
+      for (const [i, job] of jobs.entries())
+        job.reject(
+          new UnknownOutcomeError(
+            message,
+            outcome.then((all) => all[i]!),
+          ),
+        )
     }
     const outcome = this.#write(groupChanges(jobs.map(({ commit }) => commit.rows)), () => {
       timer ??= setTimeout(onOverdue, this.#client.patienceMs)

@@ -72,7 +72,13 @@ export class Copies {
     if (rest !== undefined) return { result: undefined, bytes }
     db.prepare('DELETE FROM entries WHERE range = ? AND key = ?').run(copy.target, Buffer.from(omit))
     db.prepare('DELETE FROM dropped WHERE range = ?').run(copy.target)
-    db.prepare('INSERT INTO ranges (number, id, seed, created_at, revision) VALUES (?, ?, ?, ?, ?)').run(copy.target, to.id, to.seed, to.createdAt, source.revision) // prettier-ignore
+    db.prepare('INSERT INTO ranges (number, id, seed, created_at, revision) VALUES (?, ?, ?, ?, ?)').run(
+      copy.target,
+      to.id,
+      to.seed,
+      to.createdAt,
+      source.revision,
+    )
     return { result: 'copied', bytes }
   }
 

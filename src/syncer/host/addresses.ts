@@ -83,8 +83,12 @@ export function listNodeRanges(nodes: readonly NodeObject[]): string[] {
 
 /** Annotations in which Calico records the pod-pool addresses from which a node's own traffic reaches pods on other nodes. */
 const CALICO_TUNNEL_ANNOTATIONS = [
-  'IPv4IPIPTunnelAddr', 'IPv4VXLANTunnelAddr', 'IPv6VXLANTunnelAddr', 'IPv4WireguardInterfaceAddr', 'IPv6WireguardInterfaceAddr',
-].map((name) => `projectcalico.org/${name}`) // prettier-ignore
+  'IPv4IPIPTunnelAddr',
+  'IPv4VXLANTunnelAddr',
+  'IPv6VXLANTunnelAddr',
+  'IPv4WireguardInterfaceAddr',
+  'IPv6WireguardInterfaceAddr',
+].map((name) => `projectcalico.org/${name}`)
 
 function listTunnelAddresses({ metadata }: NodeObject): string[] {
   return CALICO_TUNNEL_ANNOTATIONS.flatMap((key) => {

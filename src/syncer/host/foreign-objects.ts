@@ -19,10 +19,11 @@ const REFERENCE_NAMESPACE = 'default'
 /** Resources that controllers derive from other objects. */
 const DERIVED_RESOURCES = new Set(['events', 'endpoints', 'endpointslices', 'leases', 'controllerrevisions'])
 /** Resources that the manager's own role may list. Others are listed only if its account has extra permissions. */
+// prettier-ignore
 const LISTABLE_RESOURCES = new Set([
   'pods', 'services', 'configmaps', 'secrets', 'serviceaccounts', 'persistentvolumeclaims', 'resourcequotas', 'limitranges',
   'networkpolicies', 'rolebindings', 'poddisruptionbudgets',
-]) // prettier-ignore
+])
 const RULES_REVIEWS: Resource = {
   group: 'authorization.k8s.io',
   version: 'v1',

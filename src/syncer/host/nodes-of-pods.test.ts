@@ -19,7 +19,11 @@ test('NodesOfPods keeps the address of a node while one of its pods reports it',
     return nodes.get('', 'one')!['status'].addresses.map(({ address }: { address: string }) => address)
   }
   const run = (name: string) =>
-    client.create(resources.pods, { metadata: { name }, spec: { nodeName: 'one', containers: [{ name: 'c', image: 'i' }] } }, at) // prettier-ignore
+    client.create(
+      resources.pods,
+      { metadata: { name }, spec: { nodeName: 'one', containers: [{ name: 'c', image: 'i' }] } },
+      at,
+    )
   for (const name of ['a', 'b', 'c']) {
     await run(name)
     assert.deepEqual(await addresses(`add ${name}`), ['one'])

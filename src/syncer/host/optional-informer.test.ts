@@ -70,9 +70,17 @@ suite('OptionalInformer', () => {
   })
 
   test('OptionalInformer is empty until the resource is permitted', async () => {
-    await host.client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'low' } }, at) // prettier-ignore
+    await host.client.create(
+      resources.serviceaccounts,
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'low' } },
+      at,
+    )
     const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }
-    const { status } = await host.client.create(resources.serviceaccounts, request, { ...at, name: 'low', subresource: 'token' }) // prettier-ignore
+    const { status } = await host.client.create(resources.serviceaccounts, request, {
+      ...at,
+      name: 'low',
+      subresource: 'token',
+    })
     const { server, ca } = parseKubeconfig(host.kubeconfig)
     const client = new HttpsClient({ server, ca: ca!, token: status.token as string })
     try {

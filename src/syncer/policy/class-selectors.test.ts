@@ -21,7 +21,8 @@ test('a class selector enables its kind without a list of names', () => {
 
 test('isolation.runtimeClasses replaces the selector of runtime classes', () => {
   const rules = { ...defaultRules, classSelectors: { runtimeClasses: {} } }
-  const offers = (more: object) => offersClasses(getEffectiveRules(rules, { podSecurity: 'baseline', ...more }), 'runtimeClasses') // prettier-ignore
+  const offers = (more: object) =>
+    offersClasses(getEffectiveRules(rules, { podSecurity: 'baseline', ...more }), 'runtimeClasses')
   assert.equal(offers({}), true)
   assert.equal(offers({ runtimeClasses: [] }), false)
 })

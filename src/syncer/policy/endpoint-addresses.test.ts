@@ -15,7 +15,12 @@ suite('EndpointAddressPolicy', () => {
   before(async () => {
     host = await createCluster({ nodes: 0, controllers: 'none' })
     const { client } = host
-    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' }, spec: { podCIDR: '10.244.1.0/24', podCIDRs: ['10.244.1.0/24', 'fd01::/64'] } } // prettier-ignore
+    const node = {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name: 'n' },
+      spec: { podCIDR: '10.244.1.0/24', podCIDRs: ['10.244.1.0/24', 'fd01::/64'] },
+    }
     await client.create(resources.nodes, node)
     const status = {
       addresses: [
@@ -42,7 +47,12 @@ suite('EndpointAddressPolicy', () => {
       }
       await client.create(resources.pods, body, at)
       const podIPs = ips.map((ip) => ({ ip }))
-      await client.patch(resources.pods, name, { type: 'merge', body: { status: { podIP: ips[0], podIPs } } }, { ...at, subresource: 'status' }) // prettier-ignore
+      await client.patch(
+        resources.pods,
+        name,
+        { type: 'merge', body: { status: { podIP: ips[0], podIPs } } },
+        { ...at, subresource: 'status' },
+      )
     }
     await pod('mine', ['10.244.1.7', 'fd01::7'], 'me')
     await pod('other', ['10.50.0.8'], 'you')

@@ -5,10 +5,11 @@ import { filterAnnotations, buildHostLabels } from '../translate/metadata.ts'
 import { isAllowedAnnotation } from './host-keys.ts'
 import { descriptors, type SyncedKind } from '../resources/registry.ts'
 
+// prettier-ignore
 const RUNTIME_KEYS = [
   'io.katacontainers.config.hypervisor.kernel_params', 'dev.gvisor.flag.network', 'io.kubernetes.cri-o.Devices',
   'cpu-quota.crio.io', 'run.oci.handler', 'org.systemd.property.KillMode', 'io.containerd.runc.v2.group', 'cdi.k8s.io/gpu',
-] // prettier-ignore
+]
 
 test('default rules drop and report the annotations of container runtimes', () => {
   const pod = tenantPod()
@@ -26,10 +27,11 @@ test('isAllowedAnnotation needs a pattern that names a runtime or ownership key'
 })
 
 test('no kind reaches the host with a label by which a GitOps tool prunes', () => {
+  // prettier-ignore
   const keys = [
     'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by', 'argocd.argoproj.io/instance', 'kustomize.toolkit.fluxcd.io/name',
     'helm.toolkit.fluxcd.io/name', 'kapp.k14s.io/app', 'objectset.rio.cattle.io/hash', 'applyset.kubernetes.io/part-of',
-  ] // prettier-ignore
+  ]
   const object = tenantPod()
   object.metadata.labels = Object.fromEntries(keys.map((key) => [key, 'redis']))
   for (const mode of ['namespaces', 'single'] as const)

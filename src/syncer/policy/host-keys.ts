@@ -4,13 +4,14 @@ import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 import { DOMAIN } from '../identity.ts'
 
 /** Domains, with their subdomains, under which deployment tools record which objects they adopt and prune. */
+// prettier-ignore
 const OWNERSHIP_DOMAINS: readonly string[] = [
   'argocd.argoproj.io', 'fluxcd.io', 'fluxcd.controlplane.io', 'meta.helm.sh', 'k14s.io', 'carvel.dev', 'objectset.rio.cattle.io',
   'fleet.cattle.io', 'applyset.kubernetes.io', 'applyset.k8s.io', 'addonmanager.kubernetes.io', 'configmanagement.gke.io',
   'configsync.gke.io', 'config.k8s.io', 'cli-utils.sigs.k8s.io', 'tanka.dev', 'kubecfg.ksonnet.io', 'qbec.io', 'kluctl.io',
   'timoni.sh', 'werf.io', 'skaffold.dev', 'spinnaker.io', 'pipecd.dev', 'app.oam.dev', 'projectsveltos.io',
   'apps.open-cluster-management.io', 'resources.gardener.cloud',
-] // prettier-ignore
+]
 const OWNERSHIP_KEYS: ReadonlySet<string> = new Set([
   'app.kubernetes.io/instance',
   'app.kubernetes.io/managed-by',
@@ -18,10 +19,11 @@ const OWNERSHIP_KEYS: ReadonlySet<string> = new Set([
 ])
 
 /** Domains of annotations that container runtimes and their plug-ins read. Most of their keys have dots and no slash instead. */
+// prettier-ignore
 const RUNTIME_DOMAINS: readonly string[] = [
   'cdi.k8s.io', 'crio.io', 'nri.io', 'resources.beta.kubernetes.io', 'module.wasm.image', 'containerd.io', 'gvisor.dev',
   'katacontainers.io',
-] // prettier-ignore
+]
 
 /** Compiles a test for keys whose prefix is one of the domains or a subdomain. Every label of every pod passes it. */
 function compileDomains(domains: readonly string[]): RegExp {

@@ -179,7 +179,12 @@ for (const mode of ['namespaces', 'single'] as const) {
             if (d.chance(0.3)) namespaces[name]['stage'] = d.one(VALUES)
           }
           const populated = NAMESPACES.slice(0, 3)
-          const own = Array.from({ length: 6 }, (_, i): ModelPod => ({ namespace: d.one(populated), labels: randomLabels(d), ip: `10.1.0.${i + 1}`, ports })) // prettier-ignore
+          const own = Array.from({ length: 6 }, (_, i): ModelPod => ({
+            namespace: d.one(populated),
+            labels: randomLabels(d),
+            ip: `10.1.0.${i + 1}`,
+            ports,
+          }))
           const tenant: ModelCluster = {
             namespaces,
             policies: Array.from({ length: 3 }, () => ({
@@ -249,7 +254,9 @@ for (const mode of ['namespaces', 'single'] as const) {
                   if (wanted) yes++
                   else no++
                   if (allows(host, connection) !== wanted)
-                  assert.fail(`seed ${seed}: ${wanted ? 'rejected' : 'let through'}: ${JSON.stringify({ connection, tenant, host }, null, 1)}`) // prettier-ignore
+                    assert.fail(
+                      `seed ${seed}: ${wanted ? 'rejected' : 'let through'}: ${JSON.stringify({ connection, tenant, host }, null, 1)}`,
+                    )
                 }
             }
         }
@@ -321,7 +328,12 @@ for (const mode of ['namespaces', 'single'] as const) {
       const view = tenantView({ mode, namespaces })
       const from = [{ namespaceSelector: { matchLabels: { team: 'a' } } }]
       const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ from }] }
-      const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop', uid: 'u' }, spec } // prettier-ignore
+      const policy = {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: 'p', namespace: 'shop', uid: 'u' },
+        spec,
+      }
       const translation = networkPolicies.toHost(policy as NetworkPolicy, view) as {
         object: KubeObject
         warnings: string[]

@@ -153,7 +153,6 @@ for (const [what, one, message] of [
   ],
   ['a rule that was never checked', patch('Pod', 'metadata.name', "'other'"), /identity of the object/],
 ] as const)
-  // prettier-ignore
   test(`${what} keeps a new pod off the host, and an existing one on it`, () => {
     for (const host of [undefined, translatePod([]).object]) {
       const { object, absent, warnings } = translatePod([one], tenantPod(), {}, host)

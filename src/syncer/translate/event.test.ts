@@ -8,15 +8,27 @@ function event(host: KubeObject, message: string): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Event',
-    metadata: { name: `${host.metadata.name!}.17f0`, namespace: host.metadata.namespace!, uid: 'e', resourceVersion: '9' },
-    involvedObject: { kind: 'Pod', apiVersion: 'v1', name: host.metadata.name!, namespace: host.metadata.namespace!, uid: 'h', fieldPath: 'spec.containers{c}' },
+    metadata: {
+      name: `${host.metadata.name!}.17f0`,
+      namespace: host.metadata.namespace!,
+      uid: 'e',
+      resourceVersion: '9',
+    },
+    involvedObject: {
+      kind: 'Pod',
+      apiVersion: 'v1',
+      name: host.metadata.name!,
+      namespace: host.metadata.namespace!,
+      uid: 'h',
+      fieldPath: 'spec.containers{c}',
+    },
     related: { kind: 'Node', name: 'secret' },
     message,
     reason: 'Pulled',
     type: 'Normal',
     count: 3,
     source: { component: 'kubelet', host: 'node-1' },
-  } // prettier-ignore
+  }
 }
 
 for (const mode of ['namespaces', 'single'] as const) {

@@ -45,7 +45,10 @@ const hostile = fc.constantFrom(
 )
 const map = fc
   .array(fc.tuple(hostile, fc.constantFrom('', 'v', 'w,x')), { maxLength: 6 })
-  .map((pairs) => JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as StringMap) // prettier-ignore
+  .map(
+    (pairs) =>
+      JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as StringMap,
+  )
 
 test("a tenant's labels and annotations cannot change the identity of a host object", () => {
   fc.assert(

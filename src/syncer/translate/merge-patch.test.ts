@@ -16,8 +16,11 @@ const json = fc.letrec<{ value: unknown; object: unknown }>((tie) => ({
   ),
   object: fc
     .array(fc.tuple(key, tie('value')), { maxLength: 4 })
-    .map((pairs) => JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as object),
-})) // prettier-ignore
+    .map(
+      (pairs) =>
+        JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as object,
+    ),
+}))
 
 test('mergeDiff returns a patch that turns one value into the other', () => {
   fc.assert(

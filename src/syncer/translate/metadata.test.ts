@@ -5,10 +5,11 @@ import { tenantPod, tenantView } from '../fixture.ts'
 import { buildHostLabels, translateSelector, translateLabelKey } from './metadata.ts'
 import { descriptors } from '../resources/registry.ts'
 
+// prettier-ignore
 const KEYS = [
   'app', 'label.tenantry.dev/app', 'tenantry.dev/uid', 'a.tenantry.dev/uid', 'vcluster.loft.sh/managed-by', 'istio.io/rev',
   'istio.io.label.tenantry.dev/rev', 'app.kubernetes.io/name', '__proto__', `${'a.'.repeat(120)}b/x`, `${'a.'.repeat(120)}c/x`,
-] // prettier-ignore
+]
 
 for (const mode of ['namespaces', 'single'] as const) {
   const view = tenantView({ mode })

@@ -28,6 +28,7 @@ export const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balance
 /** The maximum length of a label value. */
 const MAX_LABEL_VALUE_LENGTH = 63
 /** Annotations that common host controllers and runtimes act on. The tenant gets a warning when one is dropped. */
+// prettier-ignore
 const WELL_KNOWN_HOST_ANNOTATIONS = [
   '*.cni.cncf.io/*', '*.cilium.io/*', 'cni.projectcalico.org/*', '*.istio.io/*', 'linkerd.io/*', '*.linkerd.io/*', 'karpenter.sh/*',
   'cluster-autoscaler.kubernetes.io/*', 'service.beta.kubernetes.io/*', 'metallb.*/*', 'external-dns.alpha.kubernetes.io/*',
@@ -35,7 +36,7 @@ const WELL_KNOWN_HOST_ANNOTATIONS = [
   'io.katacontainers.*', 'dev.gvisor.*', 'io.kubernetes.cri-o.*', 'io.kubernetes.cri.*', 'io.containerd.*', 'io.containers.*',
   'io.microsoft.*', 'run.oci.*', 'org.systemd.*', '*.crio.io', '*.crio.io/*', 'cdi.k8s.io/*', '*.nri.io/*', 'module.wasm.image/*',
   '*.ingress.kubernetes.io/*', 'haproxy.org/*', 'cert-manager.io/*', 'replicator.v1.mittwald.de/*', 'reflector.v1.k8s.emberstack.com/*',
-] // prettier-ignore
+]
 
 /** Returns the host key of a tenant's label. */
 export function translateLabelKey({ tenant, rules }: TenantView, key: string): string {

@@ -86,7 +86,9 @@ export class World implements AsyncDisposable {
     this.#tenants.push(tenant)
     await tenant.patient.create(resources.namespaces, { metadata: { name: 'shop' } })
     for (const namespace of ['default', 'shop'])
-      await eventually('the service accounts exist', () => tenant.client.get(resources.serviceaccounts, 'default', { namespace })) // prettier-ignore
+      await eventually('the service accounts exist', () =>
+        tenant.client.get(resources.serviceaccounts, 'default', { namespace }),
+      )
     return tenant
   }
 

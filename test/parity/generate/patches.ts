@@ -102,9 +102,14 @@ export function patches(seed: Seed, fixture: string, name: string): Case[] {
     )
     add(`strategic element same ${site.text}`, STRATEGIC, nested(site.path, [{ [key]: first![key]! }]))
     add(`strategic replace ${site.text}`, STRATEGIC, nested(site.path, [first!, { $patch: 'replace' }]))
-    add(`strategic order ${site.text}`, STRATEGIC, nested([...site.path.slice(0, -1), `$setElementOrder/${String(site.path.at(-1))}`], [{ [key]: 'nope' }])) // prettier-ignore
+    add(
+      `strategic order ${site.text}`,
+      STRATEGIC,
+      nested([...site.path.slice(0, -1), `$setElementOrder/${String(site.path.at(-1))}`], [{ [key]: 'nope' }]),
+    )
     add(`strategic without key ${site.text}`, STRATEGIC, nested(site.path, [{ nothing: 1 }]))
   }
+  // prettier-ignore
   const apply: [string, Json, string][] = [
     ['same', full, '&fieldManager=applier'],
     ['same by force', full, '&fieldManager=applier&force=true'],
@@ -121,7 +126,7 @@ export function patches(seed: Seed, fixture: string, name: string): Case[] {
     ['a list', [], '&fieldManager=applier'],
     ['long manager', full, `&fieldManager=${'m'.repeat(200)}`],
     ['bad force', full, '&fieldManager=applier&force=maybe'],
-  ] // prettier-ignore
+  ]
   for (const [label, body, query] of apply) add(`apply ${label}`, APPLY, body, query)
   for (const m of mutations.slice(0, Math.ceil(seed.budget / 8))) {
     if (m.path.some((part) => typeof part === 'number') || m.value === undefined) continue

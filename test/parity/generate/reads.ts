@@ -104,6 +104,7 @@ export function options(seed: Seed, fixture: string, name: string): Case[] {
   const stored = instance(seed.objects.get('full')!, name)
   const dry = seed.resource.verbs.includes('update')
   const twice = JSON.stringify({ ...body, extraField: 1 }).replace(/^\{/, '{"kind":"Twice",')
+  // prettier-ignore
   const queries: [string, string, object][] = [
     ['bad dryRun', 'dryRun=Some', { body }],
     ['pretty', 'dryRun=All&pretty=true', { body }],
@@ -125,7 +126,7 @@ export function options(seed: Seed, fixture: string, name: string): Case[] {
     ['metadata answer', 'dryRun=All', { body, headers: { accept: META } }],
     ['YAML answer', 'dryRun=All', { body, headers: { accept: 'application/yaml' } }],
     ['timeout', 'dryRun=All&timeout=nope', { body }],
-  ] // prettier-ignore
+  ]
   for (const [label, query, content] of queries) {
     if (!dry && label === 'bad dryRun') continue
     const q = dry ? query : query.replace(/dryRun=All&?/, '')
@@ -194,6 +195,7 @@ export function lifecycleCases(seed: Seed): Case[] {
     ...full,
     metadata: { ...(full['metadata'] as JsonObject), resourceVersion: '$RV', annotations: { changed: 'yes' } },
   }
+  // prettier-ignore
   const steps: Step[] = [
     { method: 'POST', path, body: full },
     { method: 'POST', path, body: full },
@@ -206,7 +208,7 @@ export function lifecycleCases(seed: Seed): Case[] {
     { method: 'PATCH', path: at, type: 'application/merge-patch+json', body: { metadata: { finalizers: null } } },
     { method: 'GET', path: at },
     { method: 'DELETE', path: at },
-  ] // prettier-ignore
+  ]
   const generated: JsonObject = { ...full, metadata: { ...(full['metadata'] as JsonObject), generateName: `${own}-` } }
   delete (generated['metadata'] as JsonObject)['name']
   return [

@@ -140,22 +140,70 @@ function bad(field: FieldInfo): [string, Json][] {
   switch (field.kind) {
     case 'string':
       return field.enum === undefined
-        ? [['bad text', 'Not a Name!'], ['empty', ''], ['long', 'x'.repeat(300)], ['number for text', 5], ['object for text', {}], ['ordinary', 'x-1'], ['slashed', 'example.com/x'], ['dotted', 'a.b']] // prettier-ignore
-        : [['unknown', 'Unknown'], ['empty', ''], ['number for text', 5], ...field.enum.map((text): [string, Json] => [text, text])] // prettier-ignore
+        ? [
+            ['bad text', 'Not a Name!'],
+            ['empty', ''],
+            ['long', 'x'.repeat(300)],
+            ['number for text', 5],
+            ['object for text', {}],
+            ['ordinary', 'x-1'],
+            ['slashed', 'example.com/x'],
+            ['dotted', 'a.b'],
+          ]
+        : [
+            ['unknown', 'Unknown'],
+            ['empty', ''],
+            ['number for text', 5],
+            ...field.enum.map((text): [string, Json] => [text, text]),
+          ]
     case 'bool':
-      return [['text for bool', 'yes'], ['true', true], ['false', false], ['number for bool', 1]] // prettier-ignore
+      return [
+        ['text for bool', 'yes'],
+        ['true', true],
+        ['false', false],
+        ['number for bool', 1],
+      ]
     case 'int32':
-      return [['-1', -1], ['0', 0], ['1', 1], ['huge', 2147483648], ['70000', 70000], ['text for number', 'x'], ['1.5', 1.5], ['2147483647', 2147483647]] // prettier-ignore
+      return [
+        ['-1', -1],
+        ['0', 0],
+        ['1', 1],
+        ['huge', 2147483648],
+        ['70000', 70000],
+        ['text for number', 'x'],
+        ['1.5', 1.5],
+        ['2147483647', 2147483647],
+      ]
     case 'int64':
-      return [['-1', -1], ['0', 0], ['1', 1], ['text for number', 'x'], ['1.5', 1.5], ['86400000', 86400000], ['2147483648', 2147483648]] // prettier-ignore
+      return [
+        ['-1', -1],
+        ['0', 0],
+        ['1', 1],
+        ['text for number', 'x'],
+        ['1.5', 1.5],
+        ['86400000', 86400000],
+        ['2147483648', 2147483648],
+      ]
     case 'double':
-      return [['-1', -1], ['text for number', 'x'], ['1.5', 1.5]] // prettier-ignore
+      return [
+        ['-1', -1],
+        ['text for number', 'x'],
+        ['1.5', 1.5],
+      ]
     case 'bytes':
-      return [['bad base64', 'not base64!'], ['bytes', 'aGVsbG8='], ['number for bytes', 5]] // prettier-ignore
+      return [
+        ['bad base64', 'not base64!'],
+        ['bytes', 'aGVsbG8='],
+        ['number for bytes', 5],
+      ]
     default: {
       const special = typeTable.type(field.type!).special
       if (special !== undefined) return badSpecial(special)
-      return [['empty struct', {}], ['text for struct', 'x'], ['list for struct', []]] // prettier-ignore
+      return [
+        ['empty struct', {}],
+        ['text for struct', 'x'],
+        ['list for struct', []],
+      ]
     }
   }
 }
@@ -163,16 +211,49 @@ function bad(field: FieldInfo): [string, Json][] {
 function badSpecial(special: SpecialType): [string, Json][] {
   switch (special) {
     case 'Quantity':
-      return [['-1', '-1'], ['bad quantity', '1.5.0x'], ['0', '0'], ['number', 2], ['1500m', '1500m'], ['0.5Gi', '0.5Gi'], ['empty', '']] // prettier-ignore
+      return [
+        ['-1', '-1'],
+        ['bad quantity', '1.5.0x'],
+        ['0', '0'],
+        ['number', 2],
+        ['1500m', '1500m'],
+        ['0.5Gi', '0.5Gi'],
+        ['empty', ''],
+      ]
     case 'IntOrString':
-      return [['-1', -1], ['0', 0], ['x', 'x'], ['150%', '150%'], ['10%', '10%'], ['70000', 70000], ['empty', ''], ['http', 'http'], ['bool', true]] // prettier-ignore
+      return [
+        ['-1', -1],
+        ['0', 0],
+        ['x', 'x'],
+        ['150%', '150%'],
+        ['10%', '10%'],
+        ['70000', 70000],
+        ['empty', ''],
+        ['http', 'http'],
+        ['bool', true],
+      ]
     case 'Time':
     case 'MicroTime':
-      return [['bad time', 'yesterday'], ['time', '2020-01-01T00:00:00Z'], ['zoned time', '2020-01-01T01:00:00+01:00'], ['micro time', '2020-01-01T00:00:00.123456Z'], ['number for time', 5]] // prettier-ignore
+      return [
+        ['bad time', 'yesterday'],
+        ['time', '2020-01-01T00:00:00Z'],
+        ['zoned time', '2020-01-01T01:00:00+01:00'],
+        ['micro time', '2020-01-01T00:00:00.123456Z'],
+        ['number for time', 5],
+      ]
     case 'Duration':
-      return [['bad duration', '5 parsecs'], ['-1s', '-1s'], ['1h', '1h'], ['number', 5]] // prettier-ignore
+      return [
+        ['bad duration', '5 parsecs'],
+        ['-1s', '-1s'],
+        ['1h', '1h'],
+        ['number', 5],
+      ]
     default:
-      return [['text', 'x'], ['object', { a: 1 }], ['list', [1]]] // prettier-ignore
+      return [
+        ['text', 'x'],
+        ['object', { a: 1 }],
+        ['list', [1]],
+      ]
   }
 }
 

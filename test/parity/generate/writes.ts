@@ -147,6 +147,7 @@ const long = (length: number) => 'x'.repeat(length)
 const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'o', uid: '00000000-0000-0000-0000-000000000001' }
 
 /** Metadata that every kind is tested with. */
+// prettier-ignore
 const METADATA: readonly [string, JsonObject][] = [
   ['no name', { name: '' }],
   ['upper case name', { name: 'Upper' }],
@@ -176,13 +177,13 @@ const METADATA: readonly [string, JsonObject][] = [
   ['both finalizers', { finalizers: ['foregroundDeletion', 'orphan'] }],
   ['owner', { ownerReferences: [owner] }],
   ['empty owner', { ownerReferences: [{}] }],
-  ['two controllers', { ownerReferences: [{ ...owner, controller: true }, { ...owner, uid: '00000000-0000-0000-0000-000000000002', controller: true }] }], // prettier-ignore
+  ['two controllers', { ownerReferences: [{ ...owner, controller: true }, { ...owner, uid: '00000000-0000-0000-0000-000000000002', controller: true }] }],
   ['same owner twice', { ownerReferences: [owner, owner] }],
   ['owner is an event', { ownerReferences: [{ ...owner, kind: 'Event' }] }],
   ['owner of a bad version', { ownerReferences: [{ ...owner, apiVersion: 'a/b/c' }] }],
   ['version', { resourceVersion: '5' }],
   ['uid', { uid: '00000000-0000-0000-0000-000000000003' }],
-  ['server fields', { selfLink: '/x', generation: 9, creationTimestamp: '2020-01-01T00:00:00Z', deletionTimestamp: '2020-01-01T00:00:00Z', deletionGracePeriodSeconds: 5 }], // prettier-ignore
+  ['server fields', { selfLink: '/x', generation: 9, creationTimestamp: '2020-01-01T00:00:00Z', deletionTimestamp: '2020-01-01T00:00:00Z', deletionGracePeriodSeconds: 5 }],
   ['bad managedFields', { managedFields: [{ operation: 'Nope', manager: 'm', apiVersion: 'v1' }] }],
   ['unknown field', { unknown: 1 }],
-] // prettier-ignore
+]

@@ -1,4 +1,5 @@
 /** The prefixes of kube-apiserver metrics that do not apply here, each with the reason. */
+// prettier-ignore
 const ABSENT: readonly (readonly [start: RegExp, reason: string])[] = [
   [/^apiserver_watch_cache|^watch_cache|^apiserver_init_events|^apiserver_watch_events_dispatch/, 'no watch cache: the store feeds watches in the same tick as the write'],
   [/^apiserver_storage_|^apiserver_resource_size_estimate/, 'no etcd: the store counts objects (apiserver_resource_objects), not the calls for them'],
@@ -23,7 +24,7 @@ const ABSENT: readonly (readonly [start: RegExp, reason: string])[] = [
   [/^apiserver_authorization_decisions/, 'there is one authorizer: authorization_attempts_total has the same counts'],
   [/^workqueue_(?:longest_running|unfinished)/, 'keys in flight are not timed until they finish'],
   [/^apiserver_request_terminations_total|^apiserver_request_post_timeout_total/, 'the scenario terminates no request; metrics/registry.test.ts covers these counters'],
-] // prettier-ignore
+]
 
 /** Returns why a metric is not exposed. */
 export function explainAbsence(name: string): string | undefined {
@@ -34,13 +35,14 @@ export function explainAbsence(name: string): string | undefined {
 export const unseen: ReadonlySet<string> = new Set<string>(['apiserver_flowcontrol_rejected_requests_total'])
 
 /** Series that differ, with the reason; a request of '' is any. */
+// prettier-ignore
 const DIFFERENT: readonly (readonly [request: RegExp, series: RegExp, reason: string])[] = [
   [/^/, /name="NodeRestriction"/, 'the real server of the tests runs without this plug-in'],
   [/^PUT \S+\/(?:one 409|w 422)/, /step_admission.*type="admit"/, 'a conflict is found before admission'],
   [/^/, /impersonation_authorization_attempts/, 'upstream remembers the mode that worked last'],
   [/gadgets/, /conversion_webhook/, 'upstream converts for its watch cache and again for each response; here converted objects are cached'],
   [/selfsubjectaccessreviews/, /step_admission/, 'reviews pass no admission: no plug-in and no webhook is about them'],
-] // prettier-ignore
+]
 
 export function mayDiffer(request: string, series: string): boolean {
   return DIFFERENT.some(([of, which]) => of.test(request) && which.test(series))

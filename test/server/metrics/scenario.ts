@@ -206,11 +206,13 @@ interface Request {
   readonly headers?: Labels
 }
 
+// prettier-ignore
 const PATHS = [
   '/', '/version', '/livez', '/livez?verbose', '/readyz', '/healthz', '/healthz/ping', '/nope', '/api', '/apis', '/apis/apps/v1', '/api/v1', '/metrics/slis',
   '/openapi/v2', '/openapi/v3', '/openapi/v3/api/v1', '/openid/v1/jwks', '/.well-known/openid-configuration',
-] // prettier-ignore
+]
 
+// prettier-ignore
 const REQUESTS: readonly Request[] = [
   ...PATHS.map((path) => ({
     line: `GET ${path}`,
@@ -292,7 +294,7 @@ const REQUESTS: readonly Request[] = [
   { line: `GET ${MAPS}?fieldSelector=nope%3D1` },
   { line: `GET ${MAPS}/one?watch=true&timeoutSeconds=1` },
   { line: `DELETE ${MAPS}` },
-] // prettier-ignore
+]
 
 export interface StoryOptions {
   readonly kubeconfig: string

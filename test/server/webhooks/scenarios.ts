@@ -49,11 +49,12 @@ const maps = 'CREATE,UPDATE,DELETE core/v1/configmaps'
 const pods = 'CREATE,UPDATE core/v1/pods'
 
 /** Invalid webhook responses. Each is tried as a mutating webhook that must not fail. */
+// prettier-ignore
 const WRONG = [
   'no-type', 'no-patch', 'empty-type', 'other-type', 'bad-base64', 'bad-patch', 'object-patch', 'bad-allowed', 'bad-status', 'bad-warnings', 'wrong-uid',
   'no-response', 'no-kind', 'old-version', 'garbage', 'list', 'empty', 'error-text', 'error-json', 'error-status', 'not-found', 'reset',
   'misfit', 'remove-all', 'wrong-type', 'unknown', 'no-operation',
-] // prettier-ignore
+]
 
 const valid = {
   name: 'a.example.com',

@@ -14,9 +14,10 @@ export async function embedded(site: Site): Promise<Plane> {
   const port = await freePort()
   const processes = new Processes(site.launcher)
   const file = join(site.dir, 'tenantry.kubeconfig')
+  // prettier-ignore
   const words = [
     'cluster', '--nodes', '0', '--address', site.address, '--port', `${port}`, '--data-dir', join(site.dir, 'tenantry'), '--write-kubeconfig', file,
-  ] // prettier-ignore
+  ]
   const log = join(site.dir, 'tenantry.log')
   const start = async (): Promise<ChildProcess> => {
     const child = processes.start('tenantry', process.execPath, [bin, ...words], log)

@@ -19,9 +19,23 @@ makeCgroups(name)
 const outer = spawn(
   'setpriv',
   [
-    '--pdeathsig', 'KILL', 'unshare', '--kill-child', '--pid', '--mount-proc', '--propagation', 'private', '--mount', '--uts', '--ipc', '--net',
-    'env', '--ignore-signal=CHLD', 'sleep', 'infinity',
-  ], // prettier-ignore
+    '--pdeathsig',
+    'KILL',
+    'unshare',
+    '--kill-child',
+    '--pid',
+    '--mount-proc',
+    '--propagation',
+    'private',
+    '--mount',
+    '--uts',
+    '--ipc',
+    '--net',
+    'env',
+    '--ignore-signal=CHLD',
+    'sleep',
+    'infinity',
+  ],
   { stdio: ['ignore', 'ignore', 'inherit'] },
 )
 const ended = new Promise<void>((resolve) => {

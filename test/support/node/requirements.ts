@@ -4,10 +4,11 @@ import { delimiter, join } from 'node:path'
 import { findControlPlane, kubernetesDir, LATER } from '../kubernetes.ts'
 
 /** Needed in addition to a control plane. scripts/kubernetes.ts builds them. */
+// prettier-ignore
 const PROGRAMS = [
   'kubectl', 'kubelet', 'kube-proxy', 'agnhost', 'cluster-dns', 'pause', 'sh', 'containerd', 'containerd-shim-runc-v2', 'ctr', 'runc',
   'bridge', 'loopback', 'host-local', 'portmap',
-] // prettier-ignore
+]
 
 /** From PATH, and the packages that Debian has them in. */
 const TOOLS = {

@@ -15,7 +15,10 @@ const PARTLY_EDITABLE = ['spec.taints', 'spec.unschedulable', 'status.capacity',
 /** Returns why an update of a mirrored Node is rejected. */
 export function checkNodeUpdate(node: KubeObject, old: KubeObject): string | undefined {
   const field = findChangedField(node, old, PARTLY_EDITABLE) ?? findChangedHostEntry(node, old)
-  return field && `${field} is mirrored from the node of the host cluster and cannot be changed here: add your own labels, taints or extended resources, or ask the host administrator` // prettier-ignore
+  return (
+    field &&
+    `${field} is mirrored from the node of the host cluster and cannot be changed here: add your own labels, taints or extended resources, or ask the host administrator`
+  )
 }
 
 function findChangedHostEntry(node: KubeObject, old: KubeObject): string | undefined {

@@ -84,13 +84,19 @@ function checkUpdate(request: AdmissionRequest, old: KubeObject): string | undef
   if (resource.prefix === 'core/nodes/') return checkNodeUpdate(object, old)
   if (resource.prefix === 'core/resourcequotas/') {
     const field = findChangedField(object, old)
-    return field && `${field} shows the quota of the virtual cluster: ask the host administrator to change spec.isolation.quota of the VirtualCluster` // prettier-ignore
+    return (
+      field &&
+      `${field} shows the quota of the virtual cluster: ask the host administrator to change spec.isolation.quota of the VirtualCluster`
+    )
   }
   // Without its marker the object is the tenant's own, and the syncer leaves it alone.
   if (!isMirrored(object)) return undefined
   const field = findChangedField(object, old) ?? findChangedMetadata(object, old)
   const marker = `${isFromHost(old) ? 'label' : 'annotation'} ${VIEW_ANNOTATION}`
-  return field && `${field} is mirrored from the host cluster and cannot be changed here: ask the host administrator, create your own ${old.kind} under another name, or remove the ${marker} to stop the mirroring` // prettier-ignore
+  return (
+    field &&
+    `${field} is mirrored from the host cluster and cannot be changed here: ask the host administrator, create your own ${old.kind} under another name, or remove the ${marker} to stop the mirroring`
+  )
 }
 
 function findChangedMetadata({ metadata }: KubeObject, old: KubeObject): string | undefined {

@@ -44,7 +44,10 @@ export function checkVolumeUpdate(request: AdmissionRequest, old: KubeObject): s
       return `spec.${policyField} ${JSON.stringify(policy)} is not supported for storage of the host cluster: use Retain or Delete`
     const hostClass = state.find(kind.classGroup, kind.classes, '', object['spec'][kind.classField] ?? '')
     if (policy === 'Delete' && (hostClass?.['reclaimPolicy'] ?? hostClass?.['deletionPolicy']) === 'Retain')
-      warn(call, `spec.${policyField}: Delete removes the data from this cluster, but the class ${hostClass!.metadata.name} retains it on the host until the host administrator deletes it`) // prettier-ignore
+      warn(
+        call,
+        `spec.${policyField}: Delete removes the data from this cluster, but the class ${hostClass!.metadata.name} retains it on the host until the host administrator deletes it`,
+      )
   }
   if (equalJson(object['spec'][referenceField], old['spec'][referenceField])) return undefined
   const owner = findOwner(request, kind, old)
@@ -79,7 +82,10 @@ export function setDataFinalizer({ object, resource, state }: AdmissionRequest):
 export function checkVolumeDeletion(request: AdmissionRequest, old: KubeObject): string | undefined {
   const kind = findKind(request.resource.info)!
   if (isHeldForBackup(old)) {
-    warn(request.call, `${old.kind} ${old.metadata.name} belongs to a Velero backup, so it stays Terminating and keeps its snapshot until spec.deletionPolicy is Delete`) // prettier-ignore
+    warn(
+      request.call,
+      `${old.kind} ${old.metadata.name} belongs to a Velero backup, so it stays Terminating and keeps its snapshot until spec.deletionPolicy is Delete`,
+    )
     return undefined
   }
   const owner = findOwner(request, kind, old)

@@ -51,7 +51,14 @@ async function fixture(): Promise<Fixture> {
 test('the response to a create contains what the host allocated', async () => {
   const { cluster, requests, ends, create } = await fixture()
   const warnings: string[] = []
-  const created = await cluster.create('v1/services', { metadata: { name: 'a', namespace: 'default' }, spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] } }, { ...call, warnings }) // prettier-ignore
+  const created = await cluster.create(
+    'v1/services',
+    {
+      metadata: { name: 'a', namespace: 'default' },
+      spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] },
+    },
+    { ...call, warnings },
+  )
   assert.match(created['spec'].clusterIP, /^172\.30\./)
   assert.ok(created['spec'].ports[0].nodePort >= 30_000)
   assert.deepEqual(created['spec'].ipFamilies, ['IPv4'])
@@ -81,7 +88,11 @@ test('the host is not called for an invalid write, and a later failure is rolled
   ])
   assert.equal(both.filter((one) => one.status === 'rejected').length, 1)
   assert.equal(ends.filter((revision) => revision !== undefined).length, 3)
-  await cluster.create('v1/services', { metadata: { name: 'dry', namespace: 'default' }, spec: { ports: [{ port: 80 }] } }, { ...call, dryRun: true }) // prettier-ignore
+  await cluster.create(
+    'v1/services',
+    { metadata: { name: 'dry', namespace: 'default' }, spec: { ports: [{ port: 80 }] } },
+    { ...call, dryRun: true },
+  )
   assert.equal(requests.at(-1)!.dryRun, true)
 })
 
@@ -99,7 +110,15 @@ test('an update requests only the allocations that the Service lacks', async () 
   )
   assert.equal(await since({ type: 'NodePort' }), 1)
   assert.equal(await since({ ports: [{ port: 80, protocol: 'TCP', targetPort: 8080 }] }), 0)
-  assert.equal(await since({ ports: [{ port: 80, name: 'a' }, { port: 81, name: 'b' }] }), 1) // prettier-ignore
+  assert.equal(
+    await since({
+      ports: [
+        { port: 80, name: 'a' },
+        { port: 81, name: 'b' },
+      ],
+    }),
+    1,
+  )
   assert.equal(await since({ ports: [{ port: 80, name: 'a', nodePort: 31_000 }] }), 1)
   assert.equal(await since({ type: 'LoadBalancer' }), 1)
   assert.equal(await since({ externalTrafficPolicy: 'Local' }), 1)

@@ -50,9 +50,10 @@ export interface ServiceHost {
 }
 
 /** Fields that the host decides. */
+// prettier-ignore
 const GIVEN = [
   'clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort', 'loadBalancerIP', 'loadBalancerClass',
-] as const // prettier-ignore
+] as const
 
 const FAMILY_FIELDS = ['clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const
 

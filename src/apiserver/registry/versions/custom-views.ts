@@ -187,7 +187,10 @@ async function convertAll(
   const send = async (): Promise<void> => {
     if (piece.length === 0) return
     if (convertedBytes > MAX_CONVERTED_BYTES && memoryPressure.isHigh)
-      throw errors.tooManyRequests(`the server is short of memory for converting ${served.info.resource} to ${served.info.version}; list them in pages or request the storage version ${custom.storageVersion}`, 5) // prettier-ignore
+      throw errors.tooManyRequests(
+        `the server is short of memory for converting ${served.info.resource} to ${served.info.version}; list them in pages or request the storage version ${custom.storageVersion}`,
+        5,
+      )
     const own = piece
     piece = []
     bytes = decodedBytes = 0

@@ -31,7 +31,11 @@ function getEngines(pattern: string, c?: Context): Engines {
   if (known !== undefined) return known
   const program = readRegex(pattern)
   const size = Math.max(program.instructions.length, pattern.length)
-  const compiled = engines.set(pattern, { tester: new RegexTest(program), finder: new RegexFinder(program) }, BASE_INSTRUCTIONS + size) // prettier-ignore
+  const compiled = engines.set(
+    pattern,
+    { tester: new RegexTest(program), finder: new RegexFinder(program) },
+    BASE_INSTRUCTIONS + size,
+  )
   c?.labour(size * INSTRUCTION_LABOUR)
   return compiled
 }

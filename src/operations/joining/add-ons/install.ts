@@ -38,9 +38,13 @@ export async function installAddOns(
       if (kept === undefined) continue
       if (isConfiguration(one)) {
         if (addOn === dns && facts.dnsSettings !== undefined)
-          report(`spec.dns was not written, because the ConfigMap kube-system/coredns was modified; edit it yourself, or delete it and run this command again: ${kept}`) // prettier-ignore
+          report(
+            `spec.dns was not written, because the ConfigMap kube-system/coredns was modified; edit it yourself, or delete it and run this command again: ${kept}`,
+          )
       } else
-        report(`add-on ${addOn.name} was not updated, because it was modified; "--add-ons ${addOn.name}" overwrites the changes: ${kept}`) // prettier-ignore
+        report(
+          `add-on ${addOn.name} was not updated, because it was modified; "--add-ons ${addOn.name}" overwrites the changes: ${kept}`,
+        )
     }
   }
 }

@@ -37,6 +37,7 @@ function convertServerFlags(list: Setting, target: Target): void {
 const isServedVersion = ({ value }: Setting): boolean =>
   !value || (typeof value === 'string' && `${value.replace(/^v/, '')}.`.startsWith(`${SERVED_MINOR}.`))
 
+// prettier-ignore
 export const CONTROL_PLANE_ROWS: readonly Row[] = [
   ...EXPOSE_ROWS,
   unnecessary('controlPlane.distro', 'Tenantry has its own API server and controllers'),
@@ -59,4 +60,4 @@ export const CONTROL_PLANE_ROWS: readonly Row[] = [
   unsupported('controlPlane.advanced.cloudControllerManager.kubeOvn', 'deploy the controller into the virtual cluster'),
   unsupported('controlPlane.advanced.registry', 'use an external registry, with the rule `imageMirrors`', isNotEnabled),
   unsupported('controlPlane.advanced.kubeVip', 'use `expose.loadBalancer`', isNotEnabled),
-] // prettier-ignore
+]

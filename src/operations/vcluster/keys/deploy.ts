@@ -58,6 +58,7 @@ function convertAdditionalSecrets(list: Setting, target: Target): void {
 
 const SECRETS = '`kubeconfigSecrets` with the key `config`; another namespace is added to `rules.kubeconfigNamespaces`'
 
+// prettier-ignore
 export const DEPLOY_ROWS: readonly Row[] = [
   unnecessary('exportKubeConfig.context', 'the context in `NAME-kubeconfig` is named after the virtual cluster'),
   mapped('exportKubeConfig.secret', SECRETS, (secret, target) => {
@@ -68,4 +69,4 @@ export const DEPLOY_ROWS: readonly Row[] = [
   mapped('experimental.deploy.vcluster', '`init.manifests` and `init.charts`', convertDeploy),
   unsupported('experimental.deploy.vcluster.manifestsTemplate', 'render the template, and put the result into `manifests`'),
   unsupported('experimental.deploy.host', 'apply the manifests to the host with kubectl'),
-] // prettier-ignore
+]

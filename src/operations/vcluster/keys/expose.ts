@@ -76,6 +76,7 @@ function convertEndpoint(setting: Setting, target: Target): void {
   else target.set(setting, { expose: { [method]: { host, port } } })
 }
 
+// prettier-ignore
 export const EXPOSE_ROWS: readonly Row[] = [
   mapped('controlPlane.service', '`expose.loadBalancer` or `expose.nodePort`', convertService),
   unsupported('controlPlane.service.enabled', 'every virtual cluster has a Service; remove the key', isLeftOn),
@@ -89,4 +90,4 @@ export const EXPOSE_ROWS: readonly Row[] = [
     if (names !== undefined) target.set(list, { expose: { names } })
   }),
   mapped('controlPlane.endpoint exportKubeConfig.server', '`host` and `port` of the method in `expose`', convertEndpoint),
-] // prettier-ignore
+]

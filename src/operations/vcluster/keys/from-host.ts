@@ -26,6 +26,7 @@ function convertGateways(section: Setting, target: Target): void {
   }
 }
 
+// prettier-ignore
 export const FROM_HOST_ROWS: readonly Row[] = [
   unnecessary('sync.fromHost.nodes.{enabled,clearImageStatus}', 'the nodes of the host are always mirrored, without their images'),
   mapped('sync.fromHost.nodes.selector.all', '`nodeView`', (flag, target) => {
@@ -53,4 +54,4 @@ export const FROM_HOST_ROWS: readonly Row[] = [
   }),
   unsupported('sync.fromHost.csiStorageCapacities.enabled', 'use the rule `fromHost` with the namespace of the CSI driver'),
   unsupported('sync.fromHost.{nodes,events,storageClasses,runtimeClasses,priorityClasses,ingressClasses,gatewayClasses,deviceClasses,volumeSnapshotClasses,gateways,configMaps,secrets,csiNodes,csiDrivers,csiStorageCapacities}.patches', NO_MIRROR_PATCHES),
-] // prettier-ignore
+]

@@ -23,6 +23,7 @@ function convertDnsRules(list: Setting, target: Target): void {
   }
 }
 
+// prettier-ignore
 export const NETWORKING_ROWS: readonly Row[] = [
   mapped('networking.replicateServices.fromHost', 'the rule `hostServices`', (list, target) => {
     for (const item of list.items())
@@ -41,4 +42,4 @@ export const NETWORKING_ROWS: readonly Row[] = [
   unnecessary('networking.advanced.proxyKubelets', 'the node proxy of the API server serves kubelet metrics if the installation has kubeletMetrics.enabled'),
   unsupported('networking.serviceCIDR serviceCIDR', `the range of the host is detected, and private nodes use ${DEFAULT_SERVICE_CIDR}; remove the key`, (range) => !hasPrivateNodes(range) || !range.value || range.value === DEFAULT_SERVICE_CIDR),
   unsupported('networking.podCIDR', 'pass the range to `tenantry node-token --pod-cidr`', (range) => !hasPrivateNodes(range) || !range.value || range.value === DEFAULT_POD_CIDR),
-] // prettier-ignore
+]

@@ -1,6 +1,7 @@
 /** The remaining sections of a vcluster.yaml. */
 import { isNotEnabled, unnecessary, unsupported, type Row } from '../row.ts'
 
+// prettier-ignore
 export const OTHER_ROWS: readonly Row[] = [
   unsupported('exportKubeConfig.insecure', 'the certificate is always verified; add the host name to `controlPlane.proxy.extraSANs`'),
   unsupported('exportKubeConfig.serviceAccount', 'create the account in the virtual cluster, and get its token with `kubectl create token`'),
@@ -22,4 +23,4 @@ export const OTHER_ROWS: readonly Row[] = [
   unnecessary('platform pro telemetry', 'Tenantry has no licence, platform or telemetry'),
   unnecessary('logging', 'the manager writes one JSON log for all virtual clusters'),
   unnecessary('global', 'it holds values for other Helm charts'),
-] // prettier-ignore
+]

@@ -7,12 +7,22 @@ type Amounts = Readonly<Record<string, string>>
 
 /** vcluster's chart merges the file into these amounts, so a file that only enables a policy relies on them. */
 const DEFAULT_QUOTA: Amounts = {
-  'requests.cpu': '10', 'requests.memory': '20Gi', 'requests.storage': '100Gi', 'requests.ephemeral-storage': '60Gi',
-  'limits.cpu': '20', 'limits.memory': '40Gi', 'limits.ephemeral-storage': '160Gi',
-  'services.nodeports': '0', 'services.loadbalancers': '1',
-  'count/endpoints': '40', 'count/pods': '20', 'count/services': '20', 'count/secrets': '100', 'count/configmaps': '100',
+  'requests.cpu': '10',
+  'requests.memory': '20Gi',
+  'requests.storage': '100Gi',
+  'requests.ephemeral-storage': '60Gi',
+  'limits.cpu': '20',
+  'limits.memory': '40Gi',
+  'limits.ephemeral-storage': '160Gi',
+  'services.nodeports': '0',
+  'services.loadbalancers': '1',
+  'count/endpoints': '40',
+  'count/pods': '20',
+  'count/services': '20',
+  'count/secrets': '100',
+  'count/configmaps': '100',
   'count/persistentvolumeclaims': '20',
-} // prettier-ignore
+}
 const DEFAULT_LIMITS: Readonly<Record<string, Amounts>> = {
   default: { cpu: '1', memory: '512Mi', 'ephemeral-storage': '8Gi' },
   defaultRequest: { cpu: '100m', memory: '128Mi', 'ephemeral-storage': '3Gi' },
@@ -64,6 +74,7 @@ function convertNetworkPolicy(section: Setting, target: Target): void {
   target.set(section, { isolation: { networkPolicy } })
 }
 
+// prettier-ignore
 export const POLICY_ROWS: readonly Row[] = [
   mapped('policies.podSecurityStandard', '`isolation.podSecurity`', (level, target) => {
     const podSecurity = level.text()
@@ -86,4 +97,4 @@ export const POLICY_ROWS: readonly Row[] = [
   unsupported('policies.networkPolicy.{outgoingConnections,extraWorkloadRules}', 'use `policies.networkPolicy.workload`, as later releases of vcluster do'),
   unnecessary('policies.{resourceQuota,limitRange,networkPolicy}.{labels,annotations}', 'the manager enforces these policies, and labels its own objects'),
   unsupported('policies.centralAdmission', 'register the webhooks on the host, where they see the synced objects'),
-] // prettier-ignore
+]

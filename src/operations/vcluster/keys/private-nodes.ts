@@ -6,6 +6,7 @@ export const hasPrivateNodes = ({ root }: Setting): boolean => root.at('privateN
 
 const isUnused = (setting: Setting): boolean => !hasPrivateNodes(setting) || isOff(setting.value)
 
+// prettier-ignore
 export const PRIVATE_NODE_ROWS: readonly Row[] = [
   mapped('privateNodes.enabled', '`nodes: own`; join nodes with `tenantry node-token`', (flag, target) => {
     if (flag.flag() === true) target.set(flag, { nodes: 'own' })
@@ -18,4 +19,4 @@ export const PRIVATE_NODE_ROWS: readonly Row[] = [
   unnecessary('deploy.{kubeProxy,cni}', '`tenantry node-token` installs kube-proxy and kube-router on private nodes; choose with `--add-ons`'),
   unsupported('deploy.{metallb,localPathProvisioner,ingressNginx,metricsServer,volumeSnapshotController,csi}', 'install the add-on into the virtual cluster with Helm', isUnused),
   unsupported('deploy.argoCD', 'create the Argo CD Applications yourself, with the kubeconfig Secret of the virtual cluster'),
-] // prettier-ignore
+]

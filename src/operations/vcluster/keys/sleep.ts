@@ -15,6 +15,7 @@ function convertSleepMode(section: Setting, target: Target): void {
   setField('timeZone')(section.at('timeZone'), target)
 }
 
+// prettier-ignore
 export const SLEEP_ROWS: readonly Row[] = [
   mapped('sleep.auto.afterInactivity', '`sleep.afterIdle`; application traffic is not activity', setField('afterIdle')),
   mapped('sleep.auto.schedule', '`sleep.schedule`', setField('schedule')),
@@ -22,4 +23,4 @@ export const SLEEP_ROWS: readonly Row[] = [
   mapped('sleepMode', '`sleep`; application traffic is not activity', convertSleepMode),
   unsupported('sleep.auto.wakeup sleepMode.autoWakeup', 'any API request wakes it; send one, or run `tenantry resume`, from a CronJob on the host'),
   unsupported('sleep.auto.exclude sleepMode.autoSleep.exclude', 'all pods stop; run those that must stay up in another virtual cluster'),
-] // prettier-ignore
+]

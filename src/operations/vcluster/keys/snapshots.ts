@@ -52,6 +52,7 @@ function convertS3(section: Setting, target: Target): void {
   target.set(section, { backup: { storage: { bucket: parsed.host, prefix, region, credentialsSecret: { name } } } })
 }
 
+// prettier-ignore
 export const SNAPSHOT_ROWS: readonly Row[] = [
   mapped('snapshots.auto.schedule', '`backup.schedule`', convertSchedule),
   mapped('snapshots.auto.timezone', '`backup.timeZone`', convertTimeZone),
@@ -61,4 +62,4 @@ export const SNAPSHOT_ROWS: readonly Row[] = [
   unnecessary('snapshots.auto.storage.container', 'the volume is the installation option `backup.existingClaim`'),
   unsupported('snapshots.auto.storage.{oci,azure}', 'use S3-compatible storage or a volume'),
   unsupported('snapshots.auto.volumes', "back up volume data with the host's tools", isNotEnabled),
-] // prettier-ignore
+]

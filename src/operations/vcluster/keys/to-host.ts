@@ -69,6 +69,7 @@ function convertImages(setting: Setting, target: Target): void {
     target.append(setting, 'patches', { kind: 'Pod', path: `spec.${list}[*].image`, expression })
 }
 
+// prettier-ignore
 export const TO_HOST_ROWS: readonly Row[] = [
   unsupported('sync.toHost.{pods,services,endpoints,endpointSlices,secrets,configMaps,persistentVolumeClaims}.enabled', 'these kinds are always synced; to forbid one, give it a quota of 0 in `isolation.quota`', isLeftOn),
   unnecessary('sync.toHost.{networkPolicies,podDisruptionBudgets}.enabled', 'these kinds are always synced'),
@@ -114,4 +115,4 @@ export const TO_HOST_ROWS: readonly Row[] = [
     convertPatches(patches, target, { kind: PATCHED_KINDS[patches.path.slice(2).join('.')]! }),
   ),
   unsupported('sync.toHost.{endpoints,persistentVolumes,volumeSnapshotContents,storageClasses,serviceAccounts,priorityClasses,resourceClaimTemplates}.patches', 'these objects are not copied to the host; patch the Pod, EndpointSlice, PersistentVolumeClaim or ResourceClaim with the rule `patches`'),
-] // prettier-ignore
+]

@@ -83,7 +83,11 @@ export class ServiceRequests {
     const writing = queues.runRequest(session, () =>
       old === undefined ? writer.create(session, service, pending) : writer.update(session, service, old, pending),
     )
-    const undo = (done: HostWrite): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
+    const undo = (done: HostWrite): void =>
+      void done.undo().then(
+        () => end(),
+        () => end(),
+      )
     try {
       const done = await withHostTimeout(writing)
       for (const ip of ipsOf(specOf(done.host))) this.#options.ranges.observeAllocation(ip)

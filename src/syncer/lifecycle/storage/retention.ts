@@ -137,7 +137,9 @@ export class Retention {
     if (isRetained(object)) return
     const { name, uid, resourceVersion } = object.metadata
     const retained = { ...createRetainedAnnotations(volumeName, name!), [annotations.owner]: null }
-    await ignoreNotFound(host.patch(host.resource(kind), object, 'merge', { metadata: { uid, resourceVersion, annotations: retained } })) // prettier-ignore
+    await ignoreNotFound(
+      host.patch(host.resource(kind), object, 'merge', { metadata: { uid, resourceVersion, annotations: retained } }),
+    )
   }
 
   /** Gives a retained host object the identity of the claim or snapshot that binds to its volume or content. */

@@ -88,7 +88,6 @@ for (const [what, patch, message] of [
     /estimated cost above/,
   ],
 ] as const)
-  // prettier-ignore
   test(`checkPatches rejects ${what}`, () => {
     assert.throws(() => checkPatches([patch], WIDGETS), { name: 'TypeError', message })
   })

@@ -40,9 +40,13 @@ export const PATCHABLE_KINDS: Readonly<Record<string, PatchableKind>> = {
     group: '',
     hasStatus: true,
     fixed: [
-      'spec.clusterIP', 'spec.clusterIPs', 'spec.ipFamilies', 'spec.ipFamilyPolicy', 'spec.healthCheckNodePort',
+      'spec.clusterIP',
+      'spec.clusterIPs',
+      'spec.ipFamilies',
+      'spec.ipFamilyPolicy',
+      'spec.healthCheckNodePort',
       'spec.ports[*].nodePort',
-    ], // prettier-ignore
+    ],
   },
   ConfigMap: { group: '' },
   Secret: { group: '' },

@@ -101,7 +101,9 @@ function resolveTarget(
   const { kind, namespace, name } = target
   const isCrossNamespace = namespace !== own.namespace
   if (isCrossNamespace && !view.isGranted(own, target)) {
-    walk.warnings.push(`${path} is not resolved: no ReferenceGrant in namespace ${namespace} allows a ${own.kind} in ${own.namespace} to refer to ${kind} ${name}`) // prettier-ignore
+    walk.warnings.push(
+      `${path} is not resolved: no ReferenceGrant in namespace ${namespace} allows a ${own.kind} in ${own.namespace} to refer to ${kind} ${name}`,
+    )
     return { name: placement.sealedName(own.namespace, `${namespace}.${name}`, 63) }
   }
   if (kind !== 'Service') walk.uses.add(`${kind}/${namespace}/${name}`)

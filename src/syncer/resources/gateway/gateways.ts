@@ -155,7 +155,9 @@ export const gateways: Descriptor = {
     if (servedBy === 'own') return { absent: undefined }
     if (servedBy === undefined) {
       const offered = view.offered('GatewayClass').join(', ') || 'none'
-      return { absent: `spec.gatewayClassName is ${gateway.spec!.gatewayClassName}, which the host administrator does not offer; offered: ${offered}` } // prettier-ignore
+      return {
+        absent: `spec.gatewayClassName is ${gateway.spec!.gatewayClassName}, which the host administrator does not offer; offered: ${offered}`,
+      }
     }
     const translated = translateSpec(gateway, view)
     if (translated.walk.errors.length > 0) return { absent: translated.walk.errors.join('; ') }

@@ -45,7 +45,9 @@ export const referenceGrants: Descriptor = {
   versions: ['v1', 'v1beta1'],
 
   references: ({ metadata, spec }) =>
-    (spec as Grant).to.flatMap(({ kind, name }) => (kind === 'Service' && name !== undefined ? [`Service/${metadata.namespace!}/${name}`] : [])), // prettier-ignore
+    (spec as Grant).to.flatMap(({ kind, name }) =>
+      kind === 'Service' && name !== undefined ? [`Service/${metadata.namespace!}/${name}`] : [],
+    ),
 
   toHost(grant, view): Translation {
     const { placement } = view.tenant

@@ -94,7 +94,9 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
     if (gateway === undefined) {
       if (!matches(view.rules.gateways, `${parentNamespace}/${name}`)) {
         const offered = view.rules.gateways.join(', ') || 'none'
-        walk.warnings.push(`${path}: there is no Gateway ${parentNamespace}/${name}, and the host offers none of that name; offered: ${offered}`) // prettier-ignore
+        walk.warnings.push(
+          `${path}: there is no Gateway ${parentNamespace}/${name}, and the host offers none of that name; offered: ${offered}`,
+        )
         continue
       }
       shared = true
@@ -107,7 +109,10 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
     if (host === undefined) continue
     const open = listAcceptingListeners(gateway, namespace, view)
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
-    if (sections.length === 0) walk.warnings.push(`${path}: no listener of Gateway ${parentNamespace}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
+    if (sections.length === 0)
+      walk.warnings.push(
+        `${path}: no listener of Gateway ${parentNamespace}/${name} allows routes of namespace ${namespace}`,
+      )
     const all = open.length === (gateway.spec!.listeners ?? []).length
     const otherNamespace = placement.mode === 'namespaces' &&
       parentNamespace !== namespace && { namespace: placement.namespace(parentNamespace) }

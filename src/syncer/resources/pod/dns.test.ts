@@ -14,7 +14,17 @@ function used(
 }
 
 test('applyDnsConfig points cluster-first pods at the virtual cluster', () => {
-  const wanted = { dnsPolicy: 'None', dnsConfig: { nameservers: ['10.96.0.7'], searches: SEARCHES, options: [{ name: 'ndots', value: '5' }, { name: 'attempts', value: '5' }] } } // prettier-ignore
+  const wanted = {
+    dnsPolicy: 'None',
+    dnsConfig: {
+      nameservers: ['10.96.0.7'],
+      searches: SEARCHES,
+      options: [
+        { name: 'ndots', value: '5' },
+        { name: 'attempts', value: '5' },
+      ],
+    },
+  }
   assert.deepEqual(used({}).spec, wanted)
   assert.deepEqual(used({ dnsPolicy: 'ClusterFirst' }).spec, wanted)
   assert.deepEqual(used({ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }).spec, {

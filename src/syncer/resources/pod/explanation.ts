@@ -27,21 +27,33 @@ export const podExplanation: KindExplanation = {
     [/^spec\.(hostname|hostnameOverride|setHostnameAsFQDN)$/, HOSTNAME_REASON],
     [/^spec\.(dnsPolicy|dnsConfig)\b/, 'the pod uses the DNS server of the virtual cluster'],
     [/^spec\.(schedulerName|nodeName)$/, 'the host schedules the pod'],
-    [/^spec\.(priority|priorityClassName|preemptionPolicy)$/, 'the pod gets the nearest priority class that the host allows (rule priorityClasses)'],
-    [/^spec\.tolerations\b/, "taints that the host administrator reserves cannot be tolerated (rule reservedTaints)"],
+    [
+      /^spec\.(priority|priorityClassName|preemptionPolicy)$/,
+      'the pod gets the nearest priority class that the host allows (rule priorityClasses)',
+    ],
+    [/^spec\.tolerations\b/, 'taints that the host administrator reserves cannot be tolerated (rule reservedTaints)'],
     [/^spec\.(nodeSelector|affinity\.nodeAffinity)\b/, NODE_CONSTRAINTS_REASON],
     [/^spec\.affinity$/, NODE_CONSTRAINTS_REASON],
     [/^spec\.(affinity|topologySpreadConstraints)\b/, SELECTOR_REASON],
     [/\.resources\.(requests|limits)\b/, 'the tenant declared this extended resource, and the host does not have it'],
-    [/^spec\.runtimeClassName$/, 'the pod gets the allowed host runtime class with the same handler, or the one in spec.isolation of the VirtualCluster'],
+    [
+      /^spec\.runtimeClassName$/,
+      'the pod gets the allowed host runtime class with the same handler, or the one in spec.isolation of the VirtualCluster',
+    ],
     [/^spec\.enableServiceLinks$|\.env\[\w+\]$/, SERVICE_LINKS_REASON],
     [/\.valueFrom\.(configMap|secret)KeyRef\b/, RENAMED_REASON],
     [/\.env\[[^\]]*\]\.value(From)?\b|\.fieldRef\b/, DOWNWARD_API_REASON],
-    [/\.sources\[\d+\]\.(serviceAccountToken|clusterTrustBundle|podCertificate|secret|configMap)$/, 'tokens, certificates and trust bundles of the virtual cluster are mounted from a Secret or ConfigMap'],
-    [/^spec\.volumes\[[^\]]*\]\.(ephemeral|persistentVolumeClaim)$/, 'the virtual cluster creates the claims of ephemeral volumes'],
+    [
+      /\.sources\[\d+\]\.(serviceAccountToken|clusterTrustBundle|podCertificate|secret|configMap)$/,
+      'tokens, certificates and trust bundles of the virtual cluster are mounted from a Secret or ConfigMap',
+    ],
+    [
+      /^spec\.volumes\[[^\]]*\]\.(ephemeral|persistentVolumeClaim)$/,
+      'the virtual cluster creates the claims of ephemeral volumes',
+    ],
     [/^spec\.resourceClaims\b/, RENAMED_REASON],
     [/\.(name|secretName|claimName)$|^spec\.(imagePullSecrets|subdomain)\b/, RENAMED_REASON],
-  ], // prettier-ignore
+  ],
   describeStatus: (source, copy) => describePodStatus(source, copy as Pod),
 }
 

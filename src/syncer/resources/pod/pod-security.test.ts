@@ -7,6 +7,7 @@ const container = (more: object) => ({ containers: [{ name: 'c', image: 'busybox
 const context = (securityContext: object) => container({ securityContext })
 const volume = (source: object) => ({ volumes: [{ name: 'v', ...source }] })
 
+// prettier-ignore
 const rejected: readonly [string, object, RegExp][] = [
   ['host network', { hostNetwork: true }, /spec\.hostNetwork/],
   ['host PIDs', { hostPID: true }, /spec\.hostPID/],
@@ -27,7 +28,7 @@ const rejected: readonly [string, object, RegExp][] = [
   ['a sysctl', { securityContext: { sysctls: [{ name: 'kernel.msgmax', value: '1' }] } }, /kernel\.msgmax/],
   ['a probe of another host', container({ livenessProbe: { httpGet: { host: '169.254.169.254' } } }), /livenessProbe\.httpGet/],
   ['a hook to another host', container({ lifecycle: { preStop: { tcpSocket: { host: 'x' } } } }), /preStop\.tcpSocket/],
-] // prettier-ignore
+]
 
 for (const [name, spec, reason] of rejected) {
   test(`findViolations rejects ${name}`, () => {
@@ -50,6 +51,7 @@ test('findViolations rejects an annotation that disables AppArmor', () => {
   assert.equal(findViolations(pod).length, 1)
 })
 
+// prettier-ignore
 const allowed: readonly [string, object][] = [
   ['nothing special', {}],
   ['false is not true', { hostNetwork: false, ...context({ privileged: false, procMount: 'Default' }) }],
@@ -61,7 +63,7 @@ const allowed: readonly [string, object][] = [
   ['a probe of the pod itself', container({ readinessProbe: { httpGet: { port: 80, host: '' } } })],
   ['a claim of any volume', volume({ ephemeral: { volumeClaimTemplate: { spec: { accessModes: [] } } } })],
   ['root', context({ runAsUser: 0, allowPrivilegeEscalation: true })],
-] // prettier-ignore
+]
 
 for (const [name, spec] of allowed) {
   test(`findViolations allows ${name}`, () =>

@@ -8,21 +8,24 @@ import type { Container, Pod, PodSecurityContext, SecurityContext } from '../../
 import { compileFieldCheck, type Fields } from '../../policy/fields.ts'
 import { POD_FIELDS } from './fields.ts'
 
+// prettier-ignore
 const BASELINE_CAPABILITIES = new Set([
   'AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE',
   'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT',
-]) // prettier-ignore
+])
+// prettier-ignore
 const SAFE_SYSCTLS = new Set([
   'kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range', 'net.ipv4.ip_unprivileged_port_start', 'net.ipv4.tcp_syncookies',
   'net.ipv4.ping_group_range', 'net.ipv4.ip_local_reserved_ports', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_fin_timeout',
   'net.ipv4.tcp_keepalive_intvl', 'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem',
   'net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat',
-]) // prettier-ignore
+])
 const SELINUX_TYPES = new Set(['', 'container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t'])
 /** Fields that give access to the node. Only the `privileged` level allows them. */
+// prettier-ignore
 const NODE_ACCESS_FIELDS = new Set([
   'hostNetwork', 'hostPID', 'hostIPC', 'hostPath', 'hostPort', 'host', 'privileged', 'hostProcess', 'user', 'role',
-]) // prettier-ignore
+])
 const POD_SPEC = 'io.k8s.api.core.v1.PodSpec'
 const findRejectedFields = compileFieldCheck(POD_FIELDS, POD_SPEC)
 const findRejectedPrivilegedFields = compileFieldCheck(allowFields(POD_FIELDS, NODE_ACCESS_FIELDS), POD_SPEC)

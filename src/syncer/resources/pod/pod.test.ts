@@ -82,7 +82,11 @@ test('toTenant writes no status when the host only scheduled the pod', () => {
 })
 
 test('toTenant translates observedGeneration', () => {
-  const host = hostPod({}, { observedGeneration: 3, conditions: [condition('Ready', 'True', { observedGeneration: 3 })] }, { generation: 3 }) // prettier-ignore
+  const host = hostPod(
+    {},
+    { observedGeneration: 3, conditions: [condition('Ready', 'True', { observedGeneration: 3 })] },
+    { generation: 3 },
+  )
   const pod = tenantPod({}, { status: { phase: 'Pending', observedGeneration: 1 } })
   pod.metadata.generation = 8
   const getGenerations = (generation: number) => {
@@ -105,7 +109,9 @@ test('toTenant keeps conditions of readiness gates and operators', () => {
     ],
   })
   const own = [condition('example.com/a', 'True'), condition('example.com/warm', 'True'), condition('Idle', 'True')]
-  const pod = tenantPod(gated, { status: { conditions: [...own, condition('Ready', 'True'), condition('Initialized', 'True')] } }) // prettier-ignore
+  const pod = tenantPod(gated, {
+    status: { conditions: [...own, condition('Ready', 'True'), condition('Initialized', 'True')] },
+  })
   assert.deepEqual(pods.toTenant!(pod, host, view), {
     statusPatch: {
       conditions: [

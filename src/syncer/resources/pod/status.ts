@@ -40,10 +40,11 @@ export const CONTAINER_STATUS_FIELDS = [
 ] as const
 
 /** Conditions that the kubelet and the scheduler own. A tenant cannot set them. */
+// prettier-ignore
 const BUILT_IN_CONDITIONS = new Set([
   'PodScheduled', 'Initialized', 'ContainersReady', 'Ready', 'PodReadyToStartContainers', 'PodResizePending',
   'PodResizeInProgress', 'AllContainersRestarting',
-]) // prettier-ignore
+])
 
 /**
  * Whether a host condition is synced. Conditions with a domain prefix belong to third-party controllers on the host and

@@ -4,8 +4,13 @@ import type { Toleration } from '../../policy/isolation.ts'
 
 /** Taints that Kubernetes adds from node conditions. A wildcard toleration covers them even while no node has them. */
 const NODE_CONDITION_TAINTS = [
-  'not-ready', 'unreachable', 'disk-pressure', 'memory-pressure', 'pid-pressure', 'network-unavailable',
-].map((name) => `node.kubernetes.io/${name}`) // prettier-ignore
+  'not-ready',
+  'unreachable',
+  'disk-pressure',
+  'memory-pressure',
+  'pid-pressure',
+  'network-unavailable',
+].map((name) => `node.kubernetes.io/${name}`)
 
 /** Whether a toleration has no key, and so matches every taint. */
 export function isWildcardToleration({ key = '' }: Toleration): boolean {

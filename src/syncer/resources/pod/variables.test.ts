@@ -55,9 +55,12 @@ test('setVariables adds only API server variables without enableServiceLinks', (
 
 test('setVariables lets tenant variables override and reference injected ones', () => {
   const container = {
-    env: [{ name: 'MY_CACHE_PORT', value: '1' }, { name: 'URL', value: '$(MY_CACHE_SERVICE_HOST)' }],
+    env: [
+      { name: 'MY_CACHE_PORT', value: '1' },
+      { name: 'URL', value: '$(MY_CACHE_SERVICE_HOST)' },
+    ],
     envFrom: [{ prefix: 'MY_CACHE_', configMapRef: { name: 'c' } }, { secretRef: { name: 's' } }],
-  } // prettier-ignore
+  }
   const keys = { 'ConfigMap/c': ['SERVICE_PORT'], 'Secret/s': ['KUBERNETES_PORT'] }
   const { env, names } = variablesOf({ mode: 'single', linked: [cache], keys }, container)
   assert.equal(env['MY_CACHE_PORT'], '1')

@@ -7,7 +7,10 @@ import { translateToHost } from '../translation.ts'
 
 const OWN = 'shop.acme.apps.example'
 const FOREIGN = 'shop.other.apps.example'
-const gateway = { metadata: { name: 'own', namespace: 'shop' }, spec: { gatewayClassName: 'public', listeners: [{ name: 'l' }] } } // prettier-ignore
+const gateway = {
+  metadata: { name: 'own', namespace: 'shop' },
+  spec: { gatewayClassName: 'public', listeners: [{ name: 'l' }] },
+}
 const view = tenantView({
   classes: { public: 'host' },
   gateways: [gateway],

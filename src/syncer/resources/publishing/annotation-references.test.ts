@@ -114,10 +114,11 @@ for (const mode of ['namespaces', 'single'] as const) {
   })
 
   test(`a URL names the host's network only if the rule externalNames has a pattern for it (${mode})`, () => {
+    // prettier-ignore
     const internal = [
       '10.1.2.3', '169.254.169.254', '[::1]', '[::ffff:10.1.2.3]', '0x7f.1', '2130706433', 'LOCALHOST.',
       'metadata.google.internal', 'a.b.cluster.local', 'app.10-1-2-3.wildcard.example.com', '1.10.1.2.3.example.com',
-    ] // prettier-ignore
+    ]
     for (const name of internal)
       assert.match(translate(`${NGINX}/auth-url`, `http://${name}/`), /rule externalNames/, name)
     assert.match(translate(`${NGINX}/auth-url`, 'http://[fe80::1%25eth0]/'), /no fixed host name/)

@@ -45,7 +45,10 @@ const mounted =
 const listOf =
   (rewrite: Rewrite): Rewrite =>
   (value, resolver) =>
-    value.split(',').map((item) => (item.trim() === '' ? item : rewrite(item, resolver))).join(',') // prettier-ignore
+    value
+      .split(',')
+      .map((item) => (item.trim() === '' ? item : rewrite(item, resolver)))
+      .join(',')
 const rejected =
   (reason: string): Rewrite =>
   () => {

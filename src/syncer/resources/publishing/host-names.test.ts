@@ -47,6 +47,10 @@ test('hostsOf counts the aliases, redirects and exact certificate names of an In
   }
   const spec = { rules: [{ host: 'a.example' }], tls: [{ hosts: ['*.example', 'd.example'] }] }
   assert.deepEqual(hostsOf({ kind: 'Ingress', metadata: { annotations }, spec }).toSorted(), [
-    'a.example', 'b.example', 'c.example', 'd.example', 'www.a.example',
-  ]) // prettier-ignore
+    'a.example',
+    'b.example',
+    'c.example',
+    'd.example',
+    'www.a.example',
+  ])
 })

@@ -42,7 +42,13 @@ const port = (port_: number, nodePort?: number) => ({
 })
 
 test('buildPatch ignores the addresses, node ports and defaults that the host sets', () => {
-  const host = { ...hostAssigned, type: 'NodePort', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port(80, 30080)] } // prettier-ignore
+  const host = {
+    ...hostAssigned,
+    type: 'NodePort',
+    sessionAffinity: 'None',
+    internalTrafficPolicy: 'Cluster',
+    ports: [port(80, 30080)],
+  }
   assert.equal(after({ type: 'NodePort', ports: [port(80, 31111)] }, host), undefined)
 })
 
@@ -77,7 +83,13 @@ test('an optional field that the host rejects is dropped, and the others are kep
       'web',
       list.map(([field, why]) => invalid(field, 0, why)),
     )
-  const spec = { clusterIP: '10.9.9.9', clusterIPs: ['10.9.9.9'], type: 'NodePort', ports: [port(80, 31111)], trafficDistribution: 'New' } // prettier-ignore
+  const spec = {
+    clusterIP: '10.9.9.9',
+    clusterIPs: ['10.9.9.9'],
+    type: 'NodePort',
+    ports: [port(80, 31111)],
+    trafficDistribution: 'New',
+  }
   const reduce = (...list: [field: string, why: string][]) => services.omitRejected!({ spec }, buildRejection(...list))
   const { clusterIP: _ip, clusterIPs: _ips, ...rest } = spec
   assert.deepEqual(reduce(['spec.clusterIPs', 'taken'])?.body, { spec: rest })
@@ -89,7 +101,10 @@ test('an optional field that the host rejects is dropped, and the others are kep
   const health = errors.internal(
     'failed to allocate requested HealthCheck NodePort 31000: provided port is already allocated',
   )
-  assert.deepEqual(services.omitRejected!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body, { spec: { type: 'LoadBalancer' } }) // prettier-ignore
+  assert.deepEqual(
+    services.omitRejected!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body,
+    { spec: { type: 'LoadBalancer' } },
+  )
 })
 
 test('buildPatch requests the node port of a new port and keeps those of existing ports', () => {
@@ -115,12 +130,21 @@ test('diffRequestedSpec applies the requested node ports, IP families and addres
   })
   assert.ok(collides(service(host), service({ ports: [port(1, 30080)] })))
   assert.ok(collides(service(host), service({ clusterIPs: ['10.0.0.1'] })))
-  assert.ok(!collides(service({ clusterIPs: ['None'], ports: [port(80)] }), service({ clusterIPs: ['None'], ports: [port(80)] }))) // prettier-ignore
+  assert.ok(
+    !collides(
+      service({ clusterIPs: ['None'], ports: [port(80)] }),
+      service({ clusterIPs: ['None'], ports: [port(80)] }),
+    ),
+  )
 })
 
 test('buildPatch removes node ports when the type no longer has them', () => {
   const host = { ...hostAssigned, type: 'NodePort', ports: [port(80, 30080)] }
-  assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), { ...hostAssigned, type: 'ClusterIP', ports: [port(80)] }) // prettier-ignore
+  assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), {
+    ...hostAssigned,
+    type: 'ClusterIP',
+    ports: [port(80)],
+  })
 })
 
 test('buildPatch removes the fields and selector keys that the tenant removed', () => {
@@ -161,7 +185,8 @@ test('toTenant copies addresses, IP families and node ports', () => {
 
 test('toTenant copies nothing while the types differ, for ExternalName, or when up to date', () => {
   const status = { loadBalancer: {} }
-  const upward = (tenant: object, host: object) => services.toTenant!(service(tenant, { status }), service(host, { status }), view) // prettier-ignore
+  const upward = (tenant: object, host: object) =>
+    services.toTenant!(service(tenant, { status }), service(host, { status }), view)
   assert.deepEqual(upward({ type: 'ClusterIP' }, { ...hostAssigned, type: 'NodePort' }), {})
   assert.deepEqual(upward({ type: 'ExternalName' }, { type: 'ExternalName' }), {})
   assert.deepEqual(upward({ ...hostAssigned, type: 'ClusterIP' }, { ...hostAssigned, type: 'ClusterIP' }), {})

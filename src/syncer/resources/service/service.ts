@@ -44,16 +44,18 @@ const ALLOCATED_FIELDS = SERVICE_FIELDS.ServiceSpec.hostAssigned.split(' ') as S
 const findRejectedFields = compileFieldCheck(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
 
 /** Synced fields that the host defaults. If the tenant omits one, the host's value stays. */
+// prettier-ignore
 const DEFAULTED_FIELDS: ReadonlySet<string> = new Set<SpecField>([
   'type', 'sessionAffinity', 'externalTrafficPolicy', 'internalTrafficPolicy', 'loadBalancerClass', 'allocateLoadBalancerNodePorts',
-]) // prettier-ignore
+])
 
 /**
  * Fields that are never dropped when the host rejects them: the Service would behave differently or admit more clients.
  */
+// prettier-ignore
 const ESSENTIAL_FIELDS: ReadonlySet<string> = new Set<SpecField>([
   'type', 'selector', 'ports', 'externalName', 'loadBalancerSourceRanges', 'loadBalancerClass',
-]) // prettier-ignore
+])
 
 /** Returns why a Service may not have a load balancer on the host, or undefined if it may. */
 function checkLoadBalancer(service: Service, view: TenantView, host: Service | undefined): string | undefined {

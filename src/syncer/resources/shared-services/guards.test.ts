@@ -18,7 +18,11 @@ test('an Ingress cannot expose a host Service', () => {
 
 test("buildPublishedSlices bounds what a tenant's EndpointSlices become on the host", () => {
   const build = (getPort) => {
-    const slices = Array.from({ length: 50 }, (_, i) => ({ addressType: 'IPv4', endpoints: [{ addresses: ['10.1.0.5', '10.1.0.6'] }], ports: [{ port: getPort(i) }] })) // prettier-ignore
+    const slices = Array.from({ length: 50 }, (_, i) => ({
+      addressType: 'IPv4',
+      endpoints: [{ addresses: ['10.1.0.5', '10.1.0.6'] }],
+      ports: [{ port: getPort(i) }],
+    }))
     return buildPublishedSlices(tenantView().tenant, mapping, slices, (address) => address === '10.1.0.5')
   }
   assert.deepEqual(

@@ -12,7 +12,10 @@ const BOOK = { apiGroup: 'library.example', kind: 'Book', name: 'atlas' }
 function translateSource(dataSourceRef: object, options: ViewOptions = {}): unknown {
   const view = tenantView({ classes: { fast: 'host' }, ...options })
   const metadata = { name: 'data', namespace: 'default', uid: 'c' }
-  const translation = claims.toHost({ kind: 'PersistentVolumeClaim', metadata, spec: { storageClassName: 'fast', dataSourceRef } }, view) // prettier-ignore
+  const translation = claims.toHost(
+    { kind: 'PersistentVolumeClaim', metadata, spec: { storageClassName: 'fast', dataSourceRef } },
+    view,
+  )
   return 'object' in translation ? translation.object['spec'].dataSourceRef : Object.values(translation)[0]
 }
 const offering = (rule: object): ViewOptions => ({

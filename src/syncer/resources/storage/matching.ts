@@ -51,7 +51,9 @@ function matchVolume(claim: PersistentVolumeClaim, view: TenantView): Match {
     return block(`still refers to the claim ${ownerName}: clear its spec.claimRef with ${patch}`)
   }
   const why = findMismatch(withAttributesOf(claim, volume), claim as Claim)
-  return why === undefined ? { volume, target: volume } : block(`does not fit the claim (${why}): recreate the claim with the class, size and modes of the volume`) // prettier-ignore
+  return why === undefined
+    ? { volume, target: volume }
+    : block(`does not fit the claim (${why}): recreate the claim with the class, size and modes of the volume`)
 }
 
 /** A claim that names no volume gets the volume that is reserved for it, or the smallest available one that fits. */
@@ -108,8 +110,12 @@ function matchContent(snapshot: VolumeSnapshot, view: TenantView): Match {
   if (host === undefined) return block('has no data on the host any more: take a new snapshot')
   const { namespace, name: holder } = identityOf(host)!
   if (!isRetained(host) && ownerOf(target).uid !== snapshot.metadata.uid)
-    return block(`is in use by the VolumeSnapshot ${namespace}/${holder}: set its deletionPolicy to Retain and delete that snapshot first`) // prettier-ignore
+    return block(
+      `is in use by the VolumeSnapshot ${namespace}/${holder}: set its deletionPolicy to Retain and delete that snapshot first`,
+    )
   if (!isReservedFor(target, snapshot))
-    return block('refers to another snapshot: set its spec.volumeSnapshotRef to the namespace and name of this one, without a uid') // prettier-ignore
+    return block(
+      'refers to another snapshot: set its spec.volumeSnapshotRef to the namespace and name of this one, without a uid',
+    )
   return { volume, target }
 }

@@ -53,7 +53,9 @@ export function findAwaitedClaim(
     const hostName = resolveHostName(view, 'PersistentVolumeClaim', namespace, claimName)
     if (hostName === undefined) {
       const exists = view.claim(namespace, claimName) !== undefined
-      return { absent: exists ? undefined : `spec.volumes: persistentvolumeclaim "${claimName}" not found: create the claim` } // prettier-ignore
+      return {
+        absent: exists ? undefined : `spec.volumes: persistentvolumeclaim "${claimName}" not found: create the claim`,
+      }
     }
     const mounted = hostSpec?.volumes?.find((one) => one.name === volume.name)
     if ((mounted?.persistentVolumeClaim?.claimName ?? hostName) !== hostName) return { absent: undefined }

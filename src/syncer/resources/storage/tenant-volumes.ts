@@ -48,11 +48,20 @@ export function toInlineSource(
   const of = `of the volume ${metadata.name!}`
   if (!offered) {
     const all = rules.volumes.length === 0 ? 'no volume type is offered' : `offered: ${rules.volumes.join(', ')}`
-    return { rejected: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}` } // prettier-ignore
+    return {
+      rejected: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}`,
+    }
   }
   const source = spec[kind] as object
   const field = NON_INLINE_FIELDS.find((one) => Object.hasOwn(source, one))
-  const left = field !== undefined ? `${kind}.${field}` : nodeAffinity !== undefined ? 'nodeAffinity' : mountOptions !== undefined ? 'mountOptions' : undefined // prettier-ignore
+  const left =
+    field !== undefined
+      ? `${kind}.${field}`
+      : nodeAffinity !== undefined
+        ? 'nodeAffinity'
+        : mountOptions !== undefined
+          ? 'mountOptions'
+          : undefined
   if (left !== undefined)
     return { rejected: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
   return { source: { [kind]: source } }

@@ -9,6 +9,7 @@ const options = { depth: 16, tracksValues: false }
 const merge = (last: unknown, desired: unknown, actual: unknown, level = options) =>
   mergeThreeWay(takeFingerprint(last, level), desired, actual, level)
 
+// prettier-ignore
 const CASES: [title: string, last: object, desired: object, actual: object, expected: object][] = [
   ['keeps an added key and removes the tenant’s', { a: 1, b: 1 }, { a: 2 }, { a: 1, b: 1, h: 1 }, { a: 2, h: 1 }],
   ['restores a changed value', { a: 1 }, { a: 1 }, { a: 2 }, { a: 1 }],
@@ -20,7 +21,7 @@ const CASES: [title: string, last: object, desired: object, actual: object, expe
   ['removes an item that the host added a field to', { l: [{ x: 1 }, { x: 2 }] }, { l: [{ x: 2 }] }, { l: [{ x: 1, h: 1 }, { x: 2, h: 2 }] }, { l: [{ x: 2, h: 2 }] }],
   ['does not duplicate an item that the host rewrote', { l: ['a'] }, { l: ['a', 'b'] }, { l: ['A'] }, { l: ['a', 'b'] }],
   ['gives a new name nothing of the old item', { l: [{ name: 'a' }] }, { l: [{ name: 'b' }] }, { l: [{ name: 'a', h: 1 }] }, { l: [{ name: 'b' }] }],
-] // prettier-ignore
+]
 
 for (const [title, last, desired, actual, expected] of CASES)
   test(`mergeThreeWay ${title}`, () => assert.deepEqual(merge(last, desired, actual).value, expected))
