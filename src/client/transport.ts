@@ -37,6 +37,8 @@ export interface TransportOptions {
   readonly actAs?: { readonly name: string; readonly groups: readonly string[] }
   /** The Authorization header to send if the connection's credential has none. */
   readonly authorization?: string
+  /** Returns the credential and the trusted CAs for each request. @default those of the connection */
+  readonly getCredential?: () => Credential
 }
 
 export interface Call {
@@ -88,7 +90,7 @@ export class Transport implements Wire {
   readonly server: string
   readonly #prefix: string
   readonly #connection: Connection
-  readonly #credentials: Credentials
+  readonly #credentials: Pick<Credentials, 'current' | 'renewAfterRejection'>
   readonly #options: PoolOptions
   readonly #retries: number
   readonly #authorization: string | undefined
@@ -116,7 +118,10 @@ export class Transport implements Wire {
     this.server = url.origin
     this.#prefix = url.pathname.replace(/\/+$/, '')
     this.#connection = connection
-    this.#credentials = new Credentials(connection, clock, this.#closed.signal)
+    this.#credentials =
+      options.getCredential === undefined
+        ? new Credentials(connection, clock, this.#closed.signal)
+        : { current: options.getCredential, renewAfterRejection: async () => false }
     this.#options = { connections, timeout, multiplex, maxResponseBytes: options.maxResponseBytes }
     this.#retries = retries
     this.#authorization = options.authorization

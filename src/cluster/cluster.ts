@@ -140,8 +140,12 @@ class EmbeddedCluster implements Cluster {
   }
 
   get kubeconfig(): string {
+    return formatAdminKubeconfig({ name: this.#options.name, server: this.url, ...this.adminCredentials })
+  }
+
+  get adminCredentials(): Cluster['adminCredentials'] {
     const { ca, admin } = this.#identity.current
-    return formatAdminKubeconfig({ name: this.#options.name, server: this.url, ca: ca.certificate, ...admin })
+    return { ca: ca.certificate, certificate: admin.certificate, key: admin.key }
   }
 
   get revision(): number {
@@ -159,6 +163,10 @@ class EmbeddedCluster implements Cluster {
 
   get idleMs(): number {
     return this.#activity.idleMs
+  }
+
+  get requests(): number {
+    return this.#activity.requests
   }
 
   get isStarted(): boolean {

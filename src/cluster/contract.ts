@@ -178,6 +178,8 @@ export interface Cluster extends AsyncDisposable {
   readonly persisted: Promise<void>
   /** The admin kubeconfig. It changes when certificates are renewed; earlier ones work until they expire. */
   readonly kubeconfig: string
+  /** The certificates and the key of `kubeconfig`, as PEM. */
+  readonly adminCredentials: { readonly ca: string; readonly certificate: string; readonly key: string }
   /** Registers a listener that is called after each certificate renewal. */
   onRenewal(run: () => void): void
   /** Only with `ClusterOptions.proxy` or `proxyPort`. */
@@ -221,6 +223,8 @@ export interface Cluster extends AsyncDisposable {
   readonly isLoaded: boolean
   /** The milliseconds since the last activity of a user, or since the start: see apiserver/http/activity.ts. */
   readonly idleMs: number
+  /** The number of requests of clients since the start. */
+  readonly requests: number
   /** When the cluster was last used or loaded, on the steady clock. */
   readonly usedAt: number
   /** Returns the milliseconds until a loaded cluster has work: 0 while it has pods, connections, holds or running work. */

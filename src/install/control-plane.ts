@@ -1,5 +1,5 @@
 /** The template of the pods in which dedicated control planes run (`tenantry control-plane`). The manager creates them. */
-import { POD_PORTS, POD_TEMPLATE_NAME } from '../manager/engine-pods/protocol.ts'
+import { POD_PORTS, POD_TEMPLATE_NAME } from '../manager/engines/remote/protocol.ts'
 import { OWN_LABELS } from './options.ts'
 import { each, given, ifGiven, item, merged, namespace, option, when, type Members } from './template.ts'
 import { buildNetworkPolicy, CONTAINER_SECURITY_CONTEXT, fromField, image, metadata, NAME } from './workload.ts'

@@ -5,7 +5,7 @@
  */
 
 import { CLUSTER_API } from '../manager/cluster-api/contract.ts'
-import { POD_TEMPLATE_NAME } from '../manager/engine-pods/protocol.ts'
+import { POD_TEMPLATE_NAME } from '../manager/engines/remote/protocol.ts'
 import { FORK_POLICY_NAME } from '../manager/escalation/fork-policy.ts'
 import { BINDINGS, CLASS_POLICY_NAME, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
 import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'

@@ -6,7 +6,7 @@ import type { FairQueue } from '../client/queue.ts'
 import type { Log } from '../controllers/contract.ts'
 import type { Store } from '../store/contract.ts'
 import type { SyncerOptions } from '../syncer/syncer.ts'
-import type { Engine } from './engines/engine.ts'
+import type { EngineSwitch } from './engines/switch.ts'
 import type { EscalationOptions } from './escalation/host.ts'
 import type { PortRange } from './networking/dns-ports.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
@@ -17,7 +17,7 @@ import type { SleepingClustersOptions } from './sleep/sleeping-clusters.ts'
 
 export interface ManagerOptions extends EscalationOptions {
   readonly host: Client
-  readonly engine: Engine
+  readonly engine: EngineSwitch
   /** Holds the state registry. */
   readonly store: Store
   /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */

@@ -16,9 +16,12 @@ import type { Log } from '../controllers/contract.ts'
 import { addedUserSigner, hostControllers, type HostControllerSet } from '../controllers/controller-sets.ts'
 import type { HostRules } from '../syncer/policy/host-rules.ts'
 import { registerBackupMetrics } from './backup/scheduled/metrics.ts'
-import { PodEngine } from './engine-pods/engine.ts'
-import { DedicatedEngine, type DedicatedOptions } from './engines/dedicated.ts'
-import { PackedEngine } from './engines/packed.ts'
+import { PodLauncher } from './engines/launchers/pod/launcher.ts'
+import { ChildLauncher } from './engines/launchers/child/launcher.ts'
+import { PackedEngine } from './engines/packed/engine.ts'
+import type { EngineOptions } from './engines/options.ts'
+import { RemoteEngine } from './engines/remote/engine.ts'
+import { StoredStates } from './engines/stored-states.ts'
 import { EngineSwitch } from './engines/switch.ts'
 import { createHostConnections } from './pod-proxy/connections.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
@@ -38,7 +41,7 @@ import { registerReplicaMetrics } from './replicas/metrics.ts'
 import { Replica } from './replicas/replica.ts'
 import { SoleManager } from './replicas/sole.ts'
 import type { Database } from './state/database.ts'
-import { DEDICATED_DIRECTORY, SeparateStates } from './state/dedicated-keyspaces.ts'
+import { DEDICATED_DIRECTORY } from './state/dedicated-keyspaces.ts'
 import { getKeyspaceId } from './state/keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
 
@@ -48,7 +51,7 @@ export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'store
   readonly port?: number
   /** Simulated nodes. @default 3 */
   readonly nodes?: number
-  /** Addresses that tenants' API servers may call. @default see PackedOptions */
+  /** Addresses that tenants' API servers may call. @default see SharedSettings */
   readonly egress?: EgressOptions
   /** See ManagerSetup. */
   readonly rules?: Partial<HostRules>
@@ -109,7 +112,7 @@ export interface ManagerSetup
   readonly log: Log
   /** The host, if it is embedded in this process. @default an external cluster with its own network */
   readonly embedded?: Pick<Cluster, 'vacant' | 'kubeconfig' | 'onRenewal'>
-  /** Addresses that tenants' API servers may call. @default see PackedOptions */
+  /** Addresses that tenants' API servers may call. @default see SharedSettings */
   readonly egress?: EgressOptions
   /** The host rules, which limit what tenants may sync to the host. @default see `defaultRules` */
   readonly rules?: Partial<HostRules>
@@ -193,24 +196,46 @@ export function createManager({
   const toControlPlaneId = (stateId: string) => getKeyspaceId(toStateId(stateId))
   const watchdog = ownsProcess ? new Watchdog({ host, connection, dataDir, log, toControlPlaneId }) : undefined
   runtime.onTurn = watchdog?.beginTurn
-  const dedicated: DedicatedOptions = {
-    budget,
-    dataDir: join(dataDir, DEDICATED_DIRECTORY),
-    ...listens,
-    auditDir,
+  const states = new StoredStates({
     store: runtime.store,
-    logs: sources,
-    connections,
-    serviceHost,
+    kind: typeof store === 'string' ? store : 'shared',
+    dataDir,
+    budget,
     serviceRange,
-    clock: runtime.clock,
-    ...(egress === undefined ? {} : { egress }),
-    vacant,
-    onRenewal: (stateId) => manager.renewed(stateId),
-    onExit: (stateId, reason) => {
-      log.warn('a dedicated control plane exited', { uid: stateId, reason })
-      manager.revisit(stateId)
-    },
+  })
+  const engineOptions: EngineOptions = {
+    runtime,
+    budget,
+    states,
+    settings: { ...listens, ...(egress !== undefined && { egress }) },
+    auditDir,
+    getHostAccess: (stateId) => ({
+      logs: sources(stateId),
+      connections: connections(stateId),
+      serviceHost: serviceHost(stateId),
+      serviceRange: serviceRange(),
+      vacant,
+    }),
+  }
+  // A store in memory has no other copy.
+  const unloading =
+    store === 'memory'
+      ? undefined
+      : {
+          unloader: new Unloader({ clock: runtime.clock, budget }),
+          isSyncIdle: (stateId: StateId) => manager.syncer.isIdle(stateId),
+        }
+  const launcher =
+    controlPlanePodsNamespace === undefined
+      ? new ChildLauncher(runtime.clock, join(dataDir, DEDICATED_DIRECTORY, 'compile-cache'))
+      : new PodLauncher({
+          namespace: controlPlanePodsNamespace,
+          clock: runtime.clock,
+          onChange: (cluster) => manager.enqueue(cluster),
+        })
+  const engines = {
+    packed: new PackedEngine({ ...engineOptions, unloading }),
+    dedicated: new RemoteEngine(engineOptions, launcher),
   }
   const manager: Manager = new Manager({
     budget,
@@ -226,42 +251,14 @@ export function createManager({
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),
     ...(isolation !== undefined && { isolation }),
-    engine: new EngineSwitch(
-      new PackedEngine({
-        budget,
-        runtime,
-        isStoreShared: typeof store !== 'string',
-        // A store in memory has no other copy.
-        unloading:
-          store === 'memory'
-            ? undefined
-            : {
-                unloader: new Unloader({ clock: runtime.clock, budget }),
-                isSyncIdle: (stateId) => manager.syncer.isIdle(stateId),
-                onUnload: (stateId) => manager.suspend(stateId),
-                onExit: (stateId) => manager.revisit(stateId),
-              },
-        ...listens,
-        auditDir,
-        logs: sources,
-        services,
-        serviceHost,
-        serviceRange,
-        connections,
-        ...(egress === undefined ? {} : { egress }),
-        vacant,
-        onRenewal: (stateId) => manager.renewed(stateId),
-      }),
-      controlPlanePodsNamespace === undefined
-        ? new DedicatedEngine(dedicated)
-        : new PodEngine({
-            ...dedicated,
-            namespace: controlPlanePodsNamespace,
-            log,
-            onChange: (cluster) => manager.enqueue(cluster),
-          }),
-      new SeparateStates(runtime.store, store === 'sqlite' ? dataDir : undefined),
-    ),
+    engine: new EngineSwitch({
+      engines,
+      states,
+      log,
+      onRenewal: (stateId) => manager.renewed(stateId),
+      onUnload: (stateId) => manager.suspend(stateId),
+      onExit: (stateId) => manager.revisit(stateId),
+    }),
     store: runtime.store,
     ...(typeof store !== 'string' && { installation: store.installation }),
     createCoordinator(callbacks) {

@@ -1,16 +1,17 @@
 /** The ports of a dedicated control plane's pod. It runs a control plane for the manager that has requested one last. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { createServer, type Server, type Socket } from 'node:net'
+import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { systemClock } from '../client/clock.ts'
 import type { Log } from '../controllers/contract.ts'
 import { Semaphore } from '../machinery/semaphore.ts'
 import type { StateId } from '../manager/api/ids.ts'
-import { Link } from '../manager/engine-pods/link.ts'
-import { POD_PORTS, type ManagerCalls, type PodCalls } from '../manager/engine-pods/protocol.ts'
-import { PeerServer, TCP_OPTIONS } from '../manager/ports/peer-link.ts'
+import { Link } from '../manager/engines/remote/link.ts'
+import { POD_PORTS, type ManagerCalls, type PodCalls } from '../manager/engines/remote/protocol.ts'
+import { TCP_OPTIONS } from '../manager/ports/peer-link.ts'
+import { ControlPlanePorts } from './control-plane-ports.ts'
 import { ControlPlaneSession } from './control-plane-session.ts'
 
 export interface ControlPlaneServerOptions {
@@ -26,19 +27,12 @@ const MAX_HANDSHAKES = 256
 
 export class ControlPlaneServer {
   readonly #options: ControlPlaneServerOptions
-  readonly #servers: Server[] = []
   readonly #links = new Set<Link<ManagerCalls>>()
   /** By remote address and port. */
   readonly #handshakes = new Map<string, Socket>()
   readonly #starts = new Semaphore(1)
-  readonly #clients = new PeerServer(async (request, socket, accept) => {
-    if (request.type !== 'forward' || this.#session?.connections === undefined) return false
-    accept()
-    this.#session.acceptForwarded(socket, request.from, request.client)
-    return true
-  })
-  #forwardKey = ''
-  #session: ControlPlaneSession | undefined
+  readonly #ports = new ControlPlanePorts()
+  #linkServer: Server | undefined
 
   private constructor(options: ControlPlaneServerOptions) {
     this.#options = options
@@ -55,13 +49,11 @@ export class ControlPlaneServer {
 
   /** Accepts no further manager, and keeps serving until the current one has moved on, for at most `delayMs`. */
   async close(delayMs: number): Promise<void> {
-    const [api, link] = this.#servers
-    link?.close()
-    const timer = setTimeout(() => void this.#session?.stop(), delayMs)
-    await this.#session?.stopped
+    this.#linkServer?.close()
+    const timer = setTimeout(() => void this.#ports.session?.stop(), delayMs)
+    await this.#ports.session?.stopped
     clearTimeout(timer)
-    api?.close()
-    this.#clients.close()
+    this.#ports.close()
     for (const one of this.#links) one.destroy('the pod is stopping')
     for (const socket of this.#handshakes.values()) socket.destroy()
   }
@@ -70,24 +62,18 @@ export class ControlPlaneServer {
     const { identityDir, address: host } = this.#options
     const read = (name: string): Buffer => readFileSync(join(identityDir, name))
     const credentials = { ca: read('ca.crt'), cert: read('tls.crt'), key: read('tls.key') }
+    const { forwardKey } = await this.#ports.listen(host, POD_PORTS)
     const link = createTlsServer(
       { ...credentials, ...TCP_OPTIONS, requestCert: true, minVersion: 'TLSv1.3', handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, // prettier-ignore
-      (socket) => this.#serve(socket),
+      (socket) => this.#serve(socket, forwardKey),
     )
     link.on('connection', (socket: Socket) => this.#trackHandshake(socket))
     link.on('tlsClientError', (_error, socket) => socket.destroy())
-    const api = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => {
-      const connections = this.#session?.connections
-      if (connections === undefined) socket.destroy()
-      else connections.accept(socket)
-    })
-    this.#servers.push(api, link)
-    this.#forwardKey = (await this.#clients.listen(host, host, POD_PORTS.clients)).key
-    await once(api.listen({ host, port: POD_PORTS.api }), 'listening')
+    this.#linkServer = link
     // The startup probe connects to this port, so it opens last.
     await once(link.listen({ host, port: POD_PORTS.link }), 'listening')
     // Accepting may fail for want of file descriptors; the next one may succeed.
-    for (const server of this.#servers) server.on('error', () => undefined)
+    link.on('error', () => undefined)
   }
 
   #trackHandshake(socket: Socket): void {
@@ -98,7 +84,7 @@ export class ControlPlaneServer {
     socket.once('close', () => this.#handshakes.delete(key))
   }
 
-  #serve(socket: TLSSocket): void {
+  #serve(socket: TLSSocket, forwardKey: string): void {
     const { stateId, log } = this.#options
     this.#handshakes.delete(formatRemote(socket))
     const link = new Link<ManagerCalls>(socket, systemClock)
@@ -108,9 +94,9 @@ export class ControlPlaneServer {
       start: (request) =>
         this.#starts.take(async () => {
           if (request.spec.stateId !== stateId) throw new Error(`this pod serves only the state ${stateId}`)
-          await this.#session?.supersede()
-          const session = (this.#session = new ControlPlaneSession(link, request, log))
-          const response = await session.start(this.#forwardKey)
+          await this.#ports.session?.supersede()
+          const session = (this.#ports.session = new ControlPlaneSession(link, request, log))
+          const response = await session.start({ forwardKey })
           log.info('a manager has connected', { address: socket.remoteAddress, outcome: response.outcome })
           return response
         }),

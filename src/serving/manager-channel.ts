@@ -1,7 +1,5 @@
 /** A dedicated control plane's side of the channel to its manager, which has the host access. */
 import type { IncomingMessage } from 'node:http'
-import type { Socket } from 'node:net'
-import { ENGINE_KEY } from '../apiserver/authn/engine.ts'
 import type { Address } from '../apiserver/dial/contract.ts'
 import type { HostPodAccess } from '../apiserver/connect/host-pods.ts'
 import type { LogSource } from '../apiserver/connect/logs.ts'
@@ -11,39 +9,17 @@ import type { Streams } from '../client/streams/streams.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { mayBeSimulated } from '../controllers/simulation/network.ts'
 import { errors, StatusError } from '../machinery/status.ts'
-import type { ManagerResponse, Changes, ChildRequest, ManagerMessage } from '../manager/engines/child-protocol.ts'
+import type { ManagerResponse, HostRequest, BackupRequest } from '../manager/engines/remote/host-messages.ts'
 import { formatLogQuery } from '../manager/pod-proxy/logs.ts'
 import { forwardLog, forwardStream, type Upstream } from '../manager/pod-proxy/forward.ts'
 import { rewriteHostError } from '../manager/pod-proxy/host-errors.ts'
 import type { MessagePort } from '../store/remote.ts'
-import type { Usage } from '../store/usage.ts'
 
-/** Returns the key with which the manager's syncer authenticates, and removes it so that no subprocess inherits it. */
-export function takeEngineKey(): string | undefined {
-  const key = process.env[ENGINE_KEY]
-  delete process.env[ENGINE_KEY]
-  return key
-}
-
-/** Disconnects the IPC channel, so that the process can exit. */
-export function disconnectFromManager(): void {
-  if (process.connected) process.disconnect?.()
-}
-
-/** Registers the handler for the clients' connections that the manager has accepted on the cluster's port. */
-export function onConnection(handler: (socket: Socket) => void): void {
-  process.on('message', (message, socket) => {
-    if ('connection' in (message as ManagerMessage) && socket !== undefined) handler(socket as Socket)
-  })
-}
-
-/** Matches requests on the IPC channel with their responses. */
+/** Matches requests on the link with their responses. */
 class Channel {
   readonly #port: MessagePort
   #last = 0
   readonly #waiting = new Map<number, (response: ManagerResponse) => void>()
-  /** Handlers for messages that the manager initiates. */
-  onChange: ((changes: Changes) => void) | undefined
   onSave: ((about: BackupMetadata) => AsyncIterable<Buffer>) | undefined
 
   constructor(port: MessagePort) {
@@ -53,9 +29,7 @@ class Channel {
       this.#waiting.clear()
     })
     port.on('message', (message) => {
-      const pushed = message as ManagerMessage | object
-      if ('grant' in pushed || 'connection' in pushed) return
-      if ('changes' in pushed) return this.onChange?.(pushed.changes)
+      const pushed = message as BackupRequest | object
       if ('save' in pushed) return void this.#save(pushed.save.id, pushed.save.about).catch(() => undefined)
       const { id, ...response } = message as ManagerResponse & { readonly id: number }
       this.#waiting.get(id)?.(response)
@@ -74,12 +48,12 @@ class Channel {
     }
   }
 
-  request(request: ChildRequest): Promise<ManagerResponse> {
+  request(request: HostRequest): Promise<ManagerResponse> {
     return this.startRequest(request).response
   }
 
   /** Like `request`, but also returns the id, for later messages that refer to this request. */
-  startRequest(request: ChildRequest): { readonly id: number; readonly response: Promise<ManagerResponse> } {
+  startRequest(request: HostRequest): { readonly id: number; readonly response: Promise<ManagerResponse> } {
     if (!this.#port.connected) {
       throw errors.serviceUnavailable('the manager is not connected')
     }
@@ -91,19 +65,15 @@ class Channel {
 }
 
 /** Returns the host services that the manager provides: pod logs, pod streams, Service endpoints and cluster IPs. */
-export function connectToManager(port = process as MessagePort): {
+export function connectToManager(port: MessagePort): {
   readonly logs: LogSource
   readonly connections: HostPodAccess
   readonly serviceHost: ServiceHost
-  /** Registers the handler for configuration changes from the manager. */
-  onChange(handler: (changes: Changes) => void): void
   /** Registers the handler for backup requests from the manager. */
   onSave(handler: (about: BackupMetadata) => AsyncIterable<Buffer>): void
   vacant(address: string): Promise<boolean>
-  /** Reports that the certificates were renewed and the kubeconfig was written. */
-  renewed(): void
-  /** Reports a change in the size of the stored data. */
-  reportUsage(usage: Usage): void
+  /** Makes the next stream request new credentials for the pod proxy. */
+  retireProxy(): void
 } {
   const channel = new Channel(port)
   let streams: Streams | undefined
@@ -126,13 +96,7 @@ export function connectToManager(port = process as MessagePort): {
     }
   }
   return {
-    onChange: (handler) => void (channel.onChange = handler),
-    reportUsage: (stored) => void (port.connected && channel.request({ stored })),
-    renewed() {
-      // The next stream requests new credentials for the pod proxy.
-      streams = undefined
-      if (port.connected) void channel.request({ renewed: true })
-    },
+    retireProxy: () => void (streams = undefined),
     onSave: (handler) => void (channel.onSave = handler),
     logs: async (pod, query, _node, signal) => forwardLog(await passage(pod, `log?${formatLogQuery(query)}`), signal),
     vacant: async (address) => mayBeSimulated(address) && (await channel.request({ vacant: address })).vacant === true,

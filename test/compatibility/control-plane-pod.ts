@@ -9,8 +9,9 @@ import { systemClock } from '../../src/client/clock.ts'
 import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { toStateId } from '../../src/manager/api/ids.ts'
-import { Link } from '../../src/manager/engine-pods/link.ts'
-import { startSession } from '../../src/manager/engine-pods/session.ts'
+import { Link } from '../../src/manager/engines/remote/link.ts'
+import { RemoteEngine } from '../../src/manager/engines/remote/engine.ts'
+import { StoredStates } from '../../src/manager/engines/stored-states.ts'
 import { createBudget } from '../../src/manager/memory/setup.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 
@@ -45,24 +46,24 @@ export function startManager(cleanup: AsyncDisposableStack, socket: Duplex, spec
     warnings: [],
     end: () => undefined,
   })
+  const dataDir = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'tenantry-audit-'))).path
   const options = {
-    store,
+    runtime,
     budget,
-    clock: systemClock,
-    log: silentLog,
-    auditDir: cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'tenantry-audit-'))).path,
-    logs: () => ({}),
-    connections: () => ({}),
-    serviceHost: () => ({ allocate }),
-    serviceRange: () => '10.96.0.0/12',
+    states: new StoredStates({ store, kind: 'memory', dataDir, budget }),
+    settings: {},
+    auditDir: dataDir,
+    getHostAccess: () => ({ logs: {}, connections: {}, serviceHost: { allocate }, serviceRange: '10.96.0.0/12' }),
   }
-  const plane = startSession(options, {
-    spec,
-    pod: { spec: { containers: [{ resources: { limits: { memory: '1Gi' } } }] }, status: { podIP } },
+  const remote = {
     link,
-    account: budget.admit(spec, 'packed', { storedBytes: 0, eventBytes: 0, memoryBytes: 0 }),
-    proxy: { port: 20_443, mayServe: () => true },
-    onRenewal: () => undefined,
-  })
+    host: podIP,
+    ended: link.closed,
+    memoryLimitBytes: 1 << 30,
+    onStarted() {},
+    async [Symbol.asyncDispose]() {},
+  }
+  const engine = new RemoteEngine(options, { isLocal: false, maxConcurrentStarts: 1, connect: async () => remote })
+  const plane = engine.start({ ...spec, proxy: { port: 20_443, mayServe: () => true } }, new AbortController().signal)
   return { store, link, plane }
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { POD_PORTS } from '../../src/manager/engine-pods/protocol.ts'
+import { POD_PORTS } from '../../src/manager/engines/remote/protocol.ts'
 import { ControlPlanePods, tenants } from '../support/control-plane-pods.ts'
 import { eventually } from '../support/eventually.ts'
 import { toLoopback } from '../support/loopback-pods.ts'

@@ -6,7 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
-import { startProcess } from '../../src/manager/engines/processes.ts'
+import { getLinkSocket, startProcess } from '../../src/manager/engines/launchers/child/processes.ts'
+import { systemClock } from '../../src/client/clock.ts'
+import { buildSpec } from '../../src/manager/engines/engine.suite.ts'
+import { Link } from '../../src/manager/engines/remote/link.ts'
 import { eventually } from '../support/eventually.ts'
 import { findChildByTitle } from '../support/process-title.ts'
 
@@ -37,13 +40,15 @@ test('the second virtual cluster gets the prewarmed process, without any earlier
 for (const prewarmed of [false, true])
   test(`a process exits if its manager dies ${prewarmed ? 'right after' : 'before'} sending its configuration`, async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
-    const { child } = startProcess(dir, true)
+    const child = startProcess(dir, true)
     t.after(() => {
       child.kill('SIGKILL')
       rmSync(dir, { recursive: true, force: true })
     })
-    const args = ['--role', 'virtual', '--store', 'memory', '--data-dir', dir]
-    if (prewarmed) await new Promise((resolve) => child.send({ of: 'a/b', args }, resolve))
+    const link = new Link(getLinkSocket(child), systemClock, 'pipe')
+    const local = { grant: { workingBytes: 1 << 30 }, auditDir: dir }
+    if (prewarmed) link.notify('start', { spec: buildSpec('dedicated'), settings: {}, port: 443, local })
+    link.end()
     child.disconnect()
     assert.deepEqual(await once(child, 'exit'), [0, null])
   })

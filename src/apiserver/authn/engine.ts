@@ -18,9 +18,6 @@ export const SYNCER_USER: UserInfo = {
   groups: ['system:masters', 'system:authenticated'],
 }
 
-/** The variable in which another process gets the engine's key. */
-export const ENGINE_KEY = 'TENANTRY_ENGINE_KEY'
-
 /** The header in which an engine in another process presents its key. It is never forwarded to other servers. */
 export const engineHeader = (key: string): string => `Tenantry ${key}`
 

@@ -54,6 +54,10 @@ export class ActivityMeter {
     return this.#running > 0 ? 0 : this.#clock.steady() - this.#endedAt
   }
 
+  get requests(): number {
+    return this.#requests
+  }
+
   reportWork(): WorkReport {
     const delayMs = this.#openRequests > 0 ? 0 : this.#source.computeOwnWorkDelayMs()
     // JSON has no Infinity.

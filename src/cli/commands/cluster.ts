@@ -1,10 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
-import { flushCompileCache } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
 import type { HostControllerSet } from '../../controllers/controller-sets.ts'
 import { optimizeEarly } from '../../serving/early-optimization.ts'
 import { parseServiceRange } from '../flags/service-range.ts'
@@ -20,7 +17,6 @@ import { ENVTEST_OPTIONS } from '../../cluster/envtest.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { makeDataDir } from '../../operations/paths.ts'
-import { grantedMemory } from '../../serving/granted-memory.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
 import { waitForSignal, waitForParentExit } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../flags/run-options.ts'
@@ -76,14 +72,14 @@ export const command: Command = {
     'pod-rules': {
       type: 'string',
       value: 'FILE',
-      description: 'pod admission rules, written by the manager',
+      description: 'pod admission rules, as JSON',
       hidden: true,
     },
     'credentials-version': { type: 'string', hidden: true, description: 'a new value rotates the admin certificate' },
     'service-account-issuer': {
       type: 'string',
       value: 'URL',
-      description: 'issuer of service account tokens, validated by the manager',
+      description: 'issuer of service account tokens',
       hidden: true,
     },
     name: { type: 'string', value: 'NAME', description: 'name in certificates and kubeconfig', default: 'tenantry' },
@@ -109,11 +105,6 @@ export const command: Command = {
       value: 'CIDR',
       description: 'IPv4 range of Service cluster IPs, from /8 to /30',
       default: '10.96.0.0/16, or 10.0.0.0/24 with --controllers envtest',
-    },
-    'own-service-range': {
-      type: 'boolean',
-      description: 'allocate cluster IPs from --service-cluster-ip-range instead of on the host',
-      hidden: true,
     },
     'bootstrap-signer': {
       type: 'boolean',
@@ -144,7 +135,6 @@ export const command: Command = {
       hidden: true,
     },
     'accept-older': { type: 'boolean', description: 'accept data older than --seen-revision', hidden: true },
-    'manager-store': { type: 'boolean', description: "commit to the manager's store", hidden: true },
     'paused-at': {
       type: 'string',
       value: 'MS',
@@ -199,34 +189,21 @@ export const command: Command = {
     const name = readString(input, 'name') ?? 'tenantry'
     // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.
     const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
-    const opening =
-      input.options['manager-store'] === true
-        ? import('../../serving/manager-store.ts').then(({ openManagerStore }) => openManagerStore(printMessage))
-        : openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
+    const opening = openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
     await Promise.race([opening, nextTurn()])
     const [
       { startCluster },
-      { SERVICE_ACCOUNT_ISSUER },
       { Runtime },
       { hostControllers, mixedControllers, virtualControllers },
       { simulatedNodes },
     ] = await Promise.all([
       import('../../cluster/cluster.ts'),
-      import('../../cluster/contract.ts'),
       import('../../cluster/runtime/runtime.ts'),
       import('../../controllers/controller-sets.ts'),
       import('../../cluster/simulated.ts'),
     ])
-    const child = process.send === undefined ? undefined : await import('../../serving/manager-channel.ts')
     const runtime = new Runtime({ log: createStderrLog('warn'), store: await opening })
-    const manager = tenants ? child?.connectToManager() : undefined
-    let optimizes = manager === undefined
-    if (manager !== undefined) {
-      setOptimizing(false)
-      runtime.idleGc.onLoad = () => setOptimizing((optimizes = true))
-    }
-    const engineKey = manager && child?.takeEngineKey()
-    const range = parseServiceRange(readString(input, 'service-cluster-ip-range'), virtual && manager !== undefined)
+    const range = parseServiceRange(readString(input, 'service-cluster-ip-range'))
     const audit = await readAuditFlags(input, runtime.log)
     const rulesFile = readString(input, 'pod-rules')
     const podRules = rulesFile === undefined ? undefined : (parseJson(readFileSync(rulesFile, 'utf8')) as PodRules)
@@ -243,16 +220,12 @@ export const command: Command = {
           copy: input.options['copy'] === true,
           newVolumes: input.options['new-volumes'] === true,
           running: input.options['pods-run'] === true,
-          // A file from the manager is used once. Deleting it prevents a second restore.
-          ...(manager !== undefined && { done: () => rm(backup, { force: true }) }),
         },
       }),
       ...(audit !== undefined && { audit }),
       ...(await readAuthenticationFlags(input)),
       serviceAccountIssuer: readString(input, 'service-account-issuer'),
       credentialsVersion: readString(input, 'credentials-version'),
-      ...(engineKey !== undefined && { engineKey }),
-      ...(manager !== undefined && { storeLimits: grantedMemory }),
       ...(podRules !== undefined && { podGuard: await loadPodGuard(podRules) }),
       id: ONLY_CLUSTER,
       name,
@@ -275,38 +248,11 @@ export const command: Command = {
           }
         : { controllers: (found) => hostControllers({ ...withSigner(found), nodes }, controllerSet) }),
       ...simulatedNodes(runtime.now),
-      ...(virtual &&
-        manager !== undefined && {
-          // A new cluster writes its initial objects directly, without starting a controller.
-          lazyStart: true,
-          services: manager.connections.services,
-          logs: manager.logs,
-          vacant: manager.vacant,
-          hostPods: manager.connections,
-          serviceHost: manager.serviceHost,
-          ownsServiceCidr: input.options['own-service-range'] === true,
-        }),
     })
     const cluster = await starting.catch(async (error: unknown) => {
       if (!(error instanceof StaleStateError)) throw error
       await runtime.close()
-      child?.disconnectFromManager()
       throw new CliError(error.message, exitCodes.outdated, 'Restore the newer data, or continue with --accept-older.')
-    })
-    if (manager !== undefined) grantedMemory.follow(runtime, cluster, manager.reportUsage)
-    if (manager !== undefined) child?.onConnection((socket) => cluster.connections?.accept(socket))
-    manager?.onSave((about) => cluster.backup(about))
-    manager?.onChange(({ pods, names: more, serviceAccountIssuer, authentication }) => {
-      cluster
-        .setServiceAccountIssuer(serviceAccountIssuer)
-        .catch((error: unknown) => runtime.log.warn('cannot change the token issuer', { error: String(error) }))
-      void import('../../apiserver/authn/oidc/config.ts').then(({ checkAuthentication }) =>
-        cluster.setAuthentication(authentication && checkAuthentication(authentication, [SERVICE_ACCOUNT_ISSUER])),
-      )
-      if (virtual) void loadPodGuard(pods).then((guard) => cluster.setPodGuard(guard))
-      cluster
-        .setNames(more)
-        .catch((error: unknown) => runtime.log.warn('cannot update the serving certificate', { error: String(error) }))
     })
     const file = readString(input, 'write-kubeconfig')
     try {
@@ -316,27 +262,17 @@ export const command: Command = {
       const write = async () => file !== undefined && writeKubeconfig(file, name, cluster.kubeconfig, tenants)
       await write()
       cluster.onRenewal(() => {
-        write().then(manager?.renewed, (error: unknown) =>
+        write().catch((error: unknown) =>
           runtime.log.error('cannot update the kubeconfig', { file, error: String(error) }),
         )
       })
       process.stdout.write(`cluster is ready: ${cluster.url}${file === undefined ? '' : `, kubeconfig ${file}`}\n`)
-      if (tenants)
-        setTimeout(() => {
-          // Flush now, so that other processes can use the compile cache. Node itself writes it only on exit.
-          setOptimizing(true)
-          flushCompileCache()
-          setOptimizing(optimizes)
-          // Collect the garbage from startup.
-          if (manager !== undefined) runtime.idleGc.collect()
-        }, 500).unref()
-      else optimizeEarly()
+      if (!tenants) optimizeEarly()
       await ended
     } finally {
       await cluster.stop()
       await runtime.close()
       await audit?.output.close()
-      child?.disconnectFromManager()
       if (given === undefined) {
         rmSync(dataDir, { recursive: true, force: true })
         if (file !== undefined && !tenants) await restorePreviousContext(file, name, cluster.url)
@@ -346,16 +282,7 @@ export const command: Command = {
   },
 }
 
-/**
- * Turns V8's optimizing compilers on or off; they and their output cost 10 MiB. V8 accepts cached code, including
- * Node's own, only under the flags that it was compiled with. A process therefore starts with them on, and turns them
- * on again while it writes its compile cache.
- */
-export function setOptimizing(yes: boolean): void {
-  for (const flag of yes ? ['--opt', '--maglev'] : ['--no-opt', '--no-maglev']) setFlagsFromString(flag)
-}
-
-/** Merges into a kubeconfig that may have other contexts. A virtual cluster's file belongs to its manager. */
+/** Merges into a kubeconfig that may have other contexts. A virtual cluster's file is replaced. */
 async function writeKubeconfig(file: string, name: string, kubeconfig: string, virtual: boolean): Promise<void> {
   const shared = !virtual && statSync(file, { throwIfNoEntry: false })?.isFile() !== false
   if (shared) (await import('../user-file.ts')).clearUnlessKubeconfig(file)

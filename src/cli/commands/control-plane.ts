@@ -1,5 +1,5 @@
 import { toStateId } from '../../manager/api/ids.ts'
-import { IDENTITY_DIRECTORY } from '../../manager/engine-pods/protocol.ts'
+import { IDENTITY_DIRECTORY } from '../../manager/engines/remote/protocol.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { createStderrLog } from '../output.ts'

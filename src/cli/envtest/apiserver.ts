@@ -22,7 +22,7 @@ export async function serveApiServer(args: readonly string[], ended: Promise<voi
     address: readString(input, 'bind-address') ?? '127.0.0.1',
     port: readInteger(input, 'secure-port', 1, 65_535)!,
     ...(advertiseAddress !== undefined && { advertiseAddress }),
-    serviceCidr: parseServiceRange(readString(input, 'service-cluster-ip-range'), false) ?? ENVTEST_OPTIONS.serviceCidr,
+    serviceCidr: parseServiceRange(readString(input, 'service-cluster-ip-range')) ?? ENVTEST_OPTIONS.serviceCidr,
     disabledAdmissionPlugins: readDisabledPlugins(input),
     tls: {
       certificate: readFileSync(join(certDir, 'apiserver.crt'), 'utf8'),

@@ -2,9 +2,9 @@
 import { isCidr, parsePrefix } from '../../machinery/ip.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 
-/** A standalone cluster allocates only IPv4 addresses. A manager's host may use any range. @throws CliError */
-export function parseServiceRange(range: string | undefined, hosted: boolean): string | undefined {
-  if (range === undefined || hosted) return range
+/** A standalone cluster allocates only IPv4 addresses. @throws CliError */
+export function parseServiceRange(range: string | undefined): string | undefined {
+  if (range === undefined) return range
   const prefix = parsePrefix(range)
   if (prefix?.address.bytes.length === 4 && prefix.bits >= 8 && prefix.bits <= 30 && isCidr(range).length === 0)
     return range

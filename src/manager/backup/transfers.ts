@@ -11,7 +11,8 @@ import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import { corruptBackupError } from '../../cluster/backup/format.ts'
 import type { Usage } from '../../store/usage.ts'
-import type { ControlPlane, Engine } from '../engines/engine.ts'
+import type { ControlPlane } from '../engines/engine.ts'
+import type { StoredStates } from '../engines/stored-states.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
@@ -41,7 +42,7 @@ export interface TransfersOptions extends BackupServerOptions {
   /** The directory for uploaded backups. */
   readonly dir: string
   now(): number
-  readonly engine: Engine
+  readonly engine: Pick<StoredStates, 'backup' | 'scanBackup'>
   readonly trials: Trials
   /** The running control plane of a state. */
   plane(id: StateId): ControlPlane | undefined

@@ -2,7 +2,8 @@
 import type { Syncer } from '../../syncer/syncer.ts'
 import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
-import type { ControlPlane, Engine, StopKind } from '../engines/engine.ts'
+import type { ControlPlane } from '../engines/engine.ts'
+import type { EngineSwitch, StopKind } from '../engines/switch.ts'
 import type { DedicatedUnloader } from '../memory/dedicated-unloader.ts'
 import type { DnsServers } from '../networking/dns-servers.ts'
 import type { ExposureMonitor } from '../networking/exposure-monitor.ts'
@@ -26,7 +27,7 @@ export interface RunningCluster {
 }
 
 export interface ClusterTrackerOptions {
-  readonly engine: Engine
+  readonly engine: EngineSwitch
   readonly syncer: Syncer
   readonly coordinator: Coordinator
   readonly dns: DnsServers

@@ -7,7 +7,7 @@ import type { CheckedAuthentication } from '../../apiserver/authn/oidc/config.ts
 import type { Client } from '../../client/contract.ts'
 import type { RestoreSource } from '../../cluster/backup/restore.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import type { ClusterIdentity, IdentityOptions } from '../../cluster/pki/identity.ts'
+import type { WorkReport } from '../../apiserver/http/activity.ts'
 import type { ObservedRevision } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
 import type { EngineName } from '../api/engine-name.ts'
@@ -17,19 +17,17 @@ import type { StateId } from '../api/ids.ts'
 import type { ApiServerAddress } from '../networking/address.ts'
 import type { PodRules } from '../../syncer/resources/pod/guard.ts'
 
-/** The settings of one control plane. A new field must be JSON, because a pod receives it (engine-pods/protocol.ts). */
+/** The settings of one control plane. A new field must be JSON, because other processes receive it (remote/protocol.ts). */
 export interface ControlPlaneSpec {
   /** The state id, which stays the same when the VirtualCluster is recreated. See state/identify.ts. */
   readonly stateId: StateId
   readonly namespace: string
   readonly name: string
   readonly engine: EngineName
-  /** The pod that `Engine.prepare` has chosen. @default the control plane runs in the manager's pod */
+  /** The pod that `Engine.place` has chosen. @default the control plane runs in the manager's pod */
   readonly pod?: string
   /** `spec.controlPlaneResources` */
   readonly resources?: VirtualClusterSpec['controlPlaneResources']
-  /** The port that the cluster's clients know, for an engine that cannot read it from the state. */
-  readonly previousPort?: number
   /** Authenticators in addition to the cluster's own certificates and tokens. @default none */
   readonly authentication?: CheckedAuthentication
   /** @default the cluster-internal issuer */
@@ -54,7 +52,7 @@ export interface ControlPlaneSpec {
   readonly ownNodes?: ApiServerAddress
   /** With `ownNodes`: only pods that select the tenant's own nodes run there, and the others on the host. @default false */
   readonly mixed?: boolean
-  /** In a replica: the port on which it accepts the cluster's connections. @default the control plane has its own */
+  /** The port on which the manager accepts the cluster's connections. Only a start needs it. */
   readonly proxy?: ApiProxy
   /** `spec.storeLimit`. @default the manager's */
   readonly storeLimit?: string | undefined
@@ -66,103 +64,116 @@ export interface ControlPlaneSpec {
   readonly pausedAt?: number
 }
 
-/** A running control plane. */
-export interface ControlPlane {
-  /** The address that the API server listens on. */
+export interface StartSpec extends ControlPlaneSpec {
+  readonly proxy: ApiProxy
+}
+
+/** What decides whether a cluster may sleep or leave memory. The syncer's work is not included. */
+export interface Activity extends WorkReport {
+  /** The milliseconds since the last activity of a user, or since the start: see apiserver/http/activity.ts. */
+  readonly idleMs: number
+  readonly revision: number
+}
+
+/**
+ * A running control plane. Disposal stops it and frees its memory account, its audit log and its loan of the keyspace, and
+ * keeps its pod and its data. Disposal may be repeated. A small packed cluster keeps its account for as long as its data
+ * stays in memory: see `StoredStates.release`.
+ */
+export interface ControlPlane extends AsyncDisposable {
+  /** The address at which this manager accepts the cluster's connections. */
   readonly endpoint: { readonly host: string; readonly port: number }
-  /** Serves the connections of `ControlPlaneSpec.proxy`. @default the proxy connects to `endpoint` */
-  readonly connections?: ProxiedConnections | undefined
+  /** Serves the connections of `ControlPlaneSpec.proxy`. */
+  readonly connections: ProxiedConnections
   /** Moves an unread connection of `ControlPlaneSpec.proxy` to the control plane's process, out of the proxy's control. */
-  readonly adopt?: (socket: Socket) => void
+  readonly adopt?: ((socket: Socket) => void) | undefined
+  /** The name of the pod that runs the control plane. @default the manager's pod */
+  readonly pod?: string | undefined
   /** Resolves when the state is durable. The cluster is not reported as running before. @default already durable */
   readonly kept?: Promise<void>
-  /** The admin kubeconfig. It changes when certificates are renewed; see the engines' option `onRenewal`. */
+  /**
+   * Resolves with the cause if the control plane ends or fails before `handOver` or the disposal. The caller then disposes
+   * of it, and starts another one after a delay.
+   */
+  readonly exited: Promise<string>
+  /** The admin kubeconfig. */
   readonly kubeconfig: string
   /** The value that the control plane has started with. */
   readonly credentialsVersion?: string | undefined
   /** A client with the syncer's identity. */
   readonly client: Client
   /** Creates another client with the syncer's identity. The caller must close it. */
-  newClient(): Client
+  readonly newClient: () => Client
   /** A client with the identity of the tenant's administrator. */
   readonly admin: Client
+  /** Applies changed settings. After `restart`, the caller must dispose of this control plane and start another one. */
+  configure(spec: ControlPlaneSpec): Promise<'applied' | 'restart'>
+  /** Takes a bounded time, never rejects and loads no data. A control plane that does not respond has 0 in every field. */
+  activity(): Promise<Activity>
+  /** Registers a listener that is called when a renewal of the certificates has changed `kubeconfig`. */
+  onRenewal(listener: () => void): void
   /**
-   * Runs `prepare` before the tenant's first request is served, or immediately if one has been served. It replaces a
-   * previously registered function, and runs again whenever the control plane returns to memory. If an engine lacks this method, the caller runs `prepare` itself.
+   * With `startsLazily`: runs `prepare` before the tenant's first request is served, or immediately if one has been served.
+   * It replaces a previously registered function, and runs again whenever the control plane returns to memory.
    */
   beforeUse?(prepare: Preparation): Promise<void>
-  /** Makes a control plane that has left memory start soon, so that it notices a change on the host. */
+  /** With `unloadsInPlace`: sets the listener that releases all users of `client` just before the data leaves memory. */
+  onUnload?(listener: () => void): void
+  /** With `unloadsInPlace`: makes a control plane that has left memory start soon, so that it notices a change on the host. */
   markOutdated?(): void
   /** Returns the size of the stored data, for the status. */
   describeStore(): StoreStatus
-  /** Returns the milliseconds since the last activity of a user, or since the start: see apiserver/http/activity.ts. */
-  getIdleMs(): Promise<number>
   /** Returns the newest revision of the state. */
   revision(): Promise<number>
   /** Streams a backup of the current state. */
   backup(about: BackupMetadata): Readable
+  /**
+   * Resolves after the last commit, when another replica may take the state. The caller must still dispose of the control
+   * plane, which waits for its last connections. Only the next start in this process has to wait for that.
+   */
+  handOver(): Promise<void>
 }
 
 export interface PodChoice {
   /** The name of a pod that can run the control plane now, if there is one. */
   readonly pod: string | undefined
   readonly condition: ConditionUpdate
-  /** Whether the packed engine runs the control plane now. @default false */
-  readonly isPacked?: boolean
 }
 
-/** `restart`: the control plane will start again soon, so it keeps its pod. */
-export type StopKind = 'restart'
+export interface EngineTraits {
+  /** Whether the API server starts with the first request: see `ControlPlane.beforeUse`. */
+  readonly startsLazily: boolean
+  /** Whether an idle control plane frees its data without being disposed of: see `ControlPlane.onUnload`. */
+  readonly unloadsInPlace: boolean
+  /** How long before its work is due an unloaded cluster must start to load. */
+  readonly leadMs: number
+  /** The Kubernetes versions that the engine serves. */
+  readonly versions: readonly string[]
+}
 
 /**
- * Guarantees:
- * 1. `ensure` is idempotent: a state id always yields the same state and, if the port is free, the same endpoint, even
- * after a restart.
- * 2. `remove` deletes all data of a state id, and accepts an unknown id.
+ * An engine keeps no record of its control planes. The caller holds them, and disposes of a state's control plane before it
+ * starts the next one, in any engine. engine.suite.ts checks the guarantees:
+ * 1. A state id always yields the same data and the same CA, in every engine.
+ * 2. A start that fails holds nothing.
+ * 3. A control plane commits nothing after `handOver` or its disposal.
  */
 export interface Engine {
+  readonly traits: EngineTraits
   /** Fills the engine's caches of the host. @param host writes only while this manager may */
-  start(host: Client): Promise<void>
-  /** Returns the ids of the states that the engine stores. */
-  listStoredIds(): Promise<readonly StateId[]>
-  /** Announces a new packed cluster whose pods run on the host, so that work that needs only its id can start early. */
-  prewarm(stateId: StateId): void
-  /** Creates or deletes the cluster's pods, and never waits for one. Yields undefined if the settings need none. */
-  prepare(spec: ControlPlaneSpec): Promise<PodChoice | undefined> | undefined
-  /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory */
-  ensure(spec: ControlPlaneSpec): Promise<ControlPlane>
+  open(host: Client): Promise<void>
   /**
-   * Applies changed settings to a running control plane. Returns false if that is impossible; the next `ensure`
-   * then replaces it by one with the new settings.
+   * Creates or deletes the cluster's pods, and never waits for one. Yields undefined if the settings need none. It also
+   * accepts settings that name another engine, and then deletes the pods that a change of the engine has left.
+   * @param current the cluster's control plane in any engine, whose pod is kept
    */
-  configure(spec: ControlPlaneSpec): Promise<boolean>
-  /** Streams a backup of a stopped cluster. */
-  backup(stateId: StateId, about: BackupMetadata): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
-  /**
-   * Streams a backup from the store without loading the cluster. Yields undefined if its data is in memory. The stream
-   * fails if the cluster starts in the meantime.
-   */
-  scanBackup(stateId: StateId, about: BackupMetadata): Promise<Readable | undefined>
-  /** Returns the keys of a stopped cluster, if it has any, and frees the memory of its data. */
-  readIdentity(stateId: StateId, options: IdentityOptions): Promise<ClusterIdentity | undefined>
-  /** Stops one control plane and keeps its state. */
-  stop(stateId: StateId, kind?: StopKind): Promise<void>
-  /** Like `stop`, but resolves as soon as another process may take the state, and keeps the pod. */
-  handOver(stateId: StateId): Promise<void>
-  remove(stateId: StateId): Promise<void>
-  /** Stops all control planes and keeps their states and their pods. */
+  place(spec: ControlPlaneSpec, current: ControlPlane | undefined): Promise<PodChoice | undefined> | undefined
+  /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory; the reason of `signal` */
+  start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane>
+  /** Deletes the pods of a state that does not run in this engine. It keeps the data, and accepts an unknown id. */
+  vacate(stateId: StateId): Promise<void>
+  /** Frees what all control planes share. It stops none of them. */
   close(): Promise<void>
 }
 
-/** An engine whose control planes run in other processes, to which the manager lends their keyspaces. */
-export interface ExternalEngine extends Pick<
-  Engine,
-  'start' | 'prepare' | 'ensure' | 'configure' | 'stop' | 'handOver' | 'close'
-> {
-  /** Whether this engine has started the control plane, or tried to, since the last `stop`. */
-  has(stateId: StateId): boolean
-  /** Returns a control plane that is running, or waits for one that is starting. */
-  find(stateId: StateId): Promise<ControlPlane | undefined>
-  /** Stops a control plane and deletes what the engine keeps for it outside the store. */
-  remove(stateId: StateId): Promise<void>
-}
+export type Engines = Readonly<Record<EngineName, Engine>>

@@ -1,92 +1,114 @@
-/**
- * Runs each control plane in the engine that its settings name. Both engines use the same keyspace, so a change of the
- * engine is a stop and a start, and nothing is left to finish after a crash.
- */
+/** Holds the control plane of each state for the reconciler, in the engine that its settings name. */
 import type { Client } from '../../client/contract.ts'
-import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import type { ClusterIdentity, IdentityOptions } from '../../cluster/pki/identity.ts'
+import type { Log } from '../../controllers/contract.ts'
 import type { StateId } from '../api/ids.ts'
-import type { SeparateStates } from '../state/dedicated-keyspaces.ts'
-import type { ControlPlane, ControlPlaneSpec, Engine, ExternalEngine, PodChoice, StopKind } from './engine.ts'
-import type { PackedEngine } from './packed.ts'
+import type { ControlPlane, ControlPlaneSpec, Engines, PodChoice, StartSpec } from './engine.ts'
+import type { StoredStates } from './stored-states.ts'
 
-export class EngineSwitch implements Engine {
-  readonly #packed: PackedEngine
-  readonly #dedicated: ExternalEngine
-  readonly #separate: SeparateStates
+/** `restart`: the control plane will start again soon, so it keeps its pod. */
+export type StopKind = 'restart'
 
-  constructor(packed: PackedEngine, dedicated: ExternalEngine, separate: SeparateStates) {
-    this.#packed = packed
-    this.#dedicated = dedicated
-    this.#separate = separate
+export interface SwitchOptions {
+  readonly engines: Engines
+  readonly states: StoredStates
+  readonly log: Log
+  onRenewal(stateId: StateId): void
+  onUnload(stateId: StateId): void
+  onExit(stateId: StateId): void
+}
+
+export class EngineSwitch {
+  readonly #options: SwitchOptions
+  readonly #planes = new Map<StateId, ControlPlane>()
+  /** Starts and disposals in progress. They never reject. */
+  readonly #pending = new Map<StateId, Promise<unknown>>()
+  readonly #closing = new AbortController()
+  readonly listStoredIds: StoredStates['listStoredIds'] = () => this.#options.states.listStoredIds()
+  readonly prewarm: StoredStates['prewarm'] = (id) => this.#options.states.prewarm(id)
+  readonly backup: StoredStates['backup'] = (...all) => this.#options.states.backup(...all)
+  readonly scanBackup: StoredStates['scanBackup'] = (...all) => this.#options.states.scanBackup(...all)
+  readonly readIdentity: StoredStates['readIdentity'] = (...all) => this.#options.states.readIdentity(...all)
+
+  constructor(options: SwitchOptions) {
+    this.#options = options
   }
 
-  start(host: Client): Promise<void> {
-    return this.#dedicated.start(host)
+  async start(host: Client): Promise<void> {
+    await Promise.all(Object.values(this.#options.engines).map((engine) => engine.open(host)))
   }
 
-  async listStoredIds(): Promise<readonly StateId[]> {
-    // In this order, a state that another replica moves meanwhile is in at least one list.
-    return [...(await this.#separate.list()), ...(await this.#packed.listStoredIds())]
+  async prepare(spec: ControlPlaneSpec): Promise<(PodChoice & { readonly isPacked: boolean }) | undefined> {
+    const current = this.#planes.get(spec.stateId)
+    const choice = await this.#options.engines.dedicated.place(spec, current)
+    return choice && { ...choice, isPacked: current?.beforeUse !== undefined }
   }
 
-  prewarm(stateId: StateId): void {
-    this.#packed.prewarm(stateId)
+  async ensure(spec: StartSpec): Promise<ControlPlane> {
+    await this.#pending.get(spec.stateId)
+    if (await this.configure(spec)) return this.#planes.get(spec.stateId)!
+    return this.#track(spec.stateId, this.#start(spec))
   }
 
-  prepare(spec: ControlPlaneSpec): Promise<PodChoice | undefined> | undefined {
-    return this.#dedicated.prepare(spec)?.then((choice) => choice && { ...choice, isPacked: this.#packed.has(spec.stateId) }) // prettier-ignore
-  }
-
-  async ensure(spec: ControlPlaneSpec): Promise<ControlPlane> {
-    const { stateId } = spec
-    await this.#separate.move(stateId)
-    if (spec.engine === 'packed') {
-      if (this.#dedicated.has(stateId)) await this.#dedicated.stop(stateId)
-      return this.#packed.ensure(spec)
-    }
-    await this.#packed.vacate(stateId)
-    return this.#dedicated.ensure(spec)
-  }
-
+  /** Returns false if the control plane has stopped instead. */
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
-    const [wanted, other] = spec.engine === 'packed' ? [this.#packed, this.#dedicated] : [this.#dedicated, this.#packed]
-    return !other.has(spec.stateId) && wanted.configure(spec)
-  }
-
-  async backup(stateId: StateId, about: BackupMetadata): Promise<AsyncIterable<Uint8Array>> {
-    await this.#separate.move(stateId)
-    // Opening the keyspace here would take it from a process that is starting.
-    return (await this.#dedicated.find(stateId))?.backup(about) ?? this.#packed.backup(stateId, about)
-  }
-
-  async scanBackup(stateId: StateId, about: BackupMetadata): ReturnType<Engine['scanBackup']> {
-    await this.#separate.move(stateId)
-    return this.#dedicated.has(stateId) ? undefined : this.#packed.scanBackup(stateId, about)
-  }
-
-  readIdentity(stateId: StateId, options: IdentityOptions): Promise<ClusterIdentity | undefined> {
-    return this.#packed.readIdentity(stateId, options)
+    const plane = this.#planes.get(spec.stateId)
+    if ((await plane?.configure(spec)) === 'applied') return true
+    await this.#dispose(spec.stateId)
+    if (plane?.pod !== undefined && spec.engine === 'packed') await this.#options.engines.dedicated.vacate(spec.stateId)
+    return false
   }
 
   async stop(stateId: StateId, kind?: StopKind): Promise<void> {
-    if (!this.#dedicated.has(stateId)) await this.#packed.stop(stateId)
-    // A pod may be starting while the packed engine runs the control plane, or be left from an earlier holder.
-    await this.#dedicated.stop(stateId, kind)
-    await this.#separate.move(stateId)
+    await this.#pending.get(stateId)
+    await this.#dispose(stateId)
+    await this.#options.states.release(stateId)
+    if (kind !== 'restart') await this.#options.engines.dedicated.vacate(stateId)
   }
 
-  handOver(stateId: StateId): Promise<void> {
-    return (this.#dedicated.has(stateId) ? this.#dedicated : this.#packed).handOver(stateId)
+  async handOver(stateId: StateId): Promise<void> {
+    await this.#pending.get(stateId)
+    await (this.#planes.get(stateId)?.handOver() ?? this.#options.states.release(stateId))
+    void this.#dispose(stateId)
   }
 
   async remove(stateId: StateId): Promise<void> {
-    await this.#separate.move(stateId)
-    await this.#dedicated.remove(stateId)
-    await this.#packed.remove(stateId)
+    await this.stop(stateId)
+    await this.#options.states.drop(stateId)
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#packed.close(), this.#dedicated.close()])
+    this.#closing.abort(new Error('the manager is stopping'))
+    await Promise.all([...Object.values(this.#options.engines).map((one) => one.close()), ...this.#pending.values()])
+    await Promise.all(Array.from(this.#planes.keys(), (stateId) => this.#dispose(stateId)))
+  }
+
+  async #start(spec: StartSpec): Promise<ControlPlane> {
+    const { stateId } = spec
+    const plane = await this.#options.engines[spec.engine].start(spec, this.#closing.signal)
+    this.#planes.set(stateId, plane)
+    plane.onRenewal(() => this.#options.onRenewal(stateId))
+    plane.onUnload?.(() => this.#options.onUnload(stateId))
+    void plane.exited.then((reason) => {
+      this.#options.log.warn(`a ${spec.engine} control plane exited`, { uid: stateId, reason })
+      this.#options.onExit(stateId)
+      return this.#dispose(stateId)
+    })
+    return plane
+  }
+
+  async #dispose(stateId: StateId): Promise<void> {
+    const plane = this.#planes.get(stateId)
+    if (plane === undefined) return
+    this.#planes.delete(stateId)
+    await this.#track(stateId, Promise.resolve(plane[Symbol.asyncDispose]())).catch((error: unknown) =>
+      this.#options.log.warn('cannot stop a control plane', { uid: stateId, error: String(error) }),
+    )
+  }
+
+  #track<T>(stateId: StateId, work: Promise<T>): Promise<T> {
+    const end = (): boolean => this.#pending.get(stateId) === settled && this.#pending.delete(stateId)
+    const settled = work.then(end, end)
+    this.#pending.set(stateId, settled)
+    return work
   }
 }

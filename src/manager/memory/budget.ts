@@ -6,6 +6,7 @@
  */
 import { formatBytes, type StoreLimits } from '../../apiserver/registry/store-limit.ts'
 import type { Clock } from '../../client/clock.ts'
+import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
@@ -234,6 +235,10 @@ export class Account implements StoreLimits, Applicant {
   storedBytes = 0
   /** What the cluster's data costs in all processes. */
   costBytes = 0
+  /** Whether a control plane is running or starting on the data. */
+  isInUse = false
+  /** That control plane, if it is in another process, which then has the keyspace on loan. */
+  borrower: Promise<{ backup(about: BackupMetadata): AsyncIterable<Uint8Array> }> | undefined
   #reviewedBytes = 0
   /** The digest of the status that was last handed out, if the cluster runs. */
   #published: string | undefined

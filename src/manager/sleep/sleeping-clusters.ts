@@ -7,13 +7,14 @@ import { formatAdminKubeconfig } from '../../cluster/pki/kubeconfig.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { StateId } from '../api/ids.ts'
-import type { ControlPlane, Engine } from '../engines/engine.ts'
+import type { ControlPlane } from '../engines/engine.ts'
+import type { StoredStates } from '../engines/stored-states.ts'
 import type { ApiPorts } from '../ports/api-ports.ts'
 import { getKeyspaceId } from '../state/keyspaces.ts'
 import { Standby, type StandbyOptions } from '../ports/standby.ts'
 
 export interface SleepingClustersOptions extends Pick<StandbyOptions, 'fairShare'> {
-  readonly engine: Pick<Engine, 'readIdentity'>
+  readonly engine: Pick<StoredStates, 'readIdentity'>
   readonly ports: ApiPorts
   /** Where control planes listen. */
   readonly address: string

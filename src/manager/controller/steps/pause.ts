@@ -1,7 +1,7 @@
 /** Reconcile step for `spec.paused`: stops the pods, then the control plane. pause-status.ts describes the phases. */
 import type { StateId } from '../../api/ids.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
-import type { StopKind } from '../../engines/engine.ts'
+import type { StopKind } from '../../engines/switch.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext } from '../context.ts'
 import { areAllStuck, describePausing, getPauseStart, getPollDelayMs, PAUSED, SYNC_PAUSED } from '../pause-status.ts'

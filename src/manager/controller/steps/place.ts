@@ -31,7 +31,7 @@ export async function placeControlPlane(
   if (pod !== undefined) return { ...spec, pod }
   if (reason === 'NotInstalled') return spec
   // A cluster that runs dedicated against its spec must leave the manager's process at once.
-  if (choice.isPacked === true && object.spec.engine === 'dedicated') return { ...spec, engine: 'packed' }
+  if (choice.isPacked && object.spec.engine === 'dedicated') return { ...spec, engine: 'packed' }
   await context.tracker.stop(spec.stateId, 'restart')
   throw new PodPendingError(condition)
 }

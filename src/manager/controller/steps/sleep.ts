@@ -54,7 +54,7 @@ export async function sleepIfDue(
 
   const limitMs = getIdleLimitMs(sleep)
   const startedAt = context.steady()
-  const untilIdleMs = limitMs === Infinity ? Infinity : limitMs - (await plane.getIdleMs())
+  const untilIdleMs = limitMs === Infinity ? Infinity : limitMs - (await plane.activity()).idleMs
   const untilScheduleMs = next === undefined ? Infinity : Math.min(Date.parse(next.time) - context.now(), SCHEDULE_CHECK_MS) // prettier-ignore
   const delayMs = Math.min(untilIdleMs, untilScheduleMs)
   if (delayMs > 0) return context.requeue(object, Math.ceil(delayMs))
@@ -118,7 +118,7 @@ async function mustWake(
   const [plane, since] = [tracker.running.get(id)?.plane, sleeping.stoppingSince.get(id)]
   if (plane === undefined || since === undefined) return false
   const elapsedMs = context.steady() - since
-  return (await plane.getIdleMs()) < elapsedMs
+  return (await plane.activity()).idleMs < elapsedMs
 }
 
 /** Returns `status.endpoint`, or undefined if the control plane must start to create or renew its certificates. */

@@ -4,11 +4,11 @@
  */
 import { once } from 'node:events'
 import { connect, type TLSSocket } from 'node:tls'
-import type { KubeObject } from '../../machinery/object.ts'
-import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
-import type { StateId } from '../api/ids.ts'
-import { TCP_OPTIONS } from '../ports/peer-link.ts'
-import { POD_PORTS } from './protocol.ts'
+import type { KubeObject } from '../../../../machinery/object.ts'
+import { createCa, issueCertificate } from '../../../../machinery/pki/certificate.ts'
+import type { StateId } from '../../../api/ids.ts'
+import { TCP_OPTIONS } from '../../../ports/peer-link.ts'
+import { POD_PORTS } from '../../remote/protocol.ts'
 
 /** The keys of the Secret that the pod mounts. */
 export const POD_KEYS = ['ca.crt', 'tls.crt', 'tls.key'] as const

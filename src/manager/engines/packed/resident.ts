@@ -1,19 +1,15 @@
 /** Connects a packed cluster that may leave memory to its account in the budget and to the rest of the manager. */
-import type { Cluster, LoadHooks } from '../../cluster/contract.ts'
-import type { Log } from '../../controllers/contract.ts'
-import { NO_USAGE } from '../../store/usage.ts'
-import type { StateId } from '../api/ids.ts'
-import type { Account, MemoryBudget } from '../memory/budget.ts'
-import { UNLOADED_BYTES, type Resident, type Unloader } from '../memory/unloader.ts'
+import type { Cluster, LoadHooks } from '../../../cluster/contract.ts'
+import type { Log } from '../../../controllers/contract.ts'
+import { NO_USAGE } from '../../../store/usage.ts'
+import type { StateId } from '../../api/ids.ts'
+import type { Account, MemoryBudget } from '../../memory/budget.ts'
+import { UNLOADED_BYTES, type Resident, type Unloader } from '../../memory/unloader.ts'
 
 export interface UnloadingOptions {
   readonly unloader: Unloader
   /** Whether the syncer has neither running nor delayed work for the cluster. */
   isSyncIdle(stateId: StateId): boolean
-  /** Must release all that uses the cluster's informers. The function of `beforeUse` runs again at the next load. */
-  onUnload(stateId: StateId): void
-  /** The control plane has been stopped because it could not be loaded. */
-  onExit(stateId: StateId): void
 }
 
 export interface ResidentParts extends UnloadingOptions {
@@ -21,10 +17,10 @@ export interface ResidentParts extends UnloadingOptions {
   readonly budget: MemoryBudget
   readonly account: Account
   readonly log: Log
-  /** Closes the syncer's client. */
+  /** Releases the users of the syncer's client at once, and closes it. */
   closeClient(): Promise<void>
-  /** Stops the control plane. */
-  stop(): Promise<void>
+  /** Reports that the control plane must be replaced. */
+  fail(reason: string): void
 }
 
 export class PackedResident implements Resident, LoadHooks {
@@ -72,7 +68,6 @@ export class PackedResident implements Resident, LoadHooks {
     const { stateId, account, log } = this.#parts
     this.isCurrent = this.cluster.isStarted
     this.#usage = this.cluster.range.usage
-    this.#parts.onUnload(stateId)
     const unloaded = Promise.all([this.#parts.closeClient(), this.cluster.unload()])
     account.report({ ...this.#usage, memoryBytes: Math.min(this.#usage.memoryBytes, UNLOADED_BYTES) })
     await unloaded.catch((error: unknown) =>
@@ -96,13 +91,6 @@ export class PackedResident implements Resident, LoadHooks {
 
   /** The reconciler starts the cluster again, or reports in its status why it cannot. */
   onLoadFailure(error: unknown): void {
-    const { stateId, log, unloader } = this.#parts
-    const warn = (cause: unknown) => log.warn('cannot load a cluster', { uid: stateId, error: String(cause) })
-    warn(error)
-    unloader.remove(this)
-    void this.#parts
-      .stop()
-      .catch(warn)
-      .then(() => this.#parts.onExit(stateId))
+    this.#parts.fail(`its data cannot be loaded: ${String(error)}`)
   }
 }

@@ -1,23 +1,21 @@
 /** Serves the requests that a dedicated control plane sends to the manager, and receives its backups. */
 import { PassThrough } from 'node:stream'
-import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import type { AllocatedService, ServiceHost } from '../../apiserver/registry/services/host.ts'
-import { StatusError } from '../../machinery/status.ts'
-import { isStoreRequest, type MessagePort } from '../../store/remote.ts'
-import type { Usage } from '../../store/usage.ts'
-import { startPodProxy, type PodProxy, type PodProxyOptions } from '../pod-proxy/server.ts'
-import type { ChildRequest, BackupChunk, ManagerMessage, ManagerResponse } from './child-protocol.ts'
+import type { BackupMetadata } from '../../../cluster/backup/create.ts'
+import type { AllocatedService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
+import { StatusError } from '../../../machinery/status.ts'
+import { isStoreRequest, type MessagePort } from '../../../store/remote.ts'
+import { startPodProxy, type PodProxy, type PodProxyOptions } from '../../pod-proxy/server.ts'
+import type { HostRequest, BackupChunk, BackupRequest, ManagerResponse } from './host-messages.ts'
 
-interface ChildChannelOptions extends PodProxyOptions {
+interface HostChannelOptions extends PodProxyOptions {
   readonly vacant: ((address: string) => boolean | Promise<boolean>) | undefined
   readonly serviceHost: ServiceHost
-  onRenewal(): void
-  onUsage(usage: Usage): void
 }
 
 /** The manager's side of the channel to one child process or pod. */
-export class ChildChannel {
-  readonly #options: ChildChannelOptions
+export class HostChannel {
+  readonly #link: MessagePort
+  readonly #options: HostChannelOptions
   #proxy: Promise<PodProxy> | undefined
   /** Proxies from before a certificate renewal, which may still carry connections. */
   readonly #retiredProxies: Promise<PodProxy>[] = []
@@ -28,29 +26,27 @@ export class ChildChannel {
   #lastBackupId = 0
   #closed = false
 
-  constructor(options: ChildChannelOptions) {
+  constructor(link: MessagePort, options: HostChannelOptions) {
+    this.#link = link
     this.#options = options
-  }
-
-  follow(child: MessagePort): void {
-    child.on('message', (message) => {
+    link.on('message', (message) => {
       if (isStoreRequest(message)) return
-      const request = message as ChildRequest & { readonly id: number }
+      const request = message as HostRequest & { readonly id: number }
       void this.#handle(request)
         .catch((error: unknown): ManagerResponse => ({
           error: error instanceof Error ? error.message : String(error),
           ...(error instanceof StatusError && { status: error.status }),
         }))
         // A failed send means that the other process has exited.
-        .then((answer) => child.send({ id: request.id, ...answer }, () => undefined))
+        .then((answer) => link.send({ id: request.id, ...answer }, () => undefined))
     })
   }
 
-  async #handle(request: ChildRequest & { readonly id: number }): Promise<ManagerResponse> {
+  async #handle(request: HostRequest & { readonly id: number }): Promise<ManagerResponse> {
     const { connections, serviceHost } = this.#options
     if ('allocate' in request) {
       const given = await serviceHost.allocate(request.allocate)
-      // The child process has exited in the meantime.
+      // The other process has exited in the meantime.
       if (this.#closed) given.end()
       else if (!request.allocate.dryRun) this.#serviceWrites.set(request.id, given)
       return { given: { spec: given.spec, warnings: given.warnings } }
@@ -58,10 +54,6 @@ export class ChildChannel {
     if ('end' in request) {
       this.#serviceWrites.get(request.end)?.end(request.revision)
       this.#serviceWrites.delete(request.end)
-      return {}
-    }
-    if ('stored' in request) {
-      this.#options.onUsage(request.stored)
       return {}
     }
     if ('backup' in request) return this.#writeChunk(request)
@@ -75,13 +67,6 @@ export class ChildChannel {
       return used === undefined ? {} : { used }
     }
     if ('pod' in request) return { ip: await connections.address({ metadata: request.pod }) }
-    if ('renewed' in request) {
-      // The proxy's certificates are just as old, so the next request starts a new proxy.
-      if (this.#proxy !== undefined) this.#retiredProxies.push(this.#proxy)
-      this.#proxy = undefined
-      this.#options.onRenewal()
-      return {}
-    }
     // The proxy starts at the first request. After a failure, the next request tries again.
     this.#proxy ??= startPodProxy(this.#options).catch((error: unknown) => {
       this.#proxy = undefined
@@ -90,13 +75,19 @@ export class ChildChannel {
     return { gate: (await this.#proxy).connection }
   }
 
-  /** Streams a backup from the child process. */
-  backup(child: MessagePort, about: BackupMetadata): PassThrough {
+  /** Called after a certificate renewal. The proxy's certificates are just as old, so the next request starts a new proxy. */
+  retireProxy(): void {
+    if (this.#proxy !== undefined) this.#retiredProxies.push(this.#proxy)
+    this.#proxy = undefined
+  }
+
+  /** Streams a backup from the other process. */
+  backup(about: BackupMetadata): PassThrough {
     const id = ++this.#lastBackupId
     const file = new PassThrough()
     this.#backups.set(id, file)
     file.once('close', () => this.#backups.delete(id))
-    child.send({ save: { id, about } } satisfies ManagerMessage, (error) => error && file.destroy(error))
+    this.#link.send({ save: { id, about } } satisfies BackupRequest, (error) => error && file.destroy(error))
     return file
   }
 

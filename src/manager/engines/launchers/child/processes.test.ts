@@ -21,7 +21,7 @@ function setUp(t: TestContext, { failsAhead = false } = {}) {
       if (ahead && failsAhead) throw new Error('spawn ENOMEM')
       const child = spawn(process.execPath, ['-e', ECHO], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] })
       started.push({ child, ahead })
-      return { child, key: String(started.length) }
+      return child
     },
   })
   t.after(() => started.forEach(({ child }) => child.kill('SIGKILL')))
@@ -33,8 +33,9 @@ function setUp(t: TestContext, { failsAhead = false } = {}) {
     },
     /** Takes a process and reports it as ready. */
     async take(of: string): Promise<ChildProcess> {
-      const { child } = processes.take({ of, args: ['--name', of] })
-      assert.deepEqual(await once(child, 'message'), [{ of, args: ['--name', of] }, undefined])
+      const child = processes.take()
+      child.send(of)
+      assert.deepEqual(await once(child, 'message'), [of, undefined])
       processes.prepare()
       return child
     },
@@ -83,7 +84,7 @@ test('ProcessPool does not stop a spare that is taken while it lingers', async (
   const { processes, pass, take } = setUp(t)
   await end(await take('a'))
   pass(SPARE_DELAY_MS)
-  const { child } = processes.take({ of: 'b', args: [] })
+  const child = processes.take()
   pass(SPARE_LINGER_MS)
   assert.equal(child.killed, false)
 })

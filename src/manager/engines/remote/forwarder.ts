@@ -1,8 +1,8 @@
-/** Passes the connections of a virtual cluster's clients to its pod, without decrypting them. */
+/** Passes the connections of a virtual cluster's clients to its pod or child process, without decrypting them. */
 import type { Socket } from 'node:net'
-import type { ApiProxy, ProxiedConnections } from '../../cluster/contract.ts'
-import { callPeer, type PeerAddress } from '../ports/peer-link.ts'
-import { splice } from '../ports/router.ts'
+import type { ApiProxy, ProxiedConnections } from '../../../cluster/contract.ts'
+import { callPeer, type PeerAddress } from '../../ports/peer-link.ts'
+import { splice } from '../../ports/router.ts'
 import type { Link } from './link.ts'
 import type { PodCalls } from './protocol.ts'
 

@@ -1,11 +1,11 @@
 /** Builds the pod and the Secret of a dedicated control plane, and interprets the pod's status. */
 import { hash } from 'node:crypto'
-import type { KubeObject } from '../../machinery/object.ts'
-import type { Pod } from '../../machinery/types/kinds.ts'
-import type { ControlPlaneSpec } from '../engines/engine.ts'
-import { CLUSTER_ANNOTATION } from '../networking/host-services.ts'
+import type { KubeObject } from '../../../../machinery/object.ts'
+import type { Pod } from '../../../../machinery/types/kinds.ts'
+import type { ControlPlaneSpec } from '../../engine.ts'
+import { CLUSTER_ANNOTATION } from '../../../networking/host-services.ts'
 import { POD_KEYS } from './identity.ts'
-import { IDENTITY_DIRECTORY } from './protocol.ts'
+import { IDENTITY_DIRECTORY } from '../../remote/protocol.ts'
 
 /** The label of the pod and the Secret. The syncer's label would make them objects of the tenant. */
 export const STATE_LABEL = 'tenantry.dev/control-plane-of'

@@ -1,14 +1,15 @@
 /**
- * The calls between a manager and the pod of a dedicated control plane, besides the messages of a child process
- * (engines/child-protocol.ts) and of a remote store. docs/development/dedicated-pods.md explains the design.
+ * The calls between a manager and the pod or child process of a dedicated control plane. The same link has the messages of
+ * host-messages.ts and of a remote store. docs/development/dedicated-pods.md explains the design.
  *
- * During an upgrade the two are of different releases, so fields and methods may only be added.
+ * During an upgrade a manager and a pod are of different releases, so fields and methods may only be added.
  */
-import type { EgressOptions } from '../../apiserver/dial/egress-policy.ts'
-import type { Http2Implementation } from '../../apiserver/transport/http2-implementation.ts'
-import type { RestoreSource } from '../../cluster/backup/restore.ts'
-import type { Usage } from '../../store/usage.ts'
-import type { ControlPlaneSpec } from '../engines/engine.ts'
+import type { Http2Implementation } from '../../../apiserver/transport/http2-implementation.ts'
+import type { RestoreSource } from '../../../cluster/backup/restore.ts'
+import type { Usage } from '../../../store/usage.ts'
+import type { ControlPlaneSpec } from '../engine.ts'
+import type { Grant } from '../../memory/grant.ts'
+import type { SharedSettings } from '../options.ts'
 
 /** The name of the installation's PodTemplate. */
 export const POD_TEMPLATE_NAME = 'tenantry-control-plane'
@@ -19,6 +20,10 @@ export const POD_TEMPLATE_NAME = 'tenantry-control-plane'
 export const POD_PORTS = { link: 10_996, clients: 10_997, api: 10_998 } as const
 /** Holds `ca.crt`, `tls.crt` and `tls.key`. */
 export const IDENTITY_DIRECTORY = '/var/run/tenantry'
+/** The file descriptor of the link in a child process. */
+export const CHILD_LINK_FD = 4
+
+export type ProcessPorts = Readonly<Record<'clients' | 'api', number>>
 
 export interface WireSpec extends Omit<ControlPlaneSpec, 'authentication' | 'proxy' | 'incoming'> {
   /** A validated AuthenticationConfiguration. */
@@ -32,13 +37,6 @@ export function encodeSpec({
   ...spec
 }: ControlPlaneSpec): WireSpec {
   return { ...spec, ...(authentication && { authentication: authentication.config }) }
-}
-
-/** The settings of the manager that apply to every control plane. */
-export interface SharedSettings {
-  readonly address?: string
-  readonly advertiseAddress?: string
-  readonly egress?: EgressOptions
 }
 
 export interface StartRequest {
@@ -56,6 +54,8 @@ export interface StartRequest {
   readonly memoryLimitBytes: number | undefined
   /** The pod fetches the backup with `ManagerCalls.readBackup`. */
   readonly incoming: Omit<RestoreSource, 'file' | 'done'> | undefined
+  /** For a child process, which shares the manager's memory limit and files. */
+  readonly local?: { readonly grant: Grant; readonly auditDir: string; readonly backupFile: string | undefined }
 }
 
 /** PEM. The manager formats the kubeconfig, because a kubeconfig can name commands to run. */
@@ -65,27 +65,31 @@ export interface AdminCredentials {
   readonly key: string
 }
 
-export type StartResponse =
-  | {
-      readonly outcome: 'started'
-      readonly admin: AdminCredentials
-      /** Absent from a pod whose release cannot rotate credentials. */
-      readonly credentialsVersion?: string | undefined
-      /** See authn/engine.ts. */
-      readonly engineKey: string
-      /** Signs the connections to the port `clients`: see replicas/peer-link.ts. */
-      readonly forwardKey: string
-    }
-  | { readonly outcome: 'stale' | 'too-large' }
+export interface Started {
+  readonly outcome: 'started'
+  readonly admin: AdminCredentials
+  /** Absent from a pod whose release cannot rotate credentials. */
+  readonly credentialsVersion?: string | undefined
+  /** See authn/engine.ts. */
+  readonly engineKey: string
+  /** Signs the connections to the port `clients`: see ports/peer-link.ts. */
+  readonly forwardKey: string
+  /** The manager reads them only from a child process. */
+  readonly ports?: ProcessPorts
+}
+
+export type StartResponse = Started | { readonly outcome: 'stale' | 'too-large' }
 
 /** What the manager calls in the pod. */
 export interface PodCalls {
   /** Stops the control plane of any other link first. The control plane runs until `stop`, or until the link closes. */
   start(request: StartRequest): Promise<StartResponse>
-  /** See `Engine.configure`. */
+  /** Returns false if the settings need a restart. */
   configure(spec: WireSpec): Promise<boolean>
   /** Bounds the data to what the manager's syncer has room for. */
   limitMemory(maxMemoryBytes: number): void
+  /** Replaces `limitMemory` for a child process. */
+  setGrant(grant: Grant): void
   getRevision(): Promise<number>
   /** See ProxiedConnections. A connection has the id that the manager has forwarded it with. */
   drain(): Promise<void>
@@ -102,5 +106,5 @@ export interface ManagerCalls {
   writeAudit(line: string): void
   reportUsage(usage: Usage): void
   /** The certificates were renewed and stored. */
-  reportRenewal(): void
+  reportRenewal(admin?: AdminCredentials): void
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Duplex, PassThrough } from 'node:stream'
 import { test, type TestContext } from 'node:test'
-import { JumpingClock } from '../../client/clock-fixture.ts'
+import { JumpingClock } from '../../../client/clock-fixture.ts'
 import { HEARTBEAT_INTERVAL_MS, Link, MAX_FRAME_BYTES, MAX_SILENT_HEARTBEATS } from './link.ts'
 
 interface Calls {

@@ -4,10 +4,10 @@
  */
 import { EventEmitter } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { every, type Clock } from '../../client/clock.ts'
-import { parseJson } from '../../machinery/codec/json.ts'
-import { isObject } from '../../machinery/json-value.ts'
-import type { MessagePort } from '../../store/remote.ts'
+import { every, type Clock } from '../../../client/clock.ts'
+import { parseJson } from '../../../machinery/codec/json.ts'
+import { isObject } from '../../../machinery/json-value.ts'
+import type { MessagePort } from '../../../store/remote.ts'
 
 const HEADER_BYTES = 4
 /** Several times a full commit in base64. */
@@ -43,14 +43,13 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
   #neededBytes = HEADER_BYTES
   #reason: string | undefined
 
-  constructor(socket: Duplex, clock: Clock) {
+  /** @param medium a `pipe` closes when the other process exits, so it needs no heartbeats */
+  constructor(socket: Duplex, clock: Clock, medium: 'network' | 'pipe' = 'network') {
     super()
     this.#socket = socket
     this.#clock = clock
-    const stopHeartbeats = every(clock, HEARTBEAT_INTERVAL_MS, () => {
-      if (++this.#silentHeartbeats > MAX_SILENT_HEARTBEATS) this.destroy('the other side has stopped responding')
-      else if (this.connected) socket.write(Buffer.alloc(HEADER_BYTES))
-    })
+    const stopHeartbeats =
+      medium === 'pipe' ? undefined : every(clock, HEARTBEAT_INTERVAL_MS, () => this.#sendHeartbeat())
     socket.on('error', (error) => this.destroy(error.message))
     socket.on('data', (chunk: Buffer) => {
       try {
@@ -62,7 +61,7 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     this.closed = new Promise((resolve) =>
       socket.once('close', () => {
         const reason = (this.#reason ??= 'the other side has closed the connection')
-        stopHeartbeats()
+        stopHeartbeats?.()
         for (const { reject } of this.#pending.values()) reject(new Error(reason))
         this.emit('disconnect')
         resolve(reason)
@@ -123,6 +122,11 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
   destroy(reason: string): void {
     this.#reason ??= reason
     this.#socket.destroy()
+  }
+
+  #sendHeartbeat(): void {
+    if (++this.#silentHeartbeats > MAX_SILENT_HEARTBEATS) this.destroy('the other side has stopped responding')
+    else if (this.connected) this.#socket.write(Buffer.alloc(HEADER_BYTES))
   }
 
   #write(frame: Frame): boolean {

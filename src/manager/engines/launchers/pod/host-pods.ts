@@ -4,15 +4,15 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
-import { pause, type Clock } from '../../client/clock.ts'
-import type { Client, Informer } from '../../client/contract.ts'
-import { ignoreNotFound } from '../../client/errors.ts'
-import { resources } from '../../client/resources.ts'
-import type { Pod } from '../../machinery/types/kinds.ts'
-import type { Owner } from '../../syncer/host/control-plane-services.ts'
-import type { StateId } from '../api/ids.ts'
-import type { PodChoice } from '../engines/engine.ts'
-import { CLUSTER_ANNOTATION } from '../networking/host-services.ts'
+import { pause, type Clock } from '../../../../client/clock.ts'
+import type { Client, Informer } from '../../../../client/contract.ts'
+import { ignoreNotFound } from '../../../../client/errors.ts'
+import { resources } from '../../../../client/resources.ts'
+import type { Pod } from '../../../../machinery/types/kinds.ts'
+import type { Owner } from '../../../../syncer/host/control-plane-services.ts'
+import type { StateId } from '../../../api/ids.ts'
+import type { PodChoice } from '../../engine.ts'
+import { CLUSTER_ANNOTATION } from '../../../networking/host-services.ts'
 import { connectToPod, issueIdentity } from './identity.ts'
 import {
   buildPod,
@@ -24,7 +24,7 @@ import {
   STATE_LABEL,
   type PodSettings,
 } from './pod-objects.ts'
-import { POD_PORTS, POD_TEMPLATE_NAME } from './protocol.ts'
+import { POD_PORTS, POD_TEMPLATE_NAME } from '../../remote/protocol.ts'
 
 export interface HostPodsOptions {
   /** The namespace of the installation. */
@@ -46,6 +46,7 @@ const CREATED_TIMEOUT_MS = 30_000
 interface Notes {
   hasSecret?: boolean
   isDeleted?: boolean
+  onGone?: (() => void) | undefined
   unreachableSince?: number | undefined
 }
 
@@ -62,8 +63,7 @@ export class HostPods {
   readonly #unsubscribe: (() => void)[]
   readonly #closing = new AbortController()
 
-  /** @param onGone called when a pod has disappeared from the host */
-  constructor(host: Client, options: HostPodsOptions, onGone: (stateId: StateId, pod: string) => void) {
+  constructor(host: Client, options: HostPodsOptions) {
     const { namespace } = options
     this.#host = host
     this.#options = options
@@ -76,8 +76,8 @@ export class HostPods {
       this.#pods.onEvent(({ type, object: pod }) => {
         if (this.#created.get(getStateId(pod))?.pod.metadata.uid === pod.metadata.uid) this.#created.delete(getStateId(pod)) // prettier-ignore
         if (type === 'delete') {
+          this.#notes.get(pod.metadata.name!)?.onGone?.()
           this.#notes.delete(pod.metadata.name!)
-          onGone(getStateId(pod), pod.metadata.name!)
         } else if (!isReady(pod)) this.#getNotes(pod).unreachableSince = undefined
         this.#reportChange(pod)
       }),
@@ -136,6 +136,13 @@ export class HostPods {
   async connect(pod: Pod): Promise<TLSSocket> {
     const secret = await this.#host.get(resources.secrets, pod.metadata.name!, this.#where)
     return connectToPod(pod.status!.podIP!, getStateId(pod), secret)
+  }
+
+  /** Sets the listener for the pod's disappearance from the host. Returns a function that removes the listener. */
+  onGone(pod: Pod, listener: () => void): () => void {
+    const notes = this.#getNotes(pod)
+    notes.onGone = listener
+    return () => void (notes.onGone === listener && (notes.onGone = undefined))
   }
 
   /** Deletes the pods of a state. The garbage collector deletes their Secrets. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { toStateId } from '../api/ids.ts'
+import { toStateId } from '../../../api/ids.ts'
 import { buildPod, explainBlockedPod, hasSameSettings, isLost } from './pod-objects.ts'
 
 const TEMPLATE = {

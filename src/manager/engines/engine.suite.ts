@@ -1,0 +1,174 @@
+/** The guarantees of engine.ts. test/manager/engines.test.ts runs them on every engine and launcher. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { HttpsClient } from '../../client/https.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
+import { resources } from '../../client/resources.ts'
+import { silentLog } from '../../cluster/log.ts'
+import { Runtime } from '../../cluster/runtime/runtime.ts'
+import { StaleStateError } from '../../cluster/storage/revision-check.ts'
+import { openStore } from '../../cluster/storage/store.ts'
+import { defaultRules } from '../../syncer/policy/host-rules.ts'
+import type { EngineName } from '../api/engine-name.ts'
+import { toStateId } from '../api/ids.ts'
+import { createBudget } from '../memory/setup.ts'
+import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
+import type { EngineOptions } from './options.ts'
+import { PackedEngine } from './packed/engine.ts'
+import { StoredStates } from './stored-states.ts'
+
+export interface Subject {
+  readonly engine: Engine
+  /** Settings that the engine can start now. */
+  readonly spec: ControlPlaneSpec
+  /** Ends a control plane without the engine's knowledge. */
+  crash(plane: ControlPlane): unknown
+}
+
+const STATE = toStateId('0b5e3a52-6f0e-4c1b-9d6a-3f1f4f6f7a10')
+const ABOUT = {
+  id: STATE,
+  taken: '2026-01-01T00:00:00Z',
+  virtualCluster: { namespace: 'teams', name: 'red', uid: STATE, spec: {} },
+}
+const AUDIT = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'Metadata', verbs: ['create'] }] }
+const NEVER = new AbortController().signal
+
+export function buildSpec(engine: EngineName): ControlPlaneSpec {
+  const pods = { isolation: { podSecurity: 'baseline' }, rules: defaultRules }
+  return {
+    stateId: STATE,
+    namespace: 'teams',
+    name: 'red',
+    engine,
+    names: ['red.teams.svc'],
+    serviceIp: '10.96.0.10',
+    pods,
+  }
+}
+
+export async function createEngineOptions(cleanup: AsyncDisposableStack): Promise<EngineOptions> {
+  const dataDir = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'tenantry-engine-'))).path
+  const store = await openStore({ store: 'sqlite', dataDir, loopCommits: Infinity })
+  const runtime = cleanup.adopt(new Runtime({ log: silentLog, store }), (one) => one.close())
+  const budget = cleanup.adopt(
+    createBudget(runtime, { memoryLimitBytes: 4 * 2 ** 30 }, () => undefined),
+    (one) => one.close(),
+  )
+  // No stopped cluster stays in the memory of a shared store.
+  const states = new StoredStates({ store, kind: 'shared', dataDir, budget, serviceRange: () => undefined })
+  return { runtime, budget, states, settings: {}, auditDir: dataDir, getHostAccess: () => ({ connections: {} }) }
+}
+
+export function testEngine(
+  name: string,
+  create: (options: EngineOptions, cleanup: AsyncDisposableStack) => Promise<Subject>,
+): void {
+  test(`the ${name} meets the contract of an engine`, async (t) => {
+    await using cleanup = new AsyncDisposableStack()
+    const options = await createEngineOptions(cleanup)
+    const { budget, states } = options
+    const { engine, spec, crash } = await create(options, cleanup)
+    cleanup.defer(() => engine.close())
+    let plane: ControlPlane
+    let accept = (socket) => plane.connections.accept(socket)
+    const server = cleanup.adopt(
+      createServer({ pauseOnConnect: true }, (socket) => accept(socket.on('error', () => undefined))),
+      (one) => void one.close(),
+    )
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const proxy = { port: server.address().port, mayServe: () => true }
+    const start = async (change = {}, signal = NEVER) =>
+      cleanup.use(await engine.start({ ...spec, proxy, ...change }, signal))
+    plane = await start()
+    const connection = parseKubeconfig(plane.kubeconfig)
+    /** Each request has a new connection, with the kubeconfig of the first start. */
+    const request = (send, more = {}) => {
+      const client = new HttpsClient({ ...connection, ...more }, { retries: 0 })
+      return send(client).finally(() => client.close())
+    }
+    const write = (key, more) =>
+      request((client) => client.create(resources.configmaps, { metadata: { name: key, namespace: 'default' } }), more)
+    const read = (key) => request((client) => client.get(resources.configmaps, key, { namespace: 'default' }))
+
+    await t.test('activity counts the requests of clients, and not those of the syncer', async () => {
+      const { metadata } = await write('first')
+      await plane.client.list(resources.namespaces)
+      const { requests, revision, idleMs } = await plane.activity()
+      assert.equal(requests, 1)
+      assert.ok(revision >= Number(metadata.resourceVersion) && idleMs > 0)
+    })
+
+    await t.test('configure applies names, the audit policy and the store limit', async () => {
+      const named = { tlsServerName: 'red.example' }
+      await assert.rejects(write('audited', named), /red\.example/)
+      assert.equal(
+        await plane.configure({ ...spec, names: ['red.example'], audit: AUDIT, storeLimit: '8Mi' }),
+        'applied',
+      )
+      await write('audited', named)
+      assert.equal(plane.describeStore().store.limit, '8Mi')
+    })
+
+    await t.test('configure requests a restart for a setting that applies only at a start', async () => {
+      const other = spec.engine === 'packed' ? 'dedicated' : 'packed'
+      for (const change of [{ engine: other }, { pod: 'other' }, { ownNodes: 'here' }, { credentialsVersion: '2' }])
+        assert.equal(await plane.configure({ ...spec, ...change }), 'restart')
+    })
+
+    await t.test('StoredStates takes neither the keyspace nor the account from a control plane', async () => {
+      assert.equal(await states.scanBackup(STATE, ABOUT), undefined)
+      assert.ok((await buffer(await states.backup(STATE, ABOUT))).length > 0)
+      await states.release(STATE)
+      await write('last')
+      assert.equal(budget.accounts.size, 1)
+    })
+
+    await t.test('handOver ends the writes, and the disposal frees the account without an exit', async () => {
+      await plane.handOver()
+      await assert.rejects(write('late'))
+      await plane[Symbol.asyncDispose]()
+      assert.deepEqual([budget.accounts.size, budget.totalBytes, budget.processes], [0, 0, 0])
+      assert.equal(await Promise.race([plane.exited, setImmediate()]), undefined)
+    })
+
+    await t.test('a start that is rejected or cancelled holds nothing', async () => {
+      await assert.rejects(start({ seen: { revision: 1e6, older: 'refuse' } }), StaleStateError)
+      assert.equal(budget.accounts.size, 0)
+      const cancel = new AbortController()
+      const starting = start({}, cancel.signal)
+      cancel.abort(new Error('the shard has moved'))
+      await assert.rejects(starting, /the shard has moved/)
+      assert.equal(budget.accounts.size, 0)
+    })
+
+    await t.test('the next start has the same data, CA and audit log', async () => {
+      plane = await start()
+      accept = (socket) => (plane.adopt === undefined ? plane.connections.accept(socket) : plane.adopt(socket))
+      await read('last')
+      await assert.rejects(read('late'), /not found/)
+      assert.match(readFileSync(join(options.auditDir, 'teams.red.log'), 'utf8'), /"name":"audited"/)
+    })
+
+    await t.test('a control plane that has crashed reports its exit and counts as busy', async () => {
+      await crash(plane)
+      assert.match(await plane.exited, /cannot be loaded|exited with SIGKILL|the pod no longer exists/)
+      assert.equal((await plane.activity()).workDelayMs, 0)
+      await plane[Symbol.asyncDispose]()
+      assert.equal(budget.accounts.size, 0)
+    })
+
+    await t.test('the packed engine serves the data after vacate', async () => {
+      await engine.vacate(STATE)
+      plane = cleanup.use(await new PackedEngine(options).start({ ...buildSpec('packed'), proxy }, NEVER))
+      await read('last')
+    })
+  })
+}

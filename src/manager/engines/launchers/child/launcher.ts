@@ -1,0 +1,56 @@
+/** Gives each dedicated control plane a child process, which exits with its link. */
+import { once } from 'node:events'
+import { systemClock, type Clock } from '../../../../client/clock.ts'
+import type { ControlPlaneSpec, PodChoice } from '../../engine.ts'
+import type { Launcher, RemoteProcess } from '../../remote/launcher.ts'
+import { Link } from '../../remote/link.ts'
+import type { PodCalls } from '../../remote/protocol.ts'
+import { getLinkSocket, ProcessPool, startProcess } from './processes.ts'
+
+const EXIT_TIMEOUT_MS = 5000
+
+export class ChildLauncher implements Launcher {
+  readonly isLocal = true
+  /** Each starting process keeps a core busy until it is ready. */
+  readonly maxConcurrentStarts = 16
+  readonly #pool: ProcessPool
+
+  constructor(clock: Clock, compileCacheDir: string) {
+    this.#pool = new ProcessPool({ clock, start: (ahead) => startProcess(compileCacheDir, ahead) })
+  }
+
+  async open(): Promise<void> {}
+
+  place({ engine, resources }: ControlPlaneSpec): Promise<PodChoice> | undefined {
+    if (engine !== 'dedicated' || resources === undefined) return undefined
+    const message =
+      'spec.controlPlaneResources has no effect: this manager runs dedicated control planes as child processes. Use an installation with dedicated.pods=true'
+    return Promise.resolve({ pod: undefined, condition: ['ControlPlanePod', 'False', 'NotInstalled', message] })
+  }
+
+  async connect(): Promise<RemoteProcess> {
+    const child = this.#pool.take().on('error', () => undefined)
+    // This rejects with the cause.
+    if (child.pid === undefined) await once(child, 'spawn')
+    const exit = new Promise<string>((resolve) => child.once('exit', (code, signal) => resolve(String(signal ?? code))))
+    const waitForExit = (): Promise<string> => {
+      const timer = setTimeout(() => child.kill('SIGKILL'), EXIT_TIMEOUT_MS)
+      return exit.finally(() => clearTimeout(timer))
+    }
+    const link = new Link<PodCalls>(getLinkSocket(child)!, systemClock, 'pipe')
+    return {
+      link,
+      host: '127.0.0.1',
+      ended: link.closed.then(async (reason) => `its process exited with ${await waitForExit()} (${reason})`),
+      adopt: (socket) => void child.send('connection', socket, { keepOpen: true }, () => socket.destroy()),
+      onStarted: () => this.#pool.prepare(),
+      [Symbol.asyncDispose]: async () => void (await waitForExit()),
+    }
+  }
+
+  async vacate(): Promise<void> {}
+
+  async close(): Promise<void> {
+    this.#pool.close()
+  }
+}

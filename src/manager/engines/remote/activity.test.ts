@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { IDLE_PATH } from '../../../apiserver/http/activity.ts'
+import { ACTIVITY_TIMEOUT_MS, readActivity } from './activity.ts'
+
+const read = (raw) => readActivity({ client: { raw }, revision: async () => 7 })
+
+test('readActivity reports a control plane that does not respond as busy', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const activity = read(() => new Promise(() => undefined))
+  t.mock.timers.tick(ACTIVITY_TIMEOUT_MS)
+  assert.deepEqual(await activity, { idleMs: 0, requests: 0, revision: 0, workDelayMs: 0 })
+})
+
+test('readActivity keeps the idle time of a pod that reports no work', async () => {
+  const activity = await read(async (_method, path) =>
+    path === IDLE_PATH ? '9' : Promise.reject(new Error('not found')),
+  )
+  assert.deepEqual(activity, { idleMs: 9, requests: 0, revision: 7, workDelayMs: 0 })
+})
+
+test('readActivity reports a malformed response as busy', async () => {
+  for (const text of ['{', 'null', '-1', '{"workDelayMs":"9"}']) {
+    const { idleMs, workDelayMs } = await read(async () => text)
+    assert.deepEqual([idleMs, workDelayMs], [0, 0])
+  }
+})

@@ -1,0 +1,38 @@
+/** Reads the activity of a control plane in another process, which may be stalled, hostile or of an earlier release. */
+import { IDLE_PATH, WORK_PATH, type WorkReport } from '../../../apiserver/http/activity.ts'
+import { parseJson } from '../../../machinery/codec/json.ts'
+import type { Activity, ControlPlane } from '../engine.ts'
+
+const BUSY: Activity = { idleMs: 0, requests: 0, revision: 0, workDelayMs: 0 }
+/** A control plane that does not respond must not hold up a reconciliation. */
+export const ACTIVITY_TIMEOUT_MS = 5000
+
+type Source = Pick<ControlPlane, 'client' | 'revision'>
+
+export function readActivity(plane: Source): Promise<Activity> {
+  const { promise, resolve } = Promise.withResolvers<Activity>()
+  const timer = setTimeout(() => resolve(BUSY), ACTIVITY_TIMEOUT_MS).unref()
+  requestActivity(plane).then(resolve, () => resolve(BUSY))
+  return promise.finally(() => clearTimeout(timer))
+}
+
+async function requestActivity(plane: Source): Promise<Activity> {
+  const revision = await plane.revision()
+  // The pod of an earlier release serves neither path, or only the first.
+  const read = (path: string): Promise<unknown> =>
+    plane.client.raw('GET', path).then(
+      (text) => parseJson(text),
+      () => undefined,
+    )
+  // These are read last, because a client may connect at any time.
+  const idleMs = await read(IDLE_PATH)
+  const work = (await read(WORK_PATH)) as Partial<WorkReport> | undefined
+  return {
+    idleMs: toAmount(idleMs),
+    requests: toAmount(work?.requests),
+    revision: toAmount(revision),
+    workDelayMs: toAmount(work?.workDelayMs),
+  }
+}
+
+const toAmount = (value: unknown): number => (typeof value === 'number' && value > 0 ? value : 0)

@@ -1,0 +1,77 @@
+/** The dedicated engine runs each control plane in another process, to which it lends the cluster's keyspace. */
+import { addAbortListener } from 'node:events'
+import type { Client } from '../../../client/contract.ts'
+import { KUBERNETES_VERSION } from '../../../cluster/version.ts'
+import { Semaphore } from '../../../machinery/semaphore.ts'
+import type { StateId } from '../../api/ids.ts'
+import type { Account } from '../../memory/budget.ts'
+import type { ControlPlane, ControlPlaneSpec, Engine, EngineTraits, StartSpec } from '../engine.ts'
+import type { EngineOptions } from '../options.ts'
+import type { Launcher } from './launcher.ts'
+import { RemotePlane } from './plane.ts'
+import { startSession } from './session.ts'
+
+export class RemoteEngine implements Engine {
+  readonly traits: EngineTraits = {
+    startsLazily: false,
+    unloadsInPlace: false,
+    leadMs: 90_000,
+    versions: [KUBERNETES_VERSION],
+  }
+  readonly #options: EngineOptions
+  readonly #launcher: Launcher
+  readonly #starts: Semaphore
+
+  constructor(options: EngineOptions, launcher: Launcher) {
+    this.#options = options
+    this.#launcher = launcher
+    this.#starts = new Semaphore(launcher.maxConcurrentStarts)
+  }
+
+  open(host: Client): Promise<void> {
+    return this.#launcher.open(host)
+  }
+
+  place(spec: ControlPlaneSpec, current: ControlPlane | undefined): ReturnType<Engine['place']> {
+    return this.#launcher.place(spec, current)
+  }
+
+  start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane> {
+    const { budget, states } = this.#options
+    return this.#starts.take(async () => {
+      const usage = await states.measure(spec.stateId, spec.incoming)
+      signal.throwIfAborted()
+      // For a pod, this process has only the syncer's caches, and they cost what the data of a packed cluster costs.
+      const account = budget.admit(spec, this.#launcher.isLocal ? 'dedicated' : 'packed', usage)
+      account.isInUse = true
+      return (account.borrower = this.#launch(spec, account, signal))
+    }, signal)
+  }
+
+  vacate(stateId: StateId): Promise<void> {
+    return this.#launcher.vacate(stateId)
+  }
+
+  close(): Promise<void> {
+    return this.#launcher.close()
+  }
+
+  async #launch(spec: StartSpec, account: Account, signal: AbortSignal): Promise<ControlPlane> {
+    await using resources = new AsyncDisposableStack()
+    resources.defer(() => this.#options.budget.release(spec.stateId))
+    const remote = resources.use(await this.#launcher.connect(spec))
+    const { link } = remote
+    using _abort = addAbortListener(signal, () => link.destroy('the start was cancelled'))
+    try {
+      signal.throwIfAborted()
+      const session = await startSession(this.#options, { spec, remote, account, isLocal: this.#launcher.isLocal })
+      remote.onStarted()
+      return new RemotePlane(this.#options, session, resources)
+    } catch (error) {
+      const hasEnded = !link.connected
+      link.destroy('the control plane has not started')
+      signal.throwIfAborted()
+      throw hasEnded ? new Error(`the control plane has not started: ${await remote.ended}`, { cause: error }) : error
+    }
+  }
+}

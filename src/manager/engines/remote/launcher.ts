@@ -1,0 +1,27 @@
+/** The interface of a launcher, which provides the processes in which the remote engine runs control planes. */
+import type { Socket } from 'node:net'
+import type { ControlPlaneSpec, Engine } from '../engine.ts'
+import type { Link } from './link.ts'
+import type { PodCalls } from './protocol.ts'
+
+/** A process that speaks the protocol. After the disposal, the link closes within a bounded time. */
+export interface RemoteProcess extends AsyncDisposable {
+  readonly link: Link<PodCalls>
+  /** The address of the process's ports. */
+  readonly host: string
+  /** Resolves with the cause, for the log and the status, after the link has closed. */
+  readonly ended: Promise<string>
+  /** The process's own memory limit, if it has one. */
+  readonly memoryLimitBytes?: number | undefined
+  /** See `ControlPlane.adopt`. */
+  readonly adopt?: (socket: Socket) => void
+  /** Called when the control plane runs. */
+  onStarted(): void
+}
+
+export interface Launcher extends Pick<Engine, 'open' | 'place' | 'vacate' | 'close'> {
+  /** Whether the processes share the manager's memory limit, files, loopback address and privileges. */
+  readonly isLocal: boolean
+  readonly maxConcurrentStarts: number
+  connect(spec: ControlPlaneSpec): Promise<RemoteProcess>
+}

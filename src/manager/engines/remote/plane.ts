@@ -1,0 +1,126 @@
+/** A control plane in another process, as the manager sees it. */
+import { isIPv6 } from 'node:net'
+import type { Readable } from 'node:stream'
+import { engineHeader } from '../../../apiserver/authn/engine.ts'
+import type { Client } from '../../../client/contract.ts'
+import { HttpsClient, type HttpsClientOptions } from '../../../client/https.ts'
+import type { BackupMetadata } from '../../../cluster/backup/create.ts'
+import { toDialAddress } from '../../../cluster/listener.ts'
+import { formatAdminKubeconfig } from '../../../cluster/pki/kubeconfig.ts'
+import type { MemoryBudget } from '../../memory/budget.ts'
+import type { StoreStatus } from '../../memory/status.ts'
+import { needsRestart } from '../embedded.ts'
+import type { Activity, ControlPlane, ControlPlaneSpec } from '../engine.ts'
+import type { EngineOptions } from '../options.ts'
+import { readActivity } from './activity.ts'
+import { Forwarder } from './forwarder.ts'
+import { encodeSpec, POD_PORTS, type AdminCredentials } from './protocol.ts'
+import { STOP_TIMEOUT_MS, type Session } from './session.ts'
+
+export class RemotePlane implements ControlPlane {
+  readonly endpoint: ControlPlane['endpoint']
+  readonly connections: Forwarder
+  readonly adopt: ControlPlane['adopt']
+  readonly pod: string | undefined
+  readonly exited: Promise<string>
+  readonly credentialsVersion: string | undefined
+  readonly client: Client
+  readonly admin: Client
+  readonly #budget: MemoryBudget
+  readonly #session: Session
+  readonly #apiUrl: string
+  readonly #resources: AsyncDisposableStack
+  #handover: Promise<void> | undefined
+  #disposal: Promise<void> | undefined
+
+  /** @param resources move to the control plane */
+  constructor({ budget, settings }: EngineOptions, session: Session, resources: AsyncDisposableStack) {
+    const { spec, remote, started, isLocal } = session
+    const { host, link } = remote
+    // A pod must not choose where the manager connects to.
+    const ports = isLocal ? started.ports! : POD_PORTS
+    this.#budget = budget
+    this.#session = session
+    this.#apiUrl = formatUrl({ host, port: ports.api })
+    this.endpoint = { host: toDialAddress(settings.address ?? '127.0.0.1'), port: spec.proxy.port }
+    this.connections = new Forwarder(link, { host, port: ports.clients, key: started.forwardKey }, spec.proxy)
+    this.adopt = remote.adopt
+    this.pod = spec.pod
+    this.credentialsVersion = started.credentialsVersion
+    this.client = this.newClient()
+    this.admin = this.#connect({ getCredential: () => this.#credentials })
+    this.exited = new Promise((resolve) => {
+      void remote.ended.then((cause) => this.#handover === undefined && resolve(cause))
+    })
+    this.#resources = resources.move()
+    this.#resources.defer(() => this.handOver())
+  }
+
+  get kubeconfig(): string {
+    return formatAdminKubeconfig({
+      ...this.#credentials,
+      name: this.#session.spec.name,
+      server: formatUrl(this.endpoint),
+    })
+  }
+
+  readonly newClient = (): Client => {
+    const authorization = engineHeader(this.#session.started.engineKey)
+    return this.#connect({ authorization, multiplex: true, getCredential: () => ({ ca: this.#credentials.ca }) })
+  }
+
+  async configure(spec: ControlPlaneSpec): Promise<'applied' | 'restart'> {
+    const { link } = this.#session.remote
+    if (!link.connected || needsRestart(this.#session.spec, spec)) return 'restart'
+    this.#budget.setLimit(spec)
+    return (await link.call('configure', encodeSpec(spec))) ? 'applied' : 'restart'
+  }
+
+  activity(): Promise<Activity> {
+    return readActivity(this)
+  }
+
+  onRenewal(listener: () => void): void {
+    this.#session.renewal.listeners.push(listener)
+  }
+
+  describeStore(): StoreStatus {
+    return this.#session.account.publishStatus()
+  }
+
+  revision(): Promise<number> {
+    return this.#session.remote.link.call('getRevision', undefined)
+  }
+
+  backup(about: BackupMetadata): Readable {
+    return this.#session.channel.backup(about)
+  }
+
+  handOver(): Promise<void> {
+    return (this.#handover ??= this.#stop())
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return (this.#disposal ??= this.#resources.disposeAsync())
+  }
+
+  get #credentials(): AdminCredentials {
+    const { ca, certificate, key } = this.#session.renewal.admin ?? this.#session.started.admin
+    return { ca, certificate, key }
+  }
+
+  #connect(options: HttpsClientOptions): Client {
+    // Every serving certificate has this name, whereas the other names may change.
+    return new HttpsClient({ server: this.#apiUrl, tlsServerName: 'localhost' }, options)
+  }
+
+  async #stop(): Promise<void> {
+    const { remote, loan } = this.#session
+    await Promise.all([this.client.close(), this.admin.close()])
+    await remote.link.call('stop', undefined, STOP_TIMEOUT_MS).catch(() => undefined)
+    await loan.close()
+  }
+}
+
+const formatUrl = ({ host, port }: ControlPlane['endpoint']): string =>
+  `https://${isIPv6(host) ? `[${host}]` : host}:${port}`
