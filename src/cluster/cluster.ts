@@ -272,8 +272,8 @@ class EmbeddedCluster implements Cluster {
   }
 
   setAuthentication(authentication: ClusterOptions['authentication']): void {
-    if (this.#components === undefined) this.#changeOptions({ authentication })
-    else this.#components.server.setAuthentication(authentication)
+    this.#changeOptions({ authentication })
+    this.#components?.server.setAuthentication(authentication)
   }
 
   setServiceAccountIssuer(url: string | undefined): Promise<void> {
@@ -293,13 +293,13 @@ class EmbeddedCluster implements Cluster {
   }
 
   setPodGuard(podGuard: ClusterOptions['podGuard']): void {
-    if (this.#components === undefined) this.#changeOptions({ podGuard })
-    else this.#components.server.setPodGuard(podGuard)
+    this.#changeOptions({ podGuard })
+    this.#components?.server.setPodGuard(podGuard)
   }
 
   setAudit(audit: ClusterOptions['audit']): void {
-    if (this.#components === undefined) this.#changeOptions({ audit })
-    else this.#components.server.setAudit(audit)
+    this.#changeOptions({ audit })
+    this.#components?.server.setAudit(audit)
   }
 
   async setNames(names: readonly string[]): Promise<void> {
@@ -551,7 +551,7 @@ class EmbeddedCluster implements Cluster {
     return this.#identity.store(this.range)
   }
 
-  /** Keeps a setting for the API server, which does not exist yet. */
+  /** Keeps a setting for the API server that the first use or the next load creates. */
   #changeOptions(change: {
     [K in 'authentication' | 'podGuard' | 'audit' | 'serviceAccountIssuer']?: ClusterOptions[K] | undefined
   }): void {

@@ -1,7 +1,7 @@
 /** The contract of an engine, on the packed engine and on both launchers of the remote engine. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { buildSpec, createEngineOptions, testEngine } from '../../src/manager/engines/engine.suite.ts'
 import { ChildLauncher } from '../../src/manager/engines/launchers/child/launcher.ts'
@@ -26,7 +26,7 @@ testEngine('packed engine', async (options) => {
   const { engine, unload } = createPackedEngine(options)
   const crash = async (plane) => {
     await unload()
-    await options.runtime.store.drop(`virtual/${buildSpec('packed').stateId}`)
+    mock.method(options.runtime.store, 'open', () => Promise.reject(new Error('disk I/O error')), { times: 1 })
     await assert.rejects(plane.admin.list(resources.namespaces))
   }
   return { engine, spec: buildSpec('packed'), crash }
