@@ -26,12 +26,16 @@ test('an installation with a database has a volume and an init container only wh
   assert.throws(() => render('database.migrateTo=sqlite'), /database.migrateTo needs database.existingSecret/)
 })
 
-test('the manager and the migration read the URL from the Secret', () => {
+test('the manager and the migration read the URL from the mounted Secret', () => {
   const { pod } = render('database.existingSecret=db', 'database.migrateTo=postgres')
-  for (const { env } of [pod.containers[0], pod.initContainers[0]])
-    assert.deepEqual(env.find(({ name }: { name: string }) => name === 'TENANTRY_DATABASE_URL').valueFrom, {
-      secretKeyRef: { name: 'db', key: 'url', optional: false },
-    })
+  const volume = pod.volumes.find(({ secret }) => secret?.secretName === 'db')
+  for (const { env, volumeMounts } of [pod.containers[0], pod.initContainers[0]]) {
+    const { mountPath } = volumeMounts.find(({ name }) => name === volume.name)
+    assert.deepEqual(
+      env.filter(({ name }) => name.startsWith('TENANTRY_DATABASE')),
+      [{ name: 'TENANTRY_DATABASE_SECRET_DIR', value: mountPath }],
+    )
+  }
 })
 
 test('describeProgress quotes the error of a failed migration', () => {

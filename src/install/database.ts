@@ -22,13 +22,18 @@ export const MIGRATION_ARGS: readonly Template[] = [
   '--data-dir=/data',
 ]
 
+const SECRET_DIR = '/database'
+const secretName = option('database.existingSecret')
+
+/** Unlike a variable, a mounted key follows changes of the Secret and may exceed 128 KiB. */
+export const DATABASE_VOLUME = when(hasDatabase, { name: 'database', secret: { secretName } })
+export const DATABASE_MOUNT = when(hasDatabase, { name: 'database', mountPath: SECRET_DIR, readOnly: true })
+
 /** See cli/flags/database.ts. */
-export const DATABASE_ENV: readonly Template[] = (
-  [
-    ['TENANTRY_DATABASE_URL', 'url', false],
-    ['TENANTRY_DATABASE_CA', 'ca.crt', true],
-    ['TENANTRY_ENCRYPTION_KEYS', 'encryptionKeys', true],
-  ] as const
-).map(([name, key, optional]) =>
-  when(hasDatabase, { name, valueFrom: { secretKeyRef: { name: option('database.existingSecret'), key, optional } } }),
-)
+export const DATABASE_ENV: readonly Template[] = [
+  when(hasDatabase, { name: 'TENANTRY_DATABASE_SECRET_DIR', value: SECRET_DIR }),
+  when(hasDatabase, {
+    name: 'TENANTRY_ENCRYPTION_KEYS',
+    valueFrom: { secretKeyRef: { name: secretName, key: 'encryptionKeys', optional: true } },
+  }),
+]

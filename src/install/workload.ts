@@ -23,7 +23,16 @@ import {
   type Template,
   type When,
 } from './template.ts'
-import { DATABASE_ENV, hasDatabase, hasVolume, isMigrating, MIGRATION_ARGS, STORE_ARG } from './database.ts'
+import {
+  DATABASE_ENV,
+  DATABASE_MOUNT,
+  DATABASE_VOLUME,
+  hasDatabase,
+  hasVolume,
+  isMigrating,
+  MIGRATION_ARGS,
+  STORE_ARG,
+} from './database.ts'
 
 export const NAME = 'tenantry'
 /** The ports for probes and metrics. They must match serving/pod.ts. */
@@ -174,6 +183,7 @@ const container: Members = {
   volumeMounts: [
     { name: 'data', mountPath: '/data' },
     { name: 'tmp', mountPath: '/tmp' },
+    DATABASE_MOUNT,
     when(hasAuditVolume, { name: 'audit', mountPath: '/audit' }),
     when(hasBackupVolume, { name: 'backups', mountPath: '/backups' }),
   ],
@@ -237,6 +247,7 @@ export const manager: Members = {
             { name: 'data', emptyDir: {} },
           ),
           { name: 'tmp', emptyDir: {} },
+          DATABASE_VOLUME,
           when(hasAuditVolume, { name: 'audit', persistentVolumeClaim: { claimName: option('audit.existingClaim') } }),
           when(hasBackupVolume, {
             name: 'backups',

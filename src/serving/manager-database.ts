@@ -23,14 +23,18 @@ export interface ConnectOptions {
 export async function connectDatabase(options: ConnectOptions): Promise<Database | undefined> {
   const { dataDir, settings, log, waits, ended } = options
   const onError = (error: unknown): void => log.error('the store has failed', { error: String(error) })
+  let isOpen = false
   for (let logged = ''; ;) {
     try {
       const database = await openDatabase(dataDir, {
         ...settings,
         onError,
+        // Each failed attempt would repeat the warnings.
+        onWarning: (warning) => void (isOpen && log.warn(warning)),
         onFenced: ({ message }) => options.onLost(message),
       })
       for (const warning of database.backend.warnings) log.warn(warning)
+      isOpen = true
       return database
     } catch (error) {
       if (!waits || !(error instanceof StoreError) || error.code !== 'unavailable') throw error

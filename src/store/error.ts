@@ -7,6 +7,7 @@
  *   recovers, but not after the worker has exited.
  * - `format`: the file or database is not a store, has a newer version, or needs an encryption key that is missing.
  * - `unavailable`: the database cannot be reached. The write was not applied and never will be.
+ * - `rejected`: the database needs an administrator, for example for a new password or CA. The write was not applied.
  * - `unknown`: the write was sent, and the database has not confirmed it. It may still take effect.
  * - `fenced`: another process has taken the keyspace, or the database has lost writes. The write was not applied, and
  *   the keyspace in memory is out of date.
@@ -19,6 +20,7 @@ export type StoreErrorCode =
   | 'failed'
   | 'format'
   | 'unavailable'
+  | 'rejected'
   | 'unknown'
   | 'fenced'
 

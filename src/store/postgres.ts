@@ -4,20 +4,19 @@ import { StoreError } from './error.ts'
 import { encodeRows, tombstone } from './frame.ts'
 import { withDefaults, type StoreOptions } from './memory.ts'
 import { DatabaseClient } from './postgres/client.ts'
-import { Connection, StatementError } from './postgres/connection.ts'
+import { StatementError, type Connection } from './postgres/connection.ts'
 import { ENCRYPTION_OVERHEAD_BYTES, Keyring, NO_KEY } from './postgres/keyring.ts'
 import { DATABASE_PATIENCE_MS } from './postgres/limits.ts'
 import { migrateSchema, readSchemaVersion } from './postgres/schema.ts'
 import * as statements from './postgres/statements.ts'
-import { parseDatabaseUrl, type DatabaseTarget } from './postgres/url.ts'
+import { TargetSource, type SourceOptions } from './postgres/source.ts'
 import { Writer } from './postgres/writer.ts'
 import { UsageCounter, type Usage } from './usage.ts'
 import type { RangeSummary } from './contract.ts'
 
-export interface PostgresOptions extends Pick<StoreOptions, 'onError'> {
-  readonly url: string
-  /** PEM certificates that verify the server. @default `sslrootcert` of the URL, else the system's */
-  readonly ca?: string | undefined
+export interface PostgresOptions extends SourceOptions, Pick<StoreOptions, 'onError'> {
+  /** Called once for each entry of `warnings`. A failover can add entries. */
+  readonly onWarning?: (warning: string) => void
   /** See Keyring. @default confidential values are stored unencrypted */
   readonly encryptionKeys?: string | undefined
   /** How long a write waits for an unavailable database before it fails. @default DATABASE_PATIENCE_MS */
@@ -52,7 +51,6 @@ interface StoredEntry {
 export class PostgresBackend implements Backend {
   /** Settings that weaken the guarantees, for the log. */
   readonly warnings: string[] = []
-  readonly #target: DatabaseTarget
   readonly #client: DatabaseClient
   readonly #keyring: Keyring
   readonly #writer: Writer
@@ -64,11 +62,15 @@ export class PostgresBackend implements Backend {
   #lastFailure: string | undefined
 
   private constructor(options: PostgresOptions) {
-    const target = parseDatabaseUrl(options.url, options.ca)
-    this.#target = target
+    const source = new TargetSource(options)
+    const warn = (warning: string): void => {
+      if (this.warnings.includes(warning)) return
+      this.warnings.push(warning)
+      options.onWarning?.(warning)
+    }
     this.#keyring = new Keyring(options.encryptionKeys)
     this.#onError = withDefaults(options).onError
-    this.#client = new DatabaseClient(target, options.patienceMs ?? DATABASE_PATIENCE_MS)
+    this.#client = new DatabaseClient(source, options.patienceMs ?? DATABASE_PATIENCE_MS, warn)
     this.#writer = new Writer({
       client: this.#client,
       keyring: this.#keyring,
@@ -79,10 +81,10 @@ export class PostgresBackend implements Backend {
         this.#lastFailure = error.message
       },
     })
-    if (target.isUnverified)
-      this.warnings.push(`the certificate of ${this.label} is not verified; remove sslmode from the URL to verify it`)
+    if (source.latest.isUnverified)
+      warn(`the certificate of ${this.label} is not verified; remove sslmode from the URL to verify it`)
     if (this.#keyring.currentId === NO_KEY)
-      this.warnings.push('no encryption key is set, so Secrets and private keys are stored unencrypted in the database')
+      warn('no encryption key is set, so Secrets and private keys are stored unencrypted in the database')
   }
 
   /**
@@ -107,9 +109,8 @@ export class PostgresBackend implements Backend {
     if (!createsSchema && (await readSchemaVersion(reader)) === 0)
       throw new StoreError('format', 'the database has no data of Tenantry; check the URL')
     await migrateSchema(reader)
-    const [row] = await reader.run<Installation & { syncs: boolean }>(statements.READ_INSTALLATION)
+    const [row] = await reader.run<Installation>(statements.READ_INSTALLATION)
     this.#installation = { state: row!.state, transfer: row!.transfer }
-    if (!row!.syncs) this.warnings.push(`${this.label} has fsync off, so a power failure can lose acknowledged writes`)
     const used = await reader.run<{ id: string }>(statements.LIST_KEY_IDS)
     const missing = used.filter(({ id }) => !this.#keyring.canDecrypt(id)).map(({ id }) => id)
     if (missing.length > 0)
@@ -140,7 +141,7 @@ export class PostgresBackend implements Backend {
 
   /** Returns a further connection, which no commit or load delays. The caller closes it. */
   connect(timeoutMs: number): Connection {
-    return new Connection(this.#target, timeoutMs)
+    return this.#client.connect(timeoutMs)
   }
 
   /** As it was read at the start, or set since. */

@@ -28,7 +28,7 @@ async function startPair() {
     const store = durableStore(await eventually('the store opens', () => PostgresBackend.open({ url: both, ...quiet })), quiet) // prettier-ignore
     return resources.adopt(store, () => store.close())
   }
-  return { primary, standby, open, [Symbol.asyncDispose]: () => resources.disposeAsync() }
+  return { url, primary, standby, open, [Symbol.asyncDispose]: () => resources.disposeAsync() }
 }
 
 describe('PostgresBackend with a synchronous standby', { skip: skipWithoutPostgres() }, () => {
@@ -69,6 +69,31 @@ describe('PostgresBackend with a synchronous standby', { skip: skipWithoutPostgr
       }
     })
   }
+
+  it('finds the primary after the first server has returned as a standby, and warns of commits that skip it', async () => {
+    await using pair = await startPair()
+    const { url, primary: first, standby: second } = pair
+    const warnings: string[] = []
+    const onWarning = (warning: string) => void (warning.includes('standby') && warnings.push(warning))
+    const range = await (await pair.open({ onWarning })).open('one')
+    assert.deepEqual(warnings, [])
+    await pair.open({ onWarning, url: `${url}?synchronous_commit=local` })
+    assert.match(warnings.splice(0).join(), /has synchronous_commit = local/)
+
+    await first.shutDown()
+    await second.promote()
+    first.writeFile('data/standby.signal', '')
+    first.configure({ primary_conninfo: `host=127.0.0.1 port=${second.port} user=postgres` })
+    await first.resume()
+    await eventually(
+      'the first server follows',
+      async () => (await second.query('SELECT FROM pg_stat_replication')).length > 0,
+    )
+    await range.write([put(KEY, 'after')])
+    assert.match(warnings.join(), /replicates asynchronously/)
+    assert.equal(readText(await (await pair.open()).open('one')), 'after')
+    await assert.rejects(PostgresBackend.open({ url }), { code: 'unavailable', message: /is a standby/ })
+  })
 
   it('acknowledges no write that the standby lacks, and settles it after the promotion', async () => {
     await using pair = await startPair()

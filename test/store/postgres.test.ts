@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { rootCertificates } from 'node:tls'
 import { inspect } from 'node:util'
 import { base, contractSuite, del, put } from '../../src/store/contract.suite.ts'
 import type { Range } from '../../src/store/contract.ts'
@@ -12,7 +13,7 @@ import type { StoreOptions } from '../../src/store/memory.ts'
 import { PostgresBackend, type PostgresOptions } from '../../src/store/postgres.ts'
 import { Connection } from '../../src/store/postgres/connection.ts'
 import { MIGRATIONS, migrateSchema } from '../../src/store/postgres/schema.ts'
-import { parseDatabaseUrl } from '../../src/store/postgres/url.ts'
+import { TargetSource } from '../../src/store/postgres/source.ts'
 import { scopeBackend } from '../../src/store/scoped.ts'
 import { eventually } from '../support/eventually.ts'
 import { PASSWORD, PostgresServer, query, skipWithoutPostgres, withPort } from '../support/postgres.ts'
@@ -26,7 +27,13 @@ const SECRET = 'core/secrets/d/a'
 /** Parts of the statements that commit and drop. */
 const [COMMIT, DROP] = ['INSERT INTO tenantry.entries', 'INSERT INTO tenantry.dropped']
 
-async function open(url: string, options: Partial<PostgresOptions> & StoreOptions = {}) {
+function createCertificate(): string {
+  const args =
+    'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN=db -addext subjectAltName=DNS:localhost'
+  return execFileSync('openssl', args.split(' '), { encoding: 'utf8', stdio: 'pipe' })
+}
+
+async function open(url: string | undefined, options: Partial<PostgresOptions> & StoreOptions = {}) {
   const quiet = { onError: () => undefined, ...options }
   const backend = await PostgresBackend.open({ url, ...quiet })
   const store = durableStore(backend, quiet)
@@ -240,7 +247,7 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
 
     it('is created and upgraded once by concurrent processes, and rejected if it is newer', async () => {
       const url = await server.createDatabase()
-      const connections = [1, 2, 3].map(() => new Connection(parseDatabaseUrl(url), 120_000))
+      const connections = [1, 2, 3].map(() => new Connection(new TargetSource({ url }), 120_000))
       const later = [...MIGRATIONS, 'ALTER TABLE tenantry.ranges ADD later text']
       await Promise.all(connections.map((one) => migrateSchema(one, later)))
       await Promise.all(connections.map((one) => one.close()))
@@ -251,7 +258,10 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
       const url = await server.createDatabase()
       await server.query(`ALTER DATABASE ${url.split('/').at(-1)} OWNER TO postgres`)
       await assert.rejects(open(url), /permission denied for database .*needs the privilege CREATE/)
-      await server.query('CREATE SCHEMA tenantry AUTHORIZATION tenantry', url)
+      await server.query(
+        'CREATE SCHEMA tenantry AUTHORIZATION tenantry; REVOKE ALL ON pg_stat_replication FROM PUBLIC',
+        url,
+      )
       assert.deepEqual(await readStored(url), [])
       await server.query('REVOKE DELETE ON tenantry.entries FROM tenantry', url)
       await assert.rejects(open(url), /permission denied for tenantry\.entries/)
@@ -263,6 +273,7 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
     using closed = await closedPort()
     for (const [wrong, message] of [
       [url.replace(PASSWORD, `${PASSWORD}x`), /password authentication failed.*check the user and the password/],
+      [`${url}?sslmod=require`, /"sslmod"; check the parameters of the URL/],
       [`${url}x`, /does not exist; create the database/],
       [withPort(url, closed.port), /^PostgreSQL at 127\.0\.0\.1:\d+\/db\d+: connect ECONNREFUSED/],
       [`${url}?sslmode=require`, /enable TLS on the server/],
@@ -276,8 +287,6 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
 
   it("verifies the server's certificate and name", async () => {
     const url = await server.createDatabase()
-    const createCertificate = () =>
-      execFileSync('openssl', 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN=db -addext subjectAltName=DNS:localhost'.split(' '), { encoding: 'utf8', stdio: 'pipe' }) // prettier-ignore
     const ca = createCertificate()
     const file = server.writeFile('server.pem', ca)
     server.configure({ ssl: 'on', ssl_cert_file: file, ssl_key_file: file })
@@ -290,5 +299,51 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
     await assert.rejects(open(`${url}?sslrootcert=${file}`), /does not match certificate's altnames/)
     await assert.rejects(open(`${named}?sslmode=verify-full`), /self-signed certificate.*signed by the configured CA/)
     await assert.rejects(open(`${named}?sslmode=require`, { ca: createCertificate() }), /certificate/)
+    await readStored(`${named}?hostaddr=127.0.0.1&sslsni=0&ssl_min_protocol_version=TLSv1.3`, { ca })
+    await assert.rejects(open(`${url}?host=db.invalid&hostaddr=127.0.0.1&sslsni=0`, { ca }), /altnames/)
+    await assert.rejects(open(`${named}?sslcrl=${file}`, { ca }), /CRL/)
+  })
+
+  it('takes the credentials and the client parameters of libpq', async () => {
+    const url = await server.createDatabase()
+    await server.query(`CREATE ROLE "me@db" LOGIN PASSWORD 'a+b?c#d' IN ROLE tenantry`)
+    const location = url.split('@')[1]
+    const passfile = server.writeFile('pgpass', `*:*:*:tenantry:${PASSWORD}\n`)
+    for (const accepted of [
+      `${url}?gssencmode=disable&keepalives=1&keepalives_idle=30&sslcertmode=allow&sslpassword=x&load_balance_hosts=random`,
+      `${url}?target_session_attrs=any&client_encoding=auto&options=-c%20work_mem%3D8MB`,
+      `${url}?host=db.invalid&hostaddr=127.0.0.1`,
+      `postgres://tenantry@${location}?passfile=${passfile}`,
+      `postgres://me%40db:a+b?c#d@${location}`,
+      `postgres://${location}?user=me@db&password=a+b?c#d`,
+    ])
+      assert.deepEqual(await readStored(accepted), [])
+  })
+
+  it('reads a rotated password and a renewed, large CA bundle from their files', async () => {
+    const url = (await server.createDatabase()).replace('127.0.0.1', 'localhost')
+    await server.query('CREATE ROLE rotated LOGIN IN ROLE tenantry')
+    const rotate = async (password: string) => {
+      const [ca, next] = [createCertificate(), url.replace(`tenantry:${PASSWORD}`, `rotated:${password}`)]
+      const file = server.writeFile('server.pem', ca)
+      server.configure({ ssl: 'on', ssl_cert_file: file, ssl_key_file: file })
+      await server.query(`ALTER ROLE rotated PASSWORD '${password}'; SELECT pg_reload_conf()`)
+      await eventually('the server has the certificate', () => query(`${next}?sslrootcert=${file}`, 'SELECT 1'))
+      await server.query("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'rotated'")
+      return { url: `${next}\n`, 'ca.crt': [...rootCertificates, ca].join('\n') }
+    }
+    for (const [name, content] of Object.entries(await rotate('first'))) server.writeFile(name, content)
+    await using store = await open(undefined, { secretDir: server.dir })
+    const range = await store.open('one')
+    const renewed = await rotate('second')
+    await assert.rejects(store.ids(), { code: 'rejected', message: /^PostgreSQL .*certificate/ })
+    server.writeFile('ca.crt', renewed['ca.crt'])
+    await assert.rejects(store.ids(), { code: 'rejected', message: /password authentication failed/ })
+    server.writeFile('url', renewed.url)
+    await range.write([put(KEY, 'rotated')])
+
+    const source = new TargetSource({ url: 'postgres://db.invalid/db?sslmode=require', secretDir: server.dir })
+    rmSync(join(server.dir, 'ca.crt'))
+    assert.throws(() => source.read(), /no longer verify/)
   })
 })

@@ -6,11 +6,17 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { Connection } from '../../src/store/postgres/connection.ts'
-import { parseDatabaseUrl } from '../../src/store/postgres/url.ts'
+import { TargetSource } from '../../src/store/postgres/source.ts'
 import { eventually } from './eventually.ts'
 import { freePort } from './processes.ts'
 
-const directories = [...globSync('/usr/lib/postgresql/*/bin').sort(), ...process.env['PATH']!.split(delimiter), '/usr/sbin'] // prettier-ignore
+/** scripts/with-postgres.ts sets the variable. */
+const chosen = process.env['TENANTRY_POSTGRES_BIN']
+const directories = [
+  ...(chosen ? [chosen] : globSync('/usr/lib/postgresql/*/bin').sort()),
+  ...process.env['PATH']!.split(delimiter),
+  '/usr/sbin',
+]
 const find = (program: string) => directories.map((dir) => join(dir, program)).find((file) => existsSync(file))
 
 /** Returns why a test cannot run, for the `skip` option. @throws Error with CI=true */
@@ -45,7 +51,7 @@ async function stop(child: ChildProcess | undefined, signal: NodeJS.Signals): Pr
 
 /** Runs statements on a connection of their own. */
 export async function query<Row = Record<string, unknown>>(url: string, text: string): Promise<Row[]> {
-  const connection = new Connection(parseDatabaseUrl(url), 120_000)
+  const connection = new Connection(new TargetSource({ url }), 120_000)
   try {
     return [...(await connection.run<Row>(text))]
   } finally {
@@ -135,6 +141,11 @@ export class PostgresServer implements AsyncDisposable {
     const args = ['-D', this.#data, '-p', String(this.port)]
     this.#child = spawn(find('postgres')!, args, { ...user, cwd: '/', stdio: 'ignore' })
     await eventually('PostgreSQL accepts connections', () => this.query('SELECT 1'))
+  }
+
+  /** Stops the server after its standbys have received everything. */
+  shutDown(): Promise<void> {
+    return stop(this.#child, 'SIGINT')
   }
 
   /** Ends all server processes at once, without a checkpoint. */

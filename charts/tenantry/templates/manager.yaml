@@ -235,20 +235,8 @@ spec:
             - --data-dir=/data
           env:
             {{- if .Values.database.existingSecret }}
-            - name: TENANTRY_DATABASE_URL
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.database.existingSecret | toJson }}
-                  key: url
-                  optional: false
-            {{- end }}
-            {{- if .Values.database.existingSecret }}
-            - name: TENANTRY_DATABASE_CA
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.database.existingSecret | toJson }}
-                  key: ca.crt
-                  optional: true
+            - name: TENANTRY_DATABASE_SECRET_DIR
+              value: /database
             {{- end }}
             {{- if .Values.database.existingSecret }}
             - name: TENANTRY_ENCRYPTION_KEYS
@@ -277,6 +265,11 @@ spec:
               mountPath: /data
             - name: tmp
               mountPath: /tmp
+            {{- if .Values.database.existingSecret }}
+            - name: database
+              mountPath: /database
+              readOnly: true
+            {{- end }}
             {{- if .Values.audit.existingClaim }}
             - name: audit
               mountPath: /audit
@@ -356,20 +349,8 @@ spec:
                   key: token
             {{- end }}
             {{- if .Values.database.existingSecret }}
-            - name: TENANTRY_DATABASE_URL
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.database.existingSecret | toJson }}
-                  key: url
-                  optional: false
-            {{- end }}
-            {{- if .Values.database.existingSecret }}
-            - name: TENANTRY_DATABASE_CA
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.database.existingSecret | toJson }}
-                  key: ca.crt
-                  optional: true
+            - name: TENANTRY_DATABASE_SECRET_DIR
+              value: /database
             {{- end }}
             {{- if .Values.database.existingSecret }}
             - name: TENANTRY_ENCRYPTION_KEYS
@@ -424,6 +405,11 @@ spec:
               mountPath: /data
             - name: tmp
               mountPath: /tmp
+            {{- if .Values.database.existingSecret }}
+            - name: database
+              mountPath: /database
+              readOnly: true
+            {{- end }}
             {{- if .Values.audit.existingClaim }}
             - name: audit
               mountPath: /audit
@@ -443,6 +429,11 @@ spec:
         {{- end }}
         - name: tmp
           emptyDir: {}
+        {{- if .Values.database.existingSecret }}
+        - name: database
+          secret:
+            secretName: {{ .Values.database.existingSecret | toJson }}
+        {{- end }}
         {{- if .Values.audit.existingClaim }}
         - name: audit
           persistentVolumeClaim:

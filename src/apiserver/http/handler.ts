@@ -61,7 +61,13 @@ function unwritten({ code }: StoreError): StatusError {
   if (code === 'unknown')
     return errors.timeout('Timeout: the database has not confirmed the write, which may still take effect')
   if (code === 'unavailable') return errors.serviceUnavailable('the database is unavailable; try again later', 1)
-  const why = code === 'full' ? 'is full' : code === 'failed' ? 'cannot write to its disk' : 'is not accepting writes'
+  // These last until an administrator acts, and with a Retry-After kubectl would hide them for ten seconds.
+  if (code === 'full') return errors.serviceUnavailable('the store is full; the host administrator must free space')
+  if (code === 'rejected')
+    return errors.serviceUnavailable(
+      "the database cannot be used; the host administrator finds the cause in the manager's log",
+    )
+  const why = code === 'failed' ? 'cannot write to its disk' : 'is not accepting writes'
   return errors.serviceUnavailable(`the store ${why}; try again later`, 1)
 }
 

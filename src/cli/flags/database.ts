@@ -2,21 +2,23 @@
 import { readFileSync } from 'node:fs'
 import type { PostgresOptions } from '../../store/postgres.ts'
 import { EncryptionKeyError, Keyring } from '../../store/postgres/keyring.ts'
-import { DatabaseUrlError, parseDatabaseUrl } from '../../store/postgres/url.ts'
+import { TargetSource } from '../../store/postgres/source.ts'
+import { DatabaseUrlError } from '../../store/postgres/url.ts'
 import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 
 const URL_VARIABLE = 'TENANTRY_DATABASE_URL'
 const CA_VARIABLE = 'TENANTRY_DATABASE_CA'
 const KEYS_VARIABLE = 'TENANTRY_ENCRYPTION_KEYS'
-const VARIABLES = [URL_VARIABLE, CA_VARIABLE, KEYS_VARIABLE]
+const DIR_VARIABLE = 'TENANTRY_DATABASE_SECRET_DIR'
+const VARIABLES = [URL_VARIABLE, CA_VARIABLE, KEYS_VARIABLE, DIR_VARIABLE]
 
 export const databaseOptions: Command['options'] = {
   'database-url': {
     type: 'string',
     value: 'URL',
     description: 'PostgreSQL database; prefer the variable, because other users can read the arguments of a process',
-    default: `$${URL_VARIABLE}`,
+    default: `$${URL_VARIABLE}, else the file url in $${DIR_VARIABLE}`,
   },
   'encryption-keys-file': {
     type: 'string',
@@ -29,7 +31,9 @@ export const databaseOptions: Command['options'] = {
 /** Returns the kind of a local store, or the settings of the database. @throws CliError */
 export function takeStoreSettings(input: Input): 'sqlite' | 'memory' | PostgresOptions {
   const flag = Object.keys(databaseOptions).find((name) => input.options[name] !== undefined)
-  const store = readString(input, 'store') ?? (flag !== undefined || process.env[URL_VARIABLE] ? 'postgres' : 'sqlite')
+  const store =
+    readString(input, 'store') ??
+    (flag !== undefined || process.env[URL_VARIABLE] || process.env[DIR_VARIABLE] ? 'postgres' : 'sqlite')
   if (store === 'postgres') return takeDatabaseSettings(input)
   if (flag !== undefined) throw new CliError(`--${flag} needs --store postgres`, exitCodes.usage)
   VARIABLES.forEach(takeVariable)
@@ -38,20 +42,20 @@ export function takeStoreSettings(input: Input): 'sqlite' | 'memory' | PostgresO
 
 /** Reads the settings, and removes them from the environment so that no child process inherits them. @throws CliError */
 export function takeDatabaseSettings(input: Input): PostgresOptions {
-  const [variableUrl, ca, variableKeys] = VARIABLES.map(takeVariable)
+  const [variableUrl, ca, variableKeys, secretDir] = VARIABLES.map(takeVariable)
   const url = readString(input, 'database-url') ?? variableUrl
-  if (url === undefined)
+  if (url === undefined && secretDir === undefined)
     throw new CliError('no database is configured', exitCodes.usage, `Set ${URL_VARIABLE}, or pass --database-url URL.`)
   const file = readString(input, 'encryption-keys-file')
   const encryptionKeys = file === undefined ? variableKeys : readKeysFile(file)
   try {
-    parseDatabaseUrl(url, ca)
+    void new TargetSource({ url, ca, secretDir })
     void new Keyring(encryptionKeys)
   } catch (error) {
     if (!(error instanceof DatabaseUrlError || error instanceof EncryptionKeyError)) throw error
     throw new CliError(error.message, exitCodes.usage)
   }
-  return { url, ca, encryptionKeys }
+  return { url, ca, secretDir, encryptionKeys }
 }
 
 function takeVariable(name: string): string | undefined {

@@ -2,16 +2,19 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { StoreError } from '../error.ts'
 import { Connection, StatementError, type Parameter } from './connection.ts'
-import type { DatabaseTarget } from './url.ts'
+import { listDurabilityWarnings } from './server-facts.ts'
+import type { TargetSource } from './source.ts'
 
 const RETRY_DELAY_MS = 200
 const DISK_FULL = '53100'
+const READ_ONLY = '25006'
 
 /** What to do about an error, by its code. */
 const HINTS: readonly (readonly [RegExp, string])[] = [
   [/^28/, 'check the user and the password in the URL'],
   [/^3D000$/, 'create the database, or correct its name in the URL'],
   [/^42501$/, 'the user needs the privilege CREATE on the database, or must own the schema "tenantry" and its tables'],
+  [/^42704$/, 'check the parameters of the URL'],
   [/^42P07$/, 'the schema "tenantry" has tables of another program; use another database'],
   [/^25006$/, 'the URL must lead to the primary'],
   [/^SSL_NOT_SUPPORTED$/, 'enable TLS on the server, or add sslmode=disable to the URL'],
@@ -23,7 +26,8 @@ export class DatabaseClient {
   readonly writer: Connection
   /** Loads keyspaces and does maintenance, so that neither delays a commit. */
   readonly reader: Connection
-  readonly label: string
+  readonly #source: TargetSource
+  readonly #warn: (warning: string) => void
   /** How long callers wait for an unavailable database. */
   readonly patienceMs: number
   readonly #closing = new AbortController()
@@ -31,12 +35,25 @@ export class DatabaseClient {
   #failingSince: number | undefined
   #failedAt = 0
 
-  constructor(target: DatabaseTarget, patienceMs: number) {
-    this.label = `PostgreSQL at ${target.label}`
+  constructor(source: TargetSource, patienceMs: number, warn: (warning: string) => void) {
+    this.#source = source
+    this.#warn = warn
     this.patienceMs = patienceMs
     // A statement that gets no response leaves time to settle it on a new connection.
-    this.writer = new Connection(target, patienceMs / 2)
-    this.reader = new Connection(target, patienceMs * 2)
+    this.writer = this.connect(patienceMs / 2)
+    this.reader = this.connect(patienceMs * 2)
+  }
+
+  get label(): string {
+    return `PostgreSQL at ${this.#source.latest.label}`
+  }
+
+  /** Returns a connection that accepts only the primary. A read from a standby could miss acknowledged writes. */
+  connect(timeoutMs: number): Connection {
+    return new Connection(this.#source, timeoutMs, (facts) => {
+      if (facts.isReadOnly) throw new StatementError('the server is a standby or read-only', READ_ONLY, false)
+      for (const warning of listDurabilityWarnings(this.label, facts)) this.#warn(warning)
+    })
   }
 
   get isClosed(): boolean {
@@ -87,7 +104,7 @@ export class DatabaseClient {
   toStoreError({ code, message, isTransient }: StatementError): StoreError {
     const hint = HINTS.find(([pattern]) => pattern.test(code))?.[1]
     const text = `${this.label}: ${message}${hint === undefined ? '' : `; ${hint}`}`
-    return new StoreError(isTransient ? 'unavailable' : code === DISK_FULL ? 'full' : 'failed', text)
+    return new StoreError(isTransient ? 'unavailable' : code === DISK_FULL ? 'full' : 'rejected', text)
   }
 
   async close(): Promise<void> {

@@ -4,9 +4,12 @@
  * Every statement is its own transaction, so a pooler in transaction mode may stand in between. A statement is never
  * cancelled: PostgreSQL reports a commit as successful if its wait for a standby is cancelled.
  */
+import { connect } from 'node:net'
 import postgres from 'postgres'
 import { Semaphore } from '../../machinery/semaphore.ts'
-import type { DatabaseTarget } from './url.ts'
+import { FIND_STANDBY, READ_SERVER_FACTS, type ServerFacts } from './server-facts.ts'
+import type { TargetSource } from './source.ts'
+import type { DatabaseServer, DatabaseTarget } from './url.ts'
 
 export type Parameter = string | Buffer
 
@@ -49,16 +52,23 @@ interface Session {
   warning: string | undefined
 }
 
+/** Called for each new connection. Throws a StatementError to move on to the next server. */
+export type ServerCheck = (facts: ServerFacts) => void
+
 export class Connection {
-  readonly #target: DatabaseTarget
+  readonly #source: TargetSource
+  readonly #checkServer: ServerCheck | undefined
+  /** The index of the server that was accepted last, which is tried first. */
+  #preferred = 0
   readonly #timeoutMs: number
   readonly #statements = new Semaphore(1)
   #session: Session | undefined
   #closed = false
 
   /** @param timeoutMs the time after which an unanswered statement closes the connection */
-  constructor(target: DatabaseTarget, timeoutMs: number) {
-    this.#target = target
+  constructor(source: TargetSource, timeoutMs: number, checkServer?: ServerCheck) {
+    this.#source = source
+    this.#checkServer = checkServer
     this.#timeoutMs = timeoutMs
   }
 
@@ -86,29 +96,72 @@ export class Connection {
   }
 
   async #connect(): Promise<Session> {
-    if (this.#closed) throw new Error('the connection is closed')
-    const session = (this.#session ??= this.#createSession())
-    if (session.isConnected) return session
-    const rows = await this.#send(session, 'SELECT pg_backend_pid() AS pid', [])
+    if (this.#session?.isConnected === true) return this.#session
+    const target = this.#readTarget()
+    const { servers } = target
+    const failures: StatementError[] = []
+    for (const offset of servers.keys()) {
+      if (this.#closed) throw new Error('the connection is closed')
+      const index = (this.#preferred + offset) % servers.length
+      try {
+        const session = await this.#connectTo(target, servers[index]!)
+        this.#preferred = index
+        return session
+      } catch (error) {
+        const { code = '', message } = error as NodeJS.ErrnoException
+        const prefix = servers.length > 1 ? `server ${index + 1}: ` : ''
+        failures.push(new StatementError(prefix + (message || code), code, false))
+      }
+    }
+    const { code } = failures.find(({ isTransient }) => isTransient) ?? failures[0]!
+    throw new StatementError(failures.map(({ message }) => message).join('; '), code, false)
+  }
+
+  #readTarget(): DatabaseTarget {
+    try {
+      return this.#source.read()
+    } catch (error) {
+      // The code is a transient one, because the files may be in the middle of an update.
+      throw new StatementError((error as Error).message, 'CONNECTION_SETTINGS', false)
+    }
+  }
+
+  async #connectTo(target: DatabaseTarget, server: DatabaseServer): Promise<Session> {
+    void this.#disconnect()
+    const session = (this.#session = this.#createSession(target, server))
+    const timeoutMs = Math.ceil(this.#timeoutMs / target.servers.length)
+    const rows = await this.#send(session, READ_SERVER_FACTS, [], timeoutMs)
+    const standbys = await this.#send(session, FIND_STANDBY, [], timeoutMs).catch((error: unknown) => {
+      if (error instanceof postgres.PostgresError && error.severity === 'ERROR') return []
+      throw error
+    })
+    const facts = { ...rows[0], replicates: standbys.length > 0 } as ServerFacts
+    this.#checkServer?.(facts)
     // A pooler announces a process id of its own.
-    session.prepares = rows[0]!['pid'] === rows.state.pid
+    session.prepares = facts.pid === rows.state.pid
     session.isConnected = true
     return session
   }
 
-  #createSession(): Session {
-    const { url, tls, hasSeveralHosts } = this.#target
+  #createSession(
+    { url, tls, servers, passwordFile }: DatabaseTarget,
+    { host, port, address }: DatabaseServer,
+  ): Session {
     const session: Session = {
       isConnected: false,
       prepares: false,
       warning: undefined,
       sql: postgres(url, {
+        host,
+        ...(port !== undefined && { port }),
+        ...(address !== undefined && {
+          socket: (_options, _host, to) => connect({ host: address, port: to, noDelay: true }) as postgres.SocketLike,
+        }),
         max: 1,
         fetch_types: false,
         ssl: tls,
         // Each host gets a share, so that an unresponsive first host does not use up the timeout.
-        connect_timeout: this.#timeoutMs / 1000 / (hasSeveralHosts ? 4 : 1),
-        ...(hasSeveralHosts && { target_session_attrs: 'read-write' }),
+        connect_timeout: this.#timeoutMs / 1000 / (servers.length > 1 ? 4 : 1),
         query_timeout: 0,
         max_lifetime: null,
         unref_sockets: true,
@@ -117,12 +170,19 @@ export class Connection {
         onnotice: (notice) => void (notice['severity'] === 'WARNING' && (session.warning = notice['message'])),
       }),
     }
+    // The driver takes this option only from the environment.
+    if (passwordFile) Object.assign(session.sql.options, { passfile: passwordFile })
     return session
   }
 
-  async #send({ sql, prepares }: Session, text: string, parameters: readonly Parameter[]): Promise<Result> {
+  async #send(
+    { sql, prepares }: Session,
+    text: string,
+    parameters: readonly Parameter[],
+    baseTimeoutMs = this.#timeoutMs,
+  ): Promise<Result> {
     const bytes = parameters.reduce((sum, { length }) => sum + length, 0)
-    const timeoutMs = this.#timeoutMs + Math.floor(bytes / MIN_BYTES_PER_MS)
+    const timeoutMs = baseTimeoutMs + Math.floor(bytes / MIN_BYTES_PER_MS)
     // With explicit types the driver needs no round trip to describe the statement.
     const typed = parameters.map((value) => sql.typed(value, typeof value === 'string' ? TEXT_OID : BYTEA_OID))
     const { promise, resolve, reject } = Promise.withResolvers<Result>()

@@ -5,8 +5,9 @@
 import { removed, tombstone } from '../frame.ts'
 
 /**
- * Settings for one transaction, which apply once a statement has read from this table. A commit is durable whatever the
- * server's default is. The lock timeout keeps retries from piling up behind a commit that waits for a standby.
+ * Settings for one transaction, which apply once a statement has read from this table. A commit is on the primary's
+ * disk whatever the server's default is; `local` stays in force, with a warning (server-facts.ts).
+ * The lock timeout keeps retries from piling up behind a commit that waits for a standby.
  */
 export const SETTINGS = `
   settings AS MATERIALIZED (
@@ -199,8 +200,7 @@ export const REENCRYPT = `
   FROM locked WHERE e.range = locked.range AND e.hash = locked.hash
   RETURNING 1`
 
-export const READ_INSTALLATION = `
-  SELECT state, transfer, current_setting('fsync') = 'on' AS syncs FROM tenantry.installation`
+export const READ_INSTALLATION = 'SELECT state, transfer FROM tenantry.installation'
 
 /** Parameters: state, transfer. */
 export const WRITE_INSTALLATION = `

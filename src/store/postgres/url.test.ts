@@ -10,6 +10,7 @@ test('parseDatabaseUrl verifies a remote server unless sslmode says otherwise', 
   assert.deepEqual(parse('db.example/tenantry'), [true, false])
   assert.deepEqual(parse('127.0.0.1,db.example/tenantry'), [true, false])
   assert.deepEqual(parse('127.0.0.1/tenantry?host=db.example'), [true, false])
+  assert.deepEqual(parse('localhost/tenantry?hostaddr=192.0.2.1'), [true, false])
   assert.deepEqual(parse('127.0.0.1.example/tenantry'), [true, false])
   assert.deepEqual(parse('db.example/tenantry?sslmode=require', 'CA'), [true, false])
   assert.deepEqual(parse('db.example/tenantry?sslmode=require'), [false, true])
@@ -39,12 +40,14 @@ test('parseDatabaseUrl rejects an sslmode that is too weak for the other paramet
 
 test('parseDatabaseUrl keeps the password out of labels and errors', () => {
   assert.equal(parseDatabaseUrl('postgresql://u:se@cret@a:1,b:2/db?password=secret').label, 'a:1,b:2/db')
+  for (const password of ['1?secret', 'x#secret'])
+    assert.equal(parseDatabaseUrl(`postgres://user:${password}@db.example/db`).label, 'db.example/db')
   for (const url of [
     'mysql://user:secret@db.example/tenantry',
     'host=db.example password=secret',
     'postgres://user:secret/x@db.example/tenantry',
-    'postgres://user:1?secret@db.example/tenantry',
-    'postgres://user:x#secret@db.example/tenantry',
+    'postgres://user:1/x?secret@db.example/tenantry',
+    'postgres://db.example/tenantry?scram_client_key=secret',
     'postgres://user:secret',
     'postgres://user:secret@/tenantry',
     'postgres://user:secret@db.example/tenantry?sslmode=secret',
@@ -53,5 +56,22 @@ test('parseDatabaseUrl keeps the password out of labels and errors', () => {
       () => parseDatabaseUrl(url),
       (error) => error instanceof DatabaseUrlError && !error.message.includes('secret'),
       url,
+    )
+})
+
+test('parseDatabaseUrl pairs hosts, addresses and ports', () => {
+  const list = (rest: string) =>
+    parseDatabaseUrl(`postgres://${rest}`).servers.map(({ host, address, port }) => [host, address, port].join())
+  assert.deepEqual(list('a:1,[::1],%2Frun:3/db'), ['a,,1', '::1,,', '/run,,3'])
+  assert.deepEqual(list(':7/db?host=a,::1'), ['a,,7', '::1,,7'])
+  assert.deepEqual(list('a,b/db?hostaddr=192.0.2.1,&port=1,2'), ['a,192.0.2.1,1', 'b,,2'])
+  assert.throws(() => list('a,b/db?hostaddr=192.0.2.1'), /one entry for each server/)
+})
+
+test('parseDatabaseUrl names a parameter whose demand it cannot meet', () => {
+  for (const parameter of ['gssencmode=require', 'requirepeer=postgres', 'service=a', 'sslcertmode=require'])
+    assert.throws(
+      () => parseDatabaseUrl(`postgres://db/db?${parameter}`),
+      new RegExp(`${parameter.split('=')[0]}.* URL`),
     )
 })
