@@ -8,6 +8,8 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { createCluster, createVirtualCluster, forkVirtualCluster } from '../../src/index.ts'
+import { VolumeCloner } from '../../src/manager/fork/volumes.ts'
+import { defaultRules } from '../../src/syncer/policy/host-rules.ts'
 import { volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
 import * as library from '../../src/library/index.ts'
 import { findSource } from '../../src/manager/fork/source.ts'
@@ -183,6 +185,25 @@ describe('tenantry fork', () => {
       }
       await eventually('no snapshots', async () => (await count()) === 0)
     }
+  })
+
+  it('waits for a snapshot that has had an error, and longer once it is cut', async () => {
+    const cloner = new VolumeCloner(host.client, 'retried', undefined)
+    const volumes = await cloner.takeSnapshots(await listOnHost(claims, 'source'), defaultRules)
+    const { name, namespace } = (await host.client.list(volumeSnapshots)).items[0].metadata
+    const collectAfter = async (minutes, status) => {
+      await host.client.patch(
+        volumeSnapshots,
+        name,
+        { type: 'merge', body: { status } },
+        { namespace, subresource: 'status' },
+      )
+      const [{ phase, message }] = await cloner.collectSnapshots(volumes, Date.now() + minutes * 60_000)
+      return `${phase} ${message}`
+    }
+    assert.match(await collectAfter(5, { error: { message: 'conflict' } }), /^Snapshotting .*conflict$/)
+    assert.match(await collectAfter(120, { creationTime: '2026-01-01T00:00:00Z' }), /^Snapshotting/)
+    assert.equal(await collectAfter(120, { creationTime: null }), 'Empty its snapshot failed: conflict')
   })
 
   it('requires the permissions for a backup, whatever a user may do in the own namespace or a class names', async () => {

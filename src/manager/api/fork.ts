@@ -17,7 +17,7 @@ export interface ForkedVolume {
   readonly uid: string
   /** `Cloning`: the snapshot is ready, and the fork's claim is not bound yet. */
   readonly phase: 'Snapshotting' | 'Cloning' | 'Cloned' | 'Empty'
-  /** Why the claim is empty. */
+  /** Why the claim is empty, or the last error of a pending snapshot. */
   readonly message?: string
 }
 
@@ -80,7 +80,7 @@ export const FORK_STATUS_SCHEMA = {
           name: text('The name of the claim.'),
           uid: text('The uid of the claim.'),
           phase: text('Snapshotting, Cloning (until the claim is bound), Cloned or Empty.'),
-          message: text('Why the claim is empty.'),
+          message: text('Why the claim is empty, or the last error of a pending snapshot.'),
         },
       },
     },

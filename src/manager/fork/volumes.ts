@@ -33,8 +33,20 @@ import type { StateId } from '../api/ids.ts'
 /** Holds the fork's state id. The syncer ignores these objects, because they lack its own labels. */
 const FORK_LABEL = 'tenantry.dev/fork'
 const API_VERSION = `${SNAPSHOT_API_GROUP}/v1`
-/** A snapshot that has an error, or that no controller has handled, is given up after this time. */
-const SNAPSHOT_PATIENCE_MS = 45_000
+/** A snapshot that no controller has handled is given up after this time. */
+const UNHANDLED_PATIENCE_MS = 45_000
+/**
+ * `status.error` is only the last error: the snapshotter keeps retrying, and clears it when the snapshot is ready. Once the
+ * storage has cut the snapshot, its upload can take hours.
+ */
+const UNCUT_PATIENCE_MS = 15 * 60_000
+const CUT_PATIENCE_MS = 24 * 60 * 60_000
+
+/** Returns the age at which a snapshot that is not ready is given up. */
+function getPatienceMs({ status }: VolumeSnapshot): number {
+  if (status?.error !== undefined) return status.creationTime === undefined ? UNCUT_PATIENCE_MS : CUT_PATIENCE_MS
+  return status?.boundVolumeSnapshotContentName === undefined ? UNHANDLED_PATIENCE_MS : Infinity
+}
 
 const getName = (id: StateId, uid: string, role: 'source' | 'fork'): string =>
   `tenantry-fork-${hash('sha256', `${id}/${uid}/${role}`).slice(0, 32)}`
@@ -98,7 +110,7 @@ export class VolumeCloner {
   /** Moves the snapshots that are ready to the fork. */
   async collectSnapshots(volumes: readonly ForkedVolume[], now: number): Promise<ForkedVolume[]> {
     const snapshots = new Map((await this.#listSnapshots()).map((one) => [one.metadata.name, one]))
-    const collect = async (volume: ForkedVolume): Promise<ForkedVolume> => {
+    const collect = async ({ message: _lastError, ...volume }: ForkedVolume): Promise<ForkedVolume> => {
       const snapshot = snapshots.get(getName(this.#id, volume.uid, 'source'))
       if (snapshot === undefined || snapshot.metadata.deletionTimestamp !== undefined) {
         const isMoved = (await this.#findContent(getName(this.#id, volume.uid, 'fork'))) !== undefined
@@ -139,13 +151,14 @@ export class VolumeCloner {
   }
 
   async #collect(volume: ForkedVolume, snapshot: VolumeSnapshot, now: number): Promise<ForkedVolume> {
-    const { readyToUse, error, boundVolumeSnapshotContentName: contentName } = snapshot.status ?? {}
+    const { readyToUse, error } = snapshot.status ?? {}
     if (readyToUse !== true) {
-      const isStuck = error !== undefined || contentName === undefined
-      if (!isStuck || now - Date.parse(snapshot.metadata.creationTimestamp!) < SNAPSHOT_PATIENCE_MS) return volume
+      const cause = error?.message?.slice(0, 500)
+      if (now - Date.parse(snapshot.metadata.creationTimestamp!) < getPatienceMs(snapshot))
+        return { ...volume, ...(cause && { message: `the host retries its snapshot after an error: ${cause}` }) }
       await this.#discard(snapshot)
-      const cause = error?.message ?? 'no snapshot controller of the host has handled it'
-      return { ...volume, phase: 'Empty', message: `its snapshot failed: ${cause.slice(0, 500)}` }
+      const message = `its snapshot failed: ${cause ?? 'no snapshot controller of the host has handled it'}`
+      return { ...volume, phase: 'Empty', message }
     }
     const content = await this.#findOwnContent(snapshot)
     // Without a content, an earlier attempt was interrupted just before it deleted the snapshot.
