@@ -215,12 +215,12 @@ spec:
                               pattern: ^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$
                             endpoint:
                               type: string
-                              description: The URL of an S3-compatible server, without a path. Defaults to Amazon S3.
+                              description: The URL of an S3-compatible server, without a path. For virtual-hosted style, start its host name with {bucket} and a dot. Defaults to Amazon S3.
                               maxLength: 300
-                              pattern: ^https?://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
+                              pattern: ^https?://((\{bucket\}\.)?[-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
                             region:
                               type: string
-                              description: The region of the bucket. Defaults to us-east-1.
+                              description: The region of the bucket. Defaults to us-east-1, or the region that the server names.
                               maxLength: 63
                               pattern: ^[-A-Za-z0-9_]+$
                             caBundle:
@@ -1162,12 +1162,12 @@ spec:
                                       pattern: ^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$
                                     endpoint:
                                       type: string
-                                      description: The URL of an S3-compatible server, without a path. Defaults to Amazon S3.
+                                      description: The URL of an S3-compatible server, without a path. For virtual-hosted style, start its host name with {bucket} and a dot. Defaults to Amazon S3.
                                       maxLength: 300
-                                      pattern: ^https?://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
+                                      pattern: ^https?://((\{bucket\}\.)?[-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
                                     region:
                                       type: string
-                                      description: The region of the bucket. Defaults to us-east-1.
+                                      description: The region of the bucket. Defaults to us-east-1, or the region that the server names.
                                       maxLength: 63
                                       pattern: ^[-A-Za-z0-9_]+$
                                     caBundle:

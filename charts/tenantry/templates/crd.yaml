@@ -267,12 +267,12 @@ spec:
                           pattern: ^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$
                         endpoint:
                           type: string
-                          description: The URL of an S3-compatible server, without a path. Defaults to Amazon S3.
+                          description: The URL of an S3-compatible server, without a path. For virtual-hosted style, start its host name with {bucket} and a dot. Defaults to Amazon S3.
                           maxLength: 300
-                          pattern: ^https?://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
+                          pattern: ^https?://((\{bucket\}\.)?[-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
                         region:
                           type: string
-                          description: The region of the bucket. Defaults to us-east-1.
+                          description: The region of the bucket. Defaults to us-east-1, or the region that the server names.
                           maxLength: 63
                           pattern: ^[-A-Za-z0-9_]+$
                         caBundle:
@@ -1073,7 +1073,7 @@ spec:
                             description: Snapshotting, Cloning (until the claim is bound), Cloned or Empty.
                           message:
                             type: string
-                            description: Why the claim is empty.
+                            description: Why the claim is empty, or the last error of a pending snapshot.
                 quarantine:
                   type: object
                   description: The exits of a manager for which this virtual cluster is blamed. Remove this field to lift a quarantine.
@@ -1512,12 +1512,12 @@ spec:
                               pattern: ^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$
                             endpoint:
                               type: string
-                              description: The URL of an S3-compatible server, without a path. Defaults to Amazon S3.
+                              description: The URL of an S3-compatible server, without a path. For virtual-hosted style, start its host name with {bucket} and a dot. Defaults to Amazon S3.
                               maxLength: 300
-                              pattern: ^https?://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
+                              pattern: ^https?://((\{bucket\}\.)?[-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$
                             region:
                               type: string
-                              description: The region of the bucket. Defaults to us-east-1.
+                              description: The region of the bucket. Defaults to us-east-1, or the region that the server names.
                               maxLength: 63
                               pattern: ^[-A-Za-z0-9_]+$
                             caBundle:

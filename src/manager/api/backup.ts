@@ -7,7 +7,7 @@ export interface BackupStorageSpec {
   readonly bucket?: string
   /** The part of the object keys before `NAMESPACE/NAME/`. @default none */
   readonly prefix?: string
-  /** The URL of an S3-compatible server. @default Amazon S3 */
+  /** The URL of an S3-compatible server. A host name that starts with `{bucket}.` selects virtual-hosted style. @default Amazon S3 */
   readonly endpoint?: string
   /** @default 'us-east-1' */
   readonly region?: string
@@ -54,6 +54,7 @@ export interface BackupStatus {
 
 export const DEFAULT_RETENTION_COUNT = 7
 export const DEFAULT_S3_REGION = 'us-east-1'
+export const BUCKET_PLACEHOLDER = '{bucket}'
 
 export const BUCKET_PATTERN = '^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$'
 /** No segment starts with a dot, so a prefix cannot leave its bucket. */
@@ -79,11 +80,15 @@ const storage = {
     bucket: text('The name of an existing bucket.', 63, BUCKET_PATTERN),
     prefix: text('The part of the object keys before NAMESPACE/NAME/.', 256, PREFIX_PATTERN),
     endpoint: text(
-      'The URL of an S3-compatible server, without a path. Defaults to Amazon S3.',
+      'The URL of an S3-compatible server, without a path. For virtual-hosted style, start its host name with {bucket} and a dot. Defaults to Amazon S3.',
       300,
-      String.raw`^https?://([-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$`,
+      String.raw`^https?://((\{bucket\}\.)?[-A-Za-z0-9.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?/?$`,
     ),
-    region: text(`The region of the bucket. Defaults to ${DEFAULT_S3_REGION}.`, 63, '^[-A-Za-z0-9_]+$'),
+    region: text(
+      `The region of the bucket. Defaults to ${DEFAULT_S3_REGION}, or the region that the server names.`,
+      63,
+      '^[-A-Za-z0-9_]+$',
+    ),
     caBundle: text('The PEM certificates of the only CAs to trust for the endpoint.', 16_384),
     credentialsSecret: {
       type: 'object',

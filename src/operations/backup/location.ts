@@ -64,6 +64,8 @@ async function openBucket(settings: LocationSettings, url: string): Promise<Loca
     credentials,
     caBundle: caFile && (await readFile(caFile, 'utf8')),
     policy: allowAllEgress,
+    env: settings.env,
+    isEndpointTrusted: true,
     lookup: async (host: string) => (await lookup(host, { all: true })).map(({ address }) => address),
     signal: new AbortController().signal,
     now: Date.now,

@@ -94,8 +94,10 @@ async function openDirectory(options: BackupJobOptions, request: BackupRequest):
   const credentials = await getCredentials(options.host, object, storage)
   const policy = createEgressPolicy(options.egress ?? {})
   lookup ??= createLookup()
+  const isEndpointTrusted = storage.endpoint === object.status?.class?.defaults.backup?.storage?.endpoint
+  const network = { policy, lookup, env: process.env, isEndpointTrusted }
   return new S3Directory(
-    { ...storage, bucket: storage.bucket!, credentials, policy, lookup, signal, now: () => options.now() },
+    { ...storage, bucket: storage.bucket!, credentials, ...network, signal, now: () => options.now() },
     `${storage.prefix ?? ''}/${namespace}/${name}`,
   )
 }

@@ -53,12 +53,19 @@ export class S3Directory implements BackupDirectory {
 
   async write(name: string, source: string): Promise<void> {
     const hash = createHash('sha256')
+    const md5 = createHash('md5')
     let sizeBytes = 0
     for await (const chunk of createReadStream(source) as AsyncIterable<Buffer>) {
       hash.update(chunk)
+      md5.update(chunk)
       sizeBytes += chunk.length
     }
-    const body = { sizeBytes, sha256: hash.digest('hex'), open: () => createReadStream(source) }
+    const body = {
+      sizeBytes,
+      sha256: hash.digest('hex'),
+      md5: md5.digest('base64'),
+      open: () => createReadStream(source),
+    }
     const response = await this.#client.send({ method: 'PUT', key: this.#prefix + name, body })
     response.destroy()
     // Some web servers answer every request with 200.
