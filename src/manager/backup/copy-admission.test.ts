@@ -46,6 +46,7 @@ test('CopyAdmission shares the free space of the volume among concurrent copies'
   await Promise.all([admit('a', { paused: true }), assert.rejects(admit('b'), /too little free space/)])
 })
 
-test('CopyAdmission rejects a source beyond the store limit', async () => {
-  await assert.rejects((await setUp()).admit('a', { storeLimit: '8Mi' }), /holds 20.1Mi.*raise spec.storeLimit/)
+test('CopyAdmission rejects a source beyond the store limit, without headroom', async () => {
+  await (await setUp()).admit('a', { storeLimit: '21Mi' })
+  await assert.rejects((await setUp()).admit('a', { storeLimit: '20Mi' }), /holds 20.1Mi.*raise spec.storeLimit/)
 })

@@ -22,7 +22,7 @@ import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { computeCostBytes, type MemoryBudget } from '../memory/budget.ts'
 import { getKeyspaceId } from '../state/keyspaces.ts'
 
-/** Added to each bound on stored data, because headroom and the bound for events have minimum sizes. */
+/** Added to the headroom and to the bound for events, because both have minimum sizes. */
 const SLACK_BYTES = 3 << 20
 /** A cluster that fails to start keeps other copies out for this long. */
 const RESERVATION_MS = 5 * 60_000
@@ -225,18 +225,18 @@ export class CopyAdmission {
 
 const describeFork = (usage: Usage): Copy => ({ subject: FORK_SUBJECT, usage, replaced: NO_USAGE, hasHeadroom: false })
 
-/** A cluster that was full, with all its headroom, can be copied under the same limit. */
+/** Only a cluster that gets its own data back may use the headroom of a full cluster. */
 function explainOversize(
-  { subject, usage: { storedBytes, eventBytes } }: Copy,
+  { subject, hasHeadroom, usage: { storedBytes, eventBytes } }: Copy,
   limitBytes: number,
 ): string | undefined {
   const remedy =
     subject === FORK_SUBJECT
       ? `the store limit of the fork is ${formatBytes(limitBytes)}; raise spec.storeLimit`
       : `the store limit of the virtual cluster is ${formatBytes(limitBytes)}. Raise spec.storeLimit and restore again`
-  if (storedBytes > limitBytes * (1 + MAX_HEADROOM_SHARE) + SLACK_BYTES)
-    return `${subject} holds ${formatBytes(storedBytes)}, and ${remedy}`
-  if (storedBytes + eventBytes > limitBytes * (1 + MAX_HEADROOM_SHARE + EVENT_SHARE) + 2 * SLACK_BYTES)
+  const maxBytes = hasHeadroom ? limitBytes * (1 + MAX_HEADROOM_SHARE) + SLACK_BYTES : limitBytes
+  if (storedBytes > maxBytes) return `${subject} holds ${formatBytes(storedBytes)}, and ${remedy}`
+  if (storedBytes + eventBytes > maxBytes + limitBytes * EVENT_SHARE + SLACK_BYTES)
     return `${subject} holds ${formatBytes(storedBytes + eventBytes)} with its events, and ${remedy}`
   return undefined
 }
