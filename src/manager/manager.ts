@@ -336,7 +336,15 @@ export class Manager {
     const leaseDurationMs = this.#leadership.leaseDurationMs
     this.#queue.start(this.#options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
     const usage = { virtualClusters: informer, tracker: reconciler.tracker, statusWriter, latencies: this.#latencies }
-    this.#unsubscribe.push(startUsageUpdates({ ...usage, syncer: this.syncer, clock: this.#options.clock, log }))
+    this.#unsubscribe.push(
+      startUsageUpdates({
+        ...usage,
+        enqueue: (one) => this.enqueue(toOwner(one)),
+        syncer: this.syncer,
+        clock: this.#options.clock,
+        log,
+      }),
+    )
     await coordinator.activate(
       new ShardWorkload({
         virtualClusters: informer,

@@ -39,7 +39,7 @@ export function registerAdmissionMetrics(
   registry.gauge(
     {
       name: 'tenantry_syncer_held_back_objects',
-      help: 'Objects that wait for room in the quota of their virtual cluster.',
+      help: 'Objects that the quota or the limits of their virtual cluster keep off the host.',
     },
     () => getManager().syncer.countHeldBack(),
   )

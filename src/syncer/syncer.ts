@@ -163,10 +163,10 @@ export class Syncer {
     return this.#engine.sessions.get(uid)?.outdatedPods.size ?? 0
   }
 
-  /** Returns the number of objects of all tenants that wait for room in their quota. */
-  countHeldBack(): number {
-    const usages = this.#engine.sessions.values().flatMap(({ hostUsage }) => hostUsage?.values() ?? [])
-    return usages.reduce((sum, { heldBack }) => sum + heldBack.size, 0)
+  /** Returns the number of objects that the quota or the limits keep off the host. @param uid @default all tenants */
+  countHeldBack(uid?: string, minAgeMs = 0): number {
+    const uids = uid === undefined ? [...this.#engine.sessions.keys()] : [uid]
+    return uids.reduce((sum, one) => sum + this.#engine.countHeldBack(one, minAgeMs), 0)
   }
 
   /** Returns the entries of `hostServices` and `publishedServices` that are not in effect. Undefined until they are applied. */

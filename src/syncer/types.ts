@@ -233,6 +233,8 @@ export interface Descriptor<T extends KubeObject = KubeObject> {
   toHost(object: T, view: TenantView, host?: T): Translation
   /** Checks `isolation.limits`. Admission has not seen the result of a patch, and may have had other limits. */
   checkAdmission?(object: T, view: TenantView): string | undefined
+  /** For a new host object: returns `object` with the defaults that admission would give the tenant's `source` today. */
+  addDefaults?(object: T, source: T, view: TenantView): T
   /**
    * Splits the mutable body into named parts, whose hashes show what the tenant has changed. By default the whole body
    * is one part. A change by others is reverted once, unless `buildPatch` omits parts that the tenant has not touched.

@@ -4,12 +4,13 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import { resources } from '../../src/client/resources.ts'
 import { getKeyspaceId } from '../../src/manager/state/keyspaces.ts'
 import { podOf } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 import { buildSecret, findCondition, MIB } from '../support/filling.ts'
-import { at, ManagedHost } from '../support/managers.ts'
+import { at, ManagedHost, running } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
 const inDefault = { namespace: 'default' }
@@ -37,7 +38,7 @@ async function setUp(stack, options = {}) {
     const about = {
       id: object.metadata.uid,
       taken: '2026-01-01T00:00:00Z',
-      virtualCluster: { ...at, ...from, spec: {} },
+      virtualCluster: { ...at, ...from, spec: object.spec },
     }
     await writeFile(host.path('backup'), manager.controlPlane(about.id)!.backup(about))
     return host.path('backup')
@@ -64,6 +65,53 @@ test('a fork and a restore are rejected if they exceed the quota of the class', 
   await setSpec('source', { className: 'small' })
   assert.match((await run(`restore ${file}`)).stderr, exceeded)
   assert.deepEqual((await source.list(resources.pods)).items, [])
+})
+
+test('a pod that predates a quota is reported as held back, and runs in every copy once the limits have defaults', async () => {
+  await using stack = new AsyncDisposableStack()
+  const clock = new JumpingClock(Date.now())
+  const { host, source, run, connect, setSpec, saveBackup } = await setUp(stack, { clock })
+  const waitForSynced = (reason) =>
+    eventually(`Synced has the reason ${reason}`, async () => {
+      clock.jump(2000)
+      const object = await host.get('source')
+      return findCondition(object, 'Synced')!.reason === reason && object
+    })
+  await source.create(resources.pods, podOf('old'), inDefault)
+  await running(source, 1)
+  const quota = { 'requests.cpu': '1' }
+  await setSpec('source', { isolation: { quota }, paused: true })
+  await host.phase('source', 'Paused')
+  await setSpec('source', { paused: false })
+  await host.phase('source', 'Running')
+  const held = await waitForSynced('HeldBack')
+  assert.equal(held.status.heldBackObjects, 1)
+
+  clock.jump(2000)
+  const isolation = { quota, limits: [{ type: 'Container', max: { cpu: '500m' } }] }
+  await setSpec('source', { isolation, paused: true })
+  const [heldAt, pausedAt] = [held, await host.phase('source', 'Paused')].map(
+    (one) => findCondition(one, 'Synced')!.lastTransitionTime,
+  )
+  assert.ok(pausedAt > heldAt, 'the pause does not count from the time at which the pod was held back')
+  await setSpec('source', { paused: false })
+  await running(await connect('source'), 1)
+  assert.equal((await waitForSynced('Syncing')).status.heldBackObjects, undefined)
+
+  await host.create('fork', { spec: { from, isolation } })
+  const { code, stderr } = await run(`restore ${await saveBackup()} --as copy`)
+  assert.equal(code, 0, stderr)
+  for (const name of ['fork', 'copy']) await running(await connect(name), 1)
+  const { items } = await host.client.list(resources.pods)
+  assert.deepEqual(
+    items.map(({ spec }) => spec.containers[0].resources.requests.cpu),
+    ['500m', '500m', '500m'],
+  )
+  const warnings = await host.client.list(resources.events, {
+    ...at,
+    fieldSelector: 'type=Warning,involvedObject.name=copy',
+  })
+  assert.deepEqual(warnings.items, [])
 })
 
 test('forks and restores leave the reserve of the memory budget to small clusters', async () => {

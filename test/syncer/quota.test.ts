@@ -95,7 +95,52 @@ test('the syncer holds back a resize beyond the quota, and pods that break the l
   await restrict({ limits: [{ type: 'Container', max: { cpu: '1' } }] })
   await waitForEvent('unsized', /held back.*maximum cpu usage per Container is 1.*create it again/)
   assert.deepEqual(await listOnHost(pods), ['small'])
+  await waitForHeldBack(1)
   await clear(pods)
+})
+
+test('the syncer gives the defaults of the limits only to new host pods, and counts them in the quota', async () => {
+  const quota = { 'limits.cpu': '1' }
+  const setDefault = (cpu) => restrict({ quota, limits: [{ type: 'Container', max: { cpu }, default: { cpu } }] })
+  const readLimit = async (name) => (await chain.getHostObject(pods, name)).spec.containers[0].resources?.limits?.cpu
+  await restrict({})
+  await chain.run('running')
+  await restrict({ quota })
+  await client.create(pods, podOf('held', { nodeSelector: { disk: 'none' } }), at)
+  await waitForHeldBack(1)
+  await setDefault('600m')
+  await eventually('the cache has the pod', () => syncer.hostPod(chain.uid, 'default', 'held'))
+
+  syncer.remove(chain.uid)
+  await setDefault('500m')
+  await client.create(pods, podOf('beyond'), at)
+  for (const name of ['running', 'held']) {
+    await client.patch(pods, name, merge({ metadata: { labels: { tier: 'web' } } }), at)
+    await eventually('the label is synced', async () => (await chain.getHostObject(pods, name)).metadata.labels!.tier)
+    assert.doesNotMatch((await chain.events(name)).join(), /SyncError/)
+  }
+  await waitForHeldBack(1)
+  assert.deepEqual([await readLimit('running'), await readLimit('held')], [undefined, '600m'])
+  await clear(pods)
+})
+
+test('the syncer holds back the objects of namespaces beyond count/namespaces', async () => {
+  await restrict({ quota: { 'count/namespaces': '1' } })
+  const names = ['one', 'two', 'three']
+  for (const name of names) await client.create(resources.namespaces, { metadata: { name } })
+  await Promise.all(
+    names.map((namespace) =>
+      eventually('the pod is admitted', () =>
+        client.create(pods, podOf('p', { automountServiceAccountToken: false }), { namespace }),
+      ),
+    ),
+  )
+  for (const count of [2, 1, 0]) {
+    const name = await eventually('a pod is synced', () => names.find((one) => syncer.hostPod(chain.uid, one, 'p')))
+    await waitForHeldBack(count)
+    names.splice(names.indexOf(name), 1)
+    await client.delete(resources.namespaces, name)
+  }
 })
 
 test('the syncer charges a pod with its recorded usage, and not with what the host has added', async () => {

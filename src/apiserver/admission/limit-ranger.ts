@@ -70,7 +70,7 @@ const countAmounts = (...maps: (Amounts | undefined)[]): number =>
   maps.reduce((sum, map) => sum + Object.keys(map ?? {}).length, 0)
 
 /** Every limit applies to every container. @throws StatusError 413 */
-function checkWork({ spec }: KubeObject, limits: readonly Limit[]): void {
+export function checkWork({ spec }: KubeObject, limits: readonly Limit[]): void {
   const containers: Container[] = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
   const own = containers.reduce(
     (sum, { resources }) => sum + 1 + countAmounts(resources?.requests, resources?.limits),

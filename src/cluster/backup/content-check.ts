@@ -4,6 +4,7 @@ import { AUTHENTICATION_CONFIGMAP } from '../../apiserver/aggregation/authentica
 import { BOOTSTRAP_NAMESPACES, bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import { CLUSTER_QUOTA_NAME, type ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
 import { createEvaluator } from '../../apiserver/cluster-quota/evaluator.ts'
+import { addLateDefaults } from '../../apiserver/cluster-quota/late-defaults.ts'
 import { ANY_TIME } from '../../apiserver/cluster-quota/usage-counter.ts'
 import { exceedsJsonSize, MAX_DECODED_BYTES } from '../../machinery/codec/decoded-size.ts'
 import { MAX_DEPTH, parseJson } from '../../machinery/codec/json.ts'
@@ -94,12 +95,16 @@ export class ContentCheck {
     const evaluator = createEvaluator(this.#rules, { group: group === 'core' ? '' : group, resource }, mixed)
     if (evaluator === undefined) return
     object ??= evaluator.alike === true ? EMPTY_OBJECT : (parseJson(json.toString()) as KubeObject)
+    // The syncer adds the same defaults when it creates the host pod.
+    if (key.startsWith('core/pods/')) object = addLateDefaults(object, this.#rules)
     const usage = evaluator.usage(object, ANY_TIME)
     this.#count(usage)
     // A pod that has ended, or that runs on the tenant's own nodes, does not count in `pods`.
     const missing = usage.has('pods') ? evaluator.missing?.(this.#names, object) : undefined
     if (missing !== undefined)
-      throw new ContentError(`under spec.isolation.quota, ${key} ${missing}; change the object or the quota`)
+      throw new ContentError(
+        `under spec.isolation.quota, ${key} ${missing}; add defaults to spec.isolation.limits, or change the object or the quota`,
+      )
     const findProblems = usage.has('pods')
       ? podProblems
       : usage.has('persistentvolumeclaims')

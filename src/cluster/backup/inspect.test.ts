@@ -46,6 +46,7 @@ const REJECTED = [
   ['too many custom resources', [note(0)], { quota: { 'count/notes.example.com': '0' } }, /1 of 0/],
   ['an offset by a negative amount', [pod('a', cpu('5')), pod('b', cpu('-5'))], oneCpu, /cpu: 5 of 1/],
   ['a pod that declares no amount', [pod('a')], oneCpu, /must specify cpu/],
+  ['pods whose defaults exceed the quota', [pod('a'), pod('b')], { ...oneCpu, limits: [{ type: 'Container', defaultRequest: { cpu: '1' } }] }, /cpu: 2 of 1/],
   ['a limit without its request', [pod('a', { limits: { 'a.io/gpu': '1' } })], { quota: { 'requests.a.io/gpu': '0' } }, /gpu: 1 of 0/],
   ['a pod-level limit without its request', [pod('a', {}, { resources: { limits: { cpu: '3' } } })], oneCpu, /cpu: 3 of 1/],
   ['the overhead of a runtime', [pod('a', cpu('1'))], { ...oneCpu, runtimeClass: 'vm', overheads: { vm: { cpu: '1' } } }, /cpu: 2 of 1/],

@@ -20,6 +20,8 @@ export function withConditions<C extends Condition>(
   const lastTransitionTime = timestamp(now)
   let all = before
   for (const [type, status, reason, message] of updates) {
+    // The transition time of Synced is the start of a pause, and held-back objects have not stopped the sync.
+    if (reason !== 'HeldBack') all = all.filter((one) => one.type !== type || one.reason !== 'HeldBack')
     all = setCondition(all, { type, status, reason, message, lastTransitionTime, observedGeneration: generation } as C)
   }
   return all

@@ -27,6 +27,7 @@ export const REASONS = {
   },
   Synced: {
     Syncing: 'Pods are synced to the host.',
+    HeldBack: '`spec.isolation.quota` or `spec.isolation.limits` keeps some objects off the host.',
     OwnNodes: "Pods run on the virtual cluster's own nodes.",
     Paused: 'Syncing is stopped because `spec.paused` is set.',
     Sleeping: 'Syncing is stopped because of `spec.sleep`.',

@@ -195,6 +195,8 @@ export interface VirtualClusterStatus {
   readonly store?: { readonly used: string; readonly limit: string }
   /** Running pods that the current, stricter isolation settings would reject. @default 0 */
   readonly outdatedPods?: number
+  /** The number of objects that the quota or the limits keep off the host. */
+  readonly heldBackObjects?: number
   /** The mean time that recent changes waited to be synced to the host. Updated only when it doubles or halves. */
   readonly waitMilliseconds?: number
   /** The effective host rules that differ from the defaults. */

@@ -33,7 +33,7 @@ import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 export class OwnershipLostError extends Error {}
 
 /** The status fields that change while a cluster is in use. */
-export type UsageStatus = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'waitMilliseconds'>
+export type UsageStatus = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'heldBackObjects' | 'waitMilliseconds'>
 
 export interface StatusWriterOptions {
   readonly host: Client
@@ -151,7 +151,13 @@ export class StatusWriter {
 
   /** Replaces the usage fields. A field that is absent is removed. */
   async updateUsage(object: VirtualCluster, usage: UsageStatus): Promise<void> {
-    const { used: _used, outdatedPods: _outdated, waitMilliseconds: _wait, ...status } = this.getLatest(object).status!
+    const {
+      used: _used,
+      outdatedPods: _outdated,
+      heldBackObjects: _held,
+      waitMilliseconds: _wait,
+      ...status
+    } = this.getLatest(object).status!
     try {
       await this.#write(object, { ...status, ...usage })
     } catch (error) {

@@ -1,4 +1,4 @@
-/** Updates the quota usage, the number of outdated pods and the sync latency in the status of each VirtualCluster. */
+/** Updates the quota usage, the numbers of outdated pods and held-back objects, and the sync latency in the status of each VirtualCluster. */
 import type { Client, Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { CLUSTER_QUOTA_NAME } from '../../apiserver/cluster-quota/contract.ts'
@@ -13,6 +13,8 @@ import type { SyncLatencies } from './sync-latency.ts'
 import type { ClusterTracker } from './tracker.ts'
 
 const USAGE_INTERVAL_MS = 10_000
+/** A replacement is often held back only until the host has deleted its predecessor. */
+const MIN_HELD_BACK_MS = 3000
 
 export interface UsageStatusOptions {
   readonly virtualClusters: Informer<VirtualCluster>
@@ -22,6 +24,8 @@ export interface UsageStatusOptions {
   readonly statusWriter: StatusWriter
   readonly clock: Clock
   readonly log: Log
+  /** Reconciles the cluster, which derives the condition Synced from `status.heldBackObjects`. */
+  enqueue(object: VirtualCluster): void
 }
 
 /** Starts one timer for all virtual clusters. Returns a function that stops it. */
@@ -52,13 +56,16 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     if (status?.phase !== 'Running') continue
     await new Promise(setImmediate)
     const outdatedPods = syncer.outdatedPods(id)
+    const heldBackObjects = syncer.countHeldBack(id, MIN_HELD_BACK_MS)
     const used = status.isolation?.quota === undefined ? undefined : await readQuotaUsage(client)
     const waitMilliseconds = latencies.getReportable(id, status.waitMilliseconds)
     await statusWriter.updateUsage(object, {
       ...(used !== undefined && { used }),
       ...(outdatedPods > 0 && { outdatedPods }),
+      ...(heldBackObjects > 0 && { heldBackObjects }),
       ...(waitMilliseconds !== undefined && { waitMilliseconds }),
     })
+    if (heldBackObjects !== (status.heldBackObjects ?? 0)) options.enqueue(object)
     latencies.forget(id)
   }
 }

@@ -1,11 +1,5 @@
 /** The conditions that follow from `status.quarantine`. Pure. */
-import {
-  getQuarantineLevel,
-  isSyncStopped,
-  listStrikes,
-  type QuarantineStatus,
-  type Strike,
-} from '../api/quarantine.ts'
+import { getQuarantineLevel, isSyncStopped, listStrikes, type Strike } from '../api/quarantine.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 
@@ -29,10 +23,13 @@ const EFFECTS = {
 } as const
 
 /** Returns the condition Synced of a running cluster whose pods run on the host. */
-export function describeSync(quarantine: QuarantineStatus | undefined): ConditionUpdate {
-  return isSyncStopped(quarantine)
-    ? ['Synced', 'False', 'Quarantined', 'nothing is synced; see the condition Quarantined']
-    : ['Synced', 'True', 'Syncing', 'pods are synced to the host cluster']
+export function describeSync(status: VirtualCluster['status']): ConditionUpdate {
+  if (isSyncStopped(status?.quarantine))
+    return ['Synced', 'False', 'Quarantined', 'nothing is synced; see the condition Quarantined']
+  const count = status?.heldBackObjects ?? 0
+  if (count === 0) return ['Synced', 'True', 'Syncing', 'pods are synced to the host cluster']
+  const message = `spec.isolation.quota or spec.isolation.limits holds back ${count} ${count === 1 ? 'object' : 'objects'} from the host; the events NotSynced and SyncDelayed in the virtual cluster give the cause and the fix`
+  return ['Synced', 'False', 'HeldBack', message]
 }
 
 /** Returns the condition Quarantined, or undefined for a cluster without strikes and suspicion. */

@@ -23,7 +23,7 @@ import { PendingTracker, type Outcome } from '../work/tracker.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
 import { HostWatch } from './host-watch.ts'
 import { WarningReporter } from './pending/warnings.ts'
-import { describeFailure, findSubjects, isTracked, type TrackedWork } from './pending/subjects.ts'
+import { describeFailure, findSubjects, isTenantObject, isTracked, type TrackedWork } from './pending/subjects.ts'
 import { Purger } from './purge.ts'
 import { PeriodicResync } from './resync.ts'
 import { watchTenant } from './tenant-watch.ts'
@@ -183,6 +183,10 @@ export class Engine {
     this.#pending.stop()
     this.#limiter.close()
     await this.#workers.waitForExit()
+  }
+
+  countHeldBack(uid: string, minAgeMs: number): number {
+    return [...this.#pending.listHeldBack(uid, minAgeMs)].filter(isTenantObject).length
   }
 
   /** Starts or restarts the sync of a tenant. @param isNew false queues its existing objects at low priority */

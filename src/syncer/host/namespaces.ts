@@ -12,6 +12,7 @@ import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { checkNamespaceQuota, NAMESPACE_QUOTA_NAME } from './namespace-quota.ts'
 import { isTerminationBlocked } from './namespace-termination.ts'
 import type { Host } from './host.ts'
 import { annotations, labels, MANAGED_BY_VALUE } from '../identity.ts'
@@ -37,6 +38,8 @@ export class HostNamespaces {
   readonly #creations = new Map<string, Promise<KubeObject>>()
   /** The namespaces of virtual clusters with placement `single`, which the syncer does not own. */
   readonly #shared = new WeakMap<NamespaceOwner, Promise<KubeObject>>()
+  /** The tenant namespaces that count in the quota, including those whose creation the cache does not show yet. */
+  readonly #counted = new WeakMap<NamespaceOwner, ReadonlySet<string>>()
   /** The earliest time of the next inspection, by the host namespace's uid. */
   readonly #nextInspection = new Map<string, number>()
   /** Tenants with an inspection in progress. Each tenant gets one at a time. */
@@ -48,7 +51,7 @@ export class HostNamespaces {
     this.#foreignObjects = new ForeignObjects(host.client, steady)
   }
 
-  /** Returns the host namespace of a tenant namespace, and creates it if necessary. */
+  /** Returns the host namespace of a tenant namespace, and creates it if necessary. @throws NamespaceQuotaError */
   async ensure(session: NamespaceOwner, namespace: string): Promise<KubeObject> {
     const { placement } = session.tenant
     const name = placement.namespace(namespace)
@@ -66,7 +69,21 @@ export class HostNamespaces {
       this.#nextInspection.delete(known.metadata.uid!)
       return known
     }
+    this.#reserve(session, namespace)
     return this.#once(`Namespace/${name}`, () => this.#create(session, namespace, name))
+  }
+
+  #reserve(session: NamespaceOwner, namespace: string): void {
+    const limit = session.isolation.quota?.[NAMESPACE_QUOTA_NAME]
+    if (limit === undefined) return
+    const onHost = this.#host
+      .listByTenant('Namespace', session.tenant.uid)
+      .flatMap(({ metadata }) => metadata.annotations?.[annotations.name] ?? [])
+    // The tenant cannot free a host namespace that outlives its tenant namespace.
+    const exists = (name: string): boolean => session.namespaces.get('', name) !== undefined
+    const counted = new Set([...onHost, ...(this.#counted.get(session) ?? [])].filter(exists))
+    checkNamespaceQuota(namespace, counted, limit)
+    this.#counted.set(session, counted.add(namespace))
   }
 
   /**

@@ -11,9 +11,10 @@ export function findTranslationBlocker(
   session: Session,
   kind: SyncedKind,
   object: KubeObject,
-  { warnings }: TranslationResult,
+  { warnings, isHeldBack }: TranslationResult,
 ): Blocker | undefined {
-  if (warnings.length > 0) return { reason: 'NotSynced', message: warnings.join('; ') }
+  if (warnings.length > 0)
+    return { reason: 'NotSynced', message: warnings.join('; '), ...(isHeldBack && { isHeldBack }) }
   const hasService = (namespace: string, name: string): boolean => session.service(namespace, name) !== undefined
   return tenantHooksOf(kind).findDependency?.(session, object, hasService)
 }

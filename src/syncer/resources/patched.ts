@@ -46,6 +46,9 @@ export function translateFailure(failure: string, source: KubeObject, host: Kube
   return host !== undefined && lacksRestriction(source, host) ? { absent: failure } : { rejected: failure }
 }
 
+export const describePatched = (reason: string): string =>
+  `${reason} (checked after the host's rule patches changed the object)`
+
 /** Translates an object that a patch has changed. A patch never causes the deletion of a host object that may hold data. */
 export function translatePatched(
   descriptor: Descriptor,
@@ -53,22 +56,18 @@ export function translatePatched(
   { source, patched }: { readonly source: KubeObject; readonly patched: KubeObject },
   host: KubeObject | undefined,
 ): Translation {
-  const describe = (reason: string): string => `${reason} (checked after the host's rule patches changed the object)`
   let translation: Translation
   try {
     translation = descriptor.toHost(patched, view, host)
   } catch (error) {
     // Translations rely on the fields that the API server requires, and a patch can remove one.
     if (!(error instanceof TypeError)) throw error
-    return translateFailure(describe('the object lacks a required field'), source, host)
+    return translateFailure(describePatched('the object lacks a required field'), source, host)
   }
-  if ('object' in translation) {
-    const rejected = host === undefined ? descriptor.checkAdmission?.(patched, view) : undefined
-    return rejected === undefined ? translation : { rejected: describe(rejected) }
-  }
-  if ('rejected' in translation) return { rejected: describe(translation.rejected) }
+  if ('object' in translation) return translation
+  if ('rejected' in translation) return { rejected: describePatched(translation.rejected) }
   const mustStay =
     host !== undefined && !isRoutingKind(descriptor.kind) && !('absent' in descriptor.toHost(source, view, host))
-  if (mustStay) return { rejected: describe(translation.absent ?? 'the object cannot be synced') }
-  return { absent: translation.absent && describe(translation.absent) }
+  if (mustStay) return { rejected: describePatched(translation.absent ?? 'the object cannot be synced') }
+  return { absent: translation.absent && describePatched(translation.absent) }
 }

@@ -13,7 +13,7 @@ import {
   type PatchScope,
   type PatchStep,
 } from '../translate/patches.ts'
-import { translateFailure, translatePatched } from './patched.ts'
+import { describePatched, translateFailure, translatePatched } from './patched.ts'
 
 export interface TranslationResult {
   readonly object: KubeObject | undefined
@@ -21,6 +21,8 @@ export interface TranslationResult {
   readonly warnings: readonly string[]
   /** Whether an existing host object is deleted. */
   readonly absent?: boolean
+  /** Whether `spec.isolation.limits` keeps the object off the host. */
+  readonly isHeldBack?: true
 }
 
 /**
@@ -45,14 +47,15 @@ export function translateToHost(
   if ('absent' in translation)
     return { object: undefined, warnings: translation.absent === undefined ? [] : [translation.absent], absent: true }
   if ('rejected' in translation) return { object: undefined, warnings: [translation.rejected] }
-  const exceeded = host === undefined && patched === source ? descriptor.checkAdmission?.(source, view) : undefined
-  if (exceeded !== undefined)
-    return {
-      object: undefined,
-      warnings: [
-        `the object is held back from the host: ${exceeded}; create it again, so that the current limits and their defaults apply`,
-      ],
-    }
+  const complete = (one: KubeObject): KubeObject => descriptor.addDefaults?.(one, source, view) ?? one
+  const exceeded = host === undefined ? descriptor.checkAdmission?.(complete(patched), view) : undefined
+  if (exceeded !== undefined) {
+    const warning =
+      patched === source
+        ? `the object is held back from the host: ${exceeded}; create it again within these limits`
+        : describePatched(exceeded)
+    return { object: undefined, warnings: [warning], isHeldBack: true }
+  }
   const { annotations } = translation
   const cleaned = dropForeignHostNames(view, patched)
   const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? [])]
@@ -65,7 +68,8 @@ export function translateToHost(
   const warnings = overruled.length === 0 ? own : [...own, describeHostOwnedKeys(overruled)]
   // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
   return {
-    object,
+    // The last-applied record has no defaults, so later translations neither remove nor change them.
+    object: host === undefined ? complete(object) : object,
     warnings:
       missed.length === 0 || traitsOf(kind).isSyncedOnReference === true
         ? warnings

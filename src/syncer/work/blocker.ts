@@ -2,12 +2,15 @@
 import { ConnectionError, NotKubernetesError, isUnavailable } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
+import { NamespaceQuotaError } from '../host/namespace-quota.ts'
 import type { EventReason } from './warning-events.ts'
 
 /** `SyncDelayed` often clears without help, so it is reported after a grace period. The other reasons are reported at once. */
 export interface Blocker {
   readonly reason: Extract<EventReason, 'NotSynced' | 'SyncError' | 'SyncDelayed'>
   readonly message: string
+  /** Whether the cause is `spec.isolation.quota` or `spec.isolation.limits`. */
+  readonly isHeldBack?: true
 }
 
 /** A blocker and the tenant object that gets its event. */
@@ -16,6 +19,8 @@ export interface Subject extends Blocker {
 }
 
 export const delayed = (message: string): Blocker => ({ reason: 'SyncDelayed', message })
+
+export const holdBack = (message: string): Blocker => ({ ...delayed(message), isHeldBack: true })
 
 export const THROTTLED = delayed(
   "the host's scheduler has not yet processed earlier pods of this virtual cluster, and this pod is queued behind them; if this lasts, ask the host administrator to check the scheduler",
@@ -53,6 +58,7 @@ export class BlockedError extends Error {
  */
 export function describeError(error: unknown, rename: (message: string) => string): Blocker {
   if (error instanceof BlockedError) return error.blocker
+  if (error instanceof NamespaceQuotaError) return holdBack(error.message)
   if (error instanceof ConnectionError || error instanceof NotKubernetesError)
     return delayed("the host's API server is unreachable; the syncer keeps retrying")
   if (!(error instanceof StatusError))

@@ -23,7 +23,7 @@ import { traitsOf } from '../resources/traits.ts'
 import { applyPatches } from '../resources/translation.ts'
 import type { Session } from '../tenant/session.ts'
 import { computeGrowth, HostUsage, NO_AMOUNTS } from '../throttle/host-usage.ts'
-import { delayed, type Blocker } from './blocker.ts'
+import { holdBack, type Blocker } from './blocker.ts'
 import type { Queues } from './queues.ts'
 
 /** Freed quota requeues all held objects of the kind, so the delay grows with their number. */
@@ -59,13 +59,14 @@ export class HostQuota {
    * @param old the stored object, for a request whose growth beyond that object has just passed admission
    */
   reserve(target: TenantObject, desired: KubeObject, host?: KubeObject, old?: KubeObject): Blocker | undefined {
-    const { session, kind, object } = target
+    const { session, kind } = target
+    const object = getCharged(target, host)
     const evaluator = this.#findEvaluator(session, kind)
     if (evaluator === undefined || isGenerated(kind, object.metadata.name!)) return undefined
     const usage = this.#getUsage(session, kind, evaluator)
     const key = toKey(object.metadata)
     usage.release(key)
-    const growth = computeGrowth(measure(evaluator, target, desired), usage.getObserved(key))
+    const growth = computeGrowth(measure(evaluator, { session, kind, object }, desired), usage.getObserved(key))
     if (growth.size === 0) return undefined
     const admitted = old && computeGrowth(evaluator.usage(object, ANY_TIME), evaluator.usage(old, ANY_TIME))
     const hard = quantities(session.isolation.quota)
@@ -76,7 +77,7 @@ export class HostQuota {
         ? describeMissing(evaluator, hard, object)
         : session.kinds.of(kind).checkAdmission?.(applyPatches(session, kind, object).object, session)
     if (invalid !== undefined)
-      return { reason: 'NotSynced', message: `${subject} is held back from the host: ${invalid}` }
+      return { reason: 'NotSynced', message: `${subject} is held back from the host: ${invalid}`, isHeldBack: true }
     const excess = describeExcess(usage, growth, hard)
     if (excess === undefined) {
       usage.reserve(key, growth)
@@ -84,18 +85,19 @@ export class HostQuota {
     }
     usage.heldBack.add(key)
     // A replacement often waits only until the host has deleted its predecessor.
-    return delayed(
+    return holdBack(
       `${subject} is held back from the host, because it exceeds spec.isolation.quota (${excess}); delete other objects, or ask the host administrator to raise the quota`,
     )
   }
 
   /** Returns the annotation that the host object needs before a write, unless it has the annotation or needs none. */
-  buildRecord({ session, kind, object }: TenantObject, host?: KubeObject): Record<string, string> | undefined {
+  buildRecord(target: TenantObject, host?: KubeObject): Record<string, string> | undefined {
+    const { session, kind } = target
     if (session.isolation.quota === undefined || !hasAdditions(session, kind)) return undefined
     const evaluator = this.#findEvaluator(session, kind)
     if (evaluator === undefined || evaluator.alike === true) return undefined
     const recorded = (host && readRecord(host)) ?? NO_AMOUNTS
-    const requested = evaluator.usage(object, ANY_TIME)
+    const requested = evaluator.usage(getCharged(target, host), ANY_TIME)
     if (computeGrowth(requested, recorded).size === 0) return undefined
     const amounts = [...selectLargest([requested, recorded])].map(([name, one]) => `${name}=${formatQuantity(one)}`)
     return { [annotations.quotaUsage]: amounts.join(',') }
@@ -186,6 +188,12 @@ const isGenerated = (kind: SyncedKind, name: string): boolean => traitsOf(kind).
 const hasAdditions = ({ rules }: Session, kind: SyncedKind): boolean =>
   traitsOf(kind).growsOnHost === true || rules.patches.length > 0
 
+/** The defaults of a new host object count as the tenant's own amounts. */
+function getCharged({ session, kind, object }: TenantObject, host: KubeObject | undefined): KubeObject {
+  if (host !== undefined || session.isolation.limits === undefined) return object
+  return session.kinds.of(kind).addDefaults?.(object, object, session) ?? object
+}
+
 function readRecord({ metadata }: KubeObject): Quantities | undefined {
   const pairs = metadata.annotations?.[annotations.quotaUsage]?.split(',').map((pair) => pair.split('='))
   return pairs && quantities(Object.fromEntries(pairs))
@@ -223,7 +231,7 @@ function describeMissing(evaluator: Evaluator, hard: Quantities, object: KubeObj
   const missing = evaluator.missing?.(new Set(hard.keys()), object)
   return (
     missing &&
-    `under spec.isolation.quota, it ${missing}; create it again with these amounts, or with defaults from spec.isolation.limits`
+    `under spec.isolation.quota, it ${missing}; create it again with these amounts, or ask the host administrator for defaults in spec.isolation.limits`
   )
 }
 

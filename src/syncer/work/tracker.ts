@@ -108,6 +108,13 @@ export class PendingTracker<Work> {
     return this.#tenants.get(tenant)?.entries.get(key)
   }
 
+  /** Yields the work that the quota or the limits block, and that has been pending for at least `minAgeMs`. */
+  *listHeldBack(tenant: string, minAgeMs: number): Generator<Work> {
+    const latest = this.#options.clock.steady() - minAgeMs
+    for (const { work, blocker, since } of this.#tenants.get(tenant)?.entries.values() ?? [])
+      if (blocker?.isHeldBack === true && since <= latest) yield work
+  }
+
   removeTenant(tenant: string): void {
     const state = this.#tenants.get(tenant)
     if (state === undefined) return

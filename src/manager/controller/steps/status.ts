@@ -87,7 +87,7 @@ export async function reportRunning(
             'OwnNodes',
             'pods run on the virtual cluster\'s own nodes, which join with "tenantry node-token"',
           ]
-        : describeSync(status?.quarantine),
+        : describeSync(status),
       ...storeConditions,
       ...(current.podCondition === undefined ? [] : [current.podCondition]),
       ...observeSharedServices(context, current, rules),
@@ -114,8 +114,9 @@ export function reportWaiting(
   object: VirtualCluster,
   { reason, message }: RecoveryRequiredError,
 ): Promise<void> {
+  const isUploading = reason === 'Restoring' && context.transfers.isRestoreRequested(object)
   if (object.status?.conditions?.find(({ type }) => type === 'Ready')?.message !== message)
-    context.event(object, 'Warning', reason, message)
+    context.event(object, isUploading ? 'Normal' : 'Warning', reason, message)
   return context.statusWriter.updateStatus(object, 'Waiting', {}, [['Ready', 'False', reason, message]])
 }
 

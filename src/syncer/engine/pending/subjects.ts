@@ -16,6 +16,10 @@ export type TrackedWork = Extract<Work, { what: 'object' }> | ProjectedWork
 export const isTracked = (work: Work): work is TrackedWork =>
   work.what === 'object' || work.what === 'token' || work.what === 'trust' || work.what === 'certificate'
 
+/** Tokens and generated objects exist only on the host. */
+export const isTenantObject = (work: TrackedWork): boolean =>
+  work.what === 'object' && traitsOf(work.kind).generated?.has(work.name) !== true
+
 /** Returns no subject when nothing that belongs on the host is missing there. */
 export function findSubjects(
   host: Host,

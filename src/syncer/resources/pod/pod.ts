@@ -1,4 +1,5 @@
 /** Syncs pods: the spec goes to the host, and the binding and status come back to the tenant. */
+import { addLateDefaults } from '../../../apiserver/cluster-quota/late-defaults.ts'
 import { copyJson } from '../../../apiserver/registry/json.ts'
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -167,6 +168,8 @@ export const pods: Descriptor<Pod> = {
   },
 
   checkAdmission: (pod, { isolation }) => checkPodLimits(pod, isolation),
+
+  addDefaults: (pod, source, { isolation }) => addLateDefaults(pod, isolation, source),
 
   parts: getPodParts,
 
