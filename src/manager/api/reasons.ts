@@ -10,8 +10,9 @@ export const REASONS = {
       'The pods and the control plane are stopped because of `spec.sleep`. The next API request wakes the cluster.',
     Invalid: 'A spec field or annotation is invalid. The message names it.',
     Error: 'The reconciliation failed and will be retried. The message gives the cause.',
-    StateLost: "The virtual cluster's state is missing from the manager's data directory.",
+    StateLost: "The virtual cluster's state is missing from the manager's store.",
     StateOutdated: 'The stored state is older than a revision that was observed before.',
+    StateOrphaned: 'The store has the data of a deleted virtual cluster of this name. See `tenantry orphans`.',
     InsufficientMemory:
       "The virtual cluster's data does not fit into the manager's memory. The cluster starts as soon as it fits.",
     Suspected: 'The start is delayed for one lease duration, to find out which virtual cluster ended a manager.',
@@ -84,6 +85,7 @@ export const REASONS = {
     Succeeded: 'The last scheduled backup was stored. The message gives its location.',
     Failed: 'The last scheduled backup failed and will be retried. The message gives the cause.',
     Invalid: 'No backup can be taken with this `spec.backup`. The message names the field.',
+    Overdue: 'A backup has been due for 30 seconds and is not stored yet.',
     RetentionFailed: 'The backup was stored, but earlier ones were not deleted. The message gives the cause.',
   },
   Quarantined: {
@@ -127,7 +129,9 @@ export const EVENT_REASONS = {
   Sleeping: 'The virtual cluster is going to sleep. The message gives the cause.',
   Forked: 'The objects of the virtual cluster in `spec.from` were copied.',
   Failed: 'A reconciliation failed. The message gives the cause.',
-  'StateLost, StateOutdated, Restoring, InsufficientMemory': 'The virtual cluster is waiting. See the condition Ready.',
+  StateAdopted: 'A new VirtualCluster continues with the data of an earlier one of the same name.',
+  'StateLost, StateOutdated, StateOrphaned, Restoring, InsufficientMemory':
+    'The virtual cluster is waiting. See the condition Ready.',
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',

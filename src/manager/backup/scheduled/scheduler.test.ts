@@ -30,7 +30,7 @@ class World {
       takeBackup: async ({ metadata }, backup) => {
         const lastSuccessTime = new Date(this.now).toISOString()
         this.attempts.push(`${metadata.uid} ${lastSuccessTime.slice(5, 19)}`)
-        await this.beforeStore(metadata)
+        if ((await this.beforeStore(metadata)) === 'postpone') return undefined
         return { status: { lastSuccessTime, location: '/x', sizeBytes: 1, settingsHash: hashSettings(backup) } }
       },
       writeStatus: async ({ metadata }, { backup, condition = [] }) => {
@@ -139,4 +139,26 @@ test('BackupScheduler keeps the hanging backups of one namespace from delaying a
   world.update('fast/a', { spec: { backup: DAILY } })
   await world.advance(0)
   assert.deepEqual(world.attempts, ['slow/0 03-10T12:00:00', 'fast/a 03-10T12:00:00'])
+})
+
+test('BackupScheduler reports a backup as overdue while it is postponed, hangs or waits for another', async () => {
+  const world = new World()
+  const uids = ['a/postponed', 'b/hanging', 'b/queued']
+  const listReasons = () => uids.map((uid) => world.getCondition(uid)?.reason).join()
+  for (const uid of uids) world.update(uid, { spec: { backup: DAILY } })
+  await world.advance(0)
+  const storage = Promise.withResolvers()
+  world.beforeStore = async ({ namespace }) => (namespace === 'a' ? 'postpone' : storage.promise)
+  await world.advance(15 * HOUR_MS)
+  uids.push('a/first')
+  world.update('a/first', { spec: { backup: DAILY }, status: { conditions: [] } })
+  await world.advance(29_000)
+  assert.equal(listReasons(), 'Succeeded,Succeeded,Succeeded,')
+  await world.advance(1000)
+  assert.equal(listReasons(), 'Overdue,Overdue,Overdue,Overdue')
+  assert.ok(world.scheduler.listStates().every(({ isFailing }) => isFailing))
+  world.beforeStore = async () => undefined
+  storage.resolve()
+  await world.advance(1000)
+  assert.equal(listReasons(), 'Succeeded,Succeeded,Succeeded,Succeeded')
 })

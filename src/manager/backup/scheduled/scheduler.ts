@@ -17,12 +17,15 @@ import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { BackupResult } from './job.ts'
 import { computeDueTime } from './settings.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** How soon a jump of the wall clock is noticed. */
 const MAX_SLEEP_MS = 30_000
 const FIRST_RETRY_MS = 5000
 const MAX_RETRY_MS = 10 * 60_000
 const POSTPONE_MS = 1000
+/** How long a due backup may take until the condition BackedUp reports it. */
+const OVERDUE_AFTER_MS = 30_000
 /** A namespace has one backup in progress at most, so its slow endpoints cannot occupy all slots. */
 const MAX_RUNNING = 4
 const MAX_MESSAGE_LENGTH = 600
@@ -52,7 +55,7 @@ interface Entry {
   report: BackupReport | undefined
   /** Attempts that have failed since the last success or change of the spec. */
   failures: number
-  /** When the entry needs attention, on the wall clock. */
+  /** When the next backup is or became due, on the wall clock. */
   dueAt: number
   /** No attempt starts earlier, on the monotonic clock. */
   notBefore: number
@@ -120,7 +123,7 @@ export class BackupScheduler {
       this.#options.isOwn(object)
     if (!isTracked) return void this.#entries.delete(uid)
     const known = this.#entries.get(uid)
-    const entry = known ?? { object, backup: {}, report: undefined, failures: 0, dueAt: 0, notBefore: 0 }
+    const entry = known ?? { object, backup: {}, report: undefined, failures: 0, dueAt: Infinity, notBefore: 0 }
     this.#entries.set(uid, entry)
     const hasChanged = known === undefined || !equalJson(entry.backup, backup ?? {})
     const hasMoved = entry.object.status?.phase !== status.phase
@@ -136,7 +139,7 @@ export class BackupScheduler {
   }
 
   #plan(entry: Entry): void {
-    const { backup, object } = entry
+    const { backup, object, dueAt: before } = entry
     entry.dueAt = Infinity
     if (!backup.schedule) return void (entry.report = { backup: getLast(entry), condition: undefined })
     const now = this.#options.clock.now()
@@ -145,6 +148,7 @@ export class BackupScheduler {
       const reason = entry.report === undefined ? findCondition(object)?.reason : entry.report.condition?.[2]
       // After a failure, only another attempt can clear the condition.
       entry.dueAt = reason === 'Succeeded' || reason === 'RetentionFailed' ? dueAt : Math.min(dueAt, now)
+      if (entry.dueAt <= now) entry.dueAt = Math.min(entry.dueAt, before)
     } catch (error) {
       this.#recordFailure(entry, error)
     }
@@ -174,7 +178,9 @@ export class BackupScheduler {
     }
     for (const entry of entries) this.#report(entry)
     if (entries.length === 0) return
-    const delays = entries.map(getDelayMs).filter((delayMs) => delayMs > 0)
+    const delays = entries
+      .flatMap((entry) => [getDelayMs(entry), entry.dueAt + OVERDUE_AFTER_MS - now])
+      .filter((delayMs) => delayMs > 0)
     this.#schedule(Math.ceil(delays.reduce((soonest, delayMs) => Math.min(soonest, delayMs), MAX_SLEEP_MS)))
   }
 
@@ -187,6 +193,7 @@ export class BackupScheduler {
       const result = await this.#options.takeBackup(object, backup)
       if (result !== undefined) {
         entry.failures = delayMs = 0
+        entry.dueAt = Infinity
         entry.report = { backup: result.status, condition: describeSuccess(result) }
       }
     } catch (error) {
@@ -209,8 +216,18 @@ export class BackupScheduler {
     entry.report = { backup: getLast(entry), condition }
   }
 
+  /** Depends only on the time, so it covers every cause of a delay. The message of a failure is more useful, and stays. */
+  #recordOverdue(entry: Entry): void {
+    const { object, report, dueAt } = entry
+    if (this.#options.clock.now() < dueAt + OVERDUE_AFTER_MS) return
+    if ((report === undefined ? findCondition(object)?.status : report.condition?.[1]) === 'False') return
+    const message = `the backup that was due at ${timestamp(dueAt)} is not stored yet: it waits for the virtual cluster, for other backups or for the storage; check the condition Ready and spec.backup.storage`
+    entry.report = { backup: getLast(entry), condition: ['BackedUp', 'False', 'Overdue', message] }
+  }
+
   /** After a conflict, the event of the newer object leads here again. After another error, the timer does. */
   #report(entry: Entry): void {
+    this.#recordOverdue(entry)
     const { object, report } = entry
     if (this.#isStopped || this.#writing.has(entry) || isReported(entry)) return
     const written = this.#options.writeStatus(object, report!).catch((error: unknown) => {
