@@ -22,7 +22,7 @@ export const command: Command = {
       short: 'o',
       value: 'FILE',
       aliases: ['file'],
-      description: 'file to write; an existing file is replaced',
+      description: 'file to write; only a complete backup replaces an existing file',
       default: 'standard output',
     },
     'no-clobber': { type: 'boolean', description: 'fail instead of replacing an existing file' },
@@ -59,7 +59,7 @@ export const command: Command = {
       notify: printMessage,
     })
     const failed = await saveAll(host, objects, output.stream, timeout)
-    if (failed.length < objects.length) await output.commit()
+    if (failed.length < objects.length) await output.commit({ isComplete: failed.length === 0 })
     if (failed.length > 0) throw failed.pop()!
     printMessage(`${file ?? 'the backup'} contains private keys and Secrets; treat it as a secret`)
     return exitCodes.ok
@@ -113,7 +113,13 @@ async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: 
     try {
       await saveBackup(host, object, out, timeoutSeconds, progress)
     } catch (error) {
-      const failure = toCliError(error, `cannot save virtual cluster "${object.metadata.name!}"`)
+      const { name = '', namespace = '' } = object.metadata
+      const { message, code, hint } = toCliError(error)
+      const failure = new CliError(
+        `cannot save virtual cluster "${name}" in namespace "${namespace}": ${message}`,
+        code,
+        hint,
+      )
       // A partial backup makes the whole file unreadable.
       if (progress.hasWritten) throw failure
       for (const before of failed.slice(-1)) printMessage(`tenantry: ${before.message}`)

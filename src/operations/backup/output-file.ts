@@ -1,14 +1,17 @@
 /** The destination of a backup. An existing file is replaced only by a complete backup. */
 import { randomBytes } from 'node:crypto'
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import type { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { CliError, exitCodes } from '../errors.ts'
+import { syncToDisk } from '../../manager/backup/storage/volume.ts'
 
 /** Disposing of an output that was not committed leaves the destination file as it was. */
 export interface BackupOutput extends AsyncDisposable {
   readonly stream: Writable
-  commit(): Promise<void>
+  /** An output that lacks a virtual cluster gets a name of its own if the destination has content. */
+  commit(options?: { readonly isComplete: boolean }): Promise<void>
 }
 
 /** Opens a file, or standard output if `file` is undefined. @throws CliError */
@@ -30,15 +33,21 @@ export async function openOutput(
   const handle = await open(partial ?? file, isRegular ? 'wx' : 'w', 0o600).catch((error: unknown) => {
     throw new CliError(`cannot write ${file}: ${(error as Error).message}`, exitCodes.usage)
   })
-  const stream = ignoreErrorEvents(handle.createWriteStream())
+  const stream = ignoreErrorEvents(handle.createWriteStream({ flush: isRegular }))
   return {
     stream,
-    async commit() {
+    async commit({ isComplete } = { isComplete: true }) {
       await finished(stream.end())
       if (partial === undefined) return
-      await rename(partial, target)
-      if (existing !== undefined && existing.size > 0)
-        notify?.(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
+      const hasContent = ((await stat(target).catch(() => undefined))?.size ?? 0) > 0
+      const destination =
+        hasContent && !isComplete ? `${target}.${new Date().toISOString().replaceAll(':', '-')}.partial` : target
+      await rename(partial, destination)
+      // A user may be allowed to write into a directory but not to open it.
+      await syncToDisk(dirname(target)).catch(() => undefined)
+      if (destination !== target)
+        notify?.(`${file} is unchanged; the virtual clusters that were saved are in ${destination}`)
+      else if (hasContent) notify?.(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
     },
     async [Symbol.asyncDispose]() {
       stream.destroy()

@@ -54,7 +54,7 @@ export class VolumeDirectory implements BackupDirectory {
   }
 }
 
-async function syncToDisk(path: string): Promise<void> {
+export async function syncToDisk(path: string): Promise<void> {
   await using handle = await open(path)
   await handle.sync()
 }
