@@ -14,7 +14,12 @@ import { registerProcessMetrics } from '../../src/cluster/runtime/process-metric
 import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
 import { createCluster } from '../../src/index.ts'
 import { registerBackupMetrics } from '../../src/manager/backup/scheduled/metrics.ts'
-import { budgetMetrics, registerAdmissionMetrics, syncerMetrics } from '../../src/manager/metrics.ts'
+import {
+  budgetMetrics,
+  registerAdmissionMetrics,
+  registerOrphanMetric,
+  syncerMetrics,
+} from '../../src/manager/metrics.ts'
 import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
 import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
@@ -40,6 +45,7 @@ class Recorder extends Registry {
 export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
+  registerOrphanMetric(registry, () => 0)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, () => assert.fail('only names are read'))

@@ -40,6 +40,7 @@ export const commandGroups: Readonly<Record<string, Loaders>> = {
     dns: () => import('./commands/dns.ts'),
     'control-plane': () => import('./commands/control-plane.ts'),
     'migrate-store': () => import('./commands/migrate-store.ts'),
+    orphans: () => import('./commands/orphans.ts'),
     node: () => import('./commands/node.ts'),
   },
   "Join a tenant's own nodes": {

@@ -45,6 +45,12 @@ const LEASES = { group: 'coordination.k8s.io', resources: ['leases'] } as const
 export const LEASE_PERMISSIONS: readonly Permission[] = [
   { ...LEASES, verbs: ['create'], purpose: 'creates the Lease for leader election' },
   { ...LEASES, names: [MANAGER_LEASE_NAME], verbs: ['get', 'patch'], purpose: 'renews the Lease for leader election' },
+  {
+    ...LEASES,
+    names: [MANAGER_LEASE_NAME],
+    verbs: ['list', 'watch'],
+    purpose: 'receives the requests of "tenantry orphans"',
+  },
 ]
 
 /** Granted on hosts that serve Cluster API. */

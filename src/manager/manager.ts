@@ -27,7 +27,13 @@ import { DedicatedUnloader } from './memory/dedicated-unloader.ts'
 import { Trials } from './quarantine/trials.ts'
 import { Reconciler } from './controller/reconciler.ts'
 import { needsReconcile, ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
-import { clearStaleEndpoints, reopenPort, resumeDeletions, warnAboutOrphans } from './controller/startup.ts'
+import {
+  clearStaleEndpoints,
+  reopenPort,
+  finishDeletion,
+  resumeDeletions,
+  warnAboutOrphans,
+} from './controller/startup.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
 import { ReferencedObjects } from './controller/referenced-objects.ts'
@@ -55,6 +61,9 @@ import {
   type VirtualCluster,
 } from './api/virtual-cluster.ts'
 import { getUid, toStateId, type ObjectUid, type StateId } from './api/ids.ts'
+import { readHostId } from './state/host-id.ts'
+import { serveOrphanRequests } from './state/orphan-requests.ts'
+import { explainOutdated } from './state/outdated.ts'
 
 /** The delay before a control plane that has exited is restarted. */
 const RESTART_DELAY_MS = 1000
@@ -87,6 +96,7 @@ export class Manager {
   readonly copies: CopyAdmission
   /** Set by `start`. */
   backups: BackupScheduler | undefined
+  states: StateRegistry | undefined
   #informer: Informer<VirtualCluster> | undefined
   readonly #unsubscribe: (() => void)[] = []
   readonly #latencies = new SyncLatencies()
@@ -190,6 +200,8 @@ export class Manager {
     this.#transfers = new Transfers({
       host: this.#host,
       dir: options.incoming,
+      getStates: () => this.states!,
+      explainOutdated: (object, id) => explainOutdated({ ...options, syncer: this.syncer }, object, id),
       trials: this.trials,
       ...(options.installation !== undefined && {
         markers: new RestoreMarkers(coordinator.registry, options.place ?? randomUUID()),
@@ -267,8 +279,12 @@ export class Manager {
       listStoredIds: () => engine.listStoredIds(),
       virtualClusters: informer,
       onHost,
+      hostId: await readHostId(host, namespace),
+      namespaces: host.namespaces,
+      hasService: (owner) => this.#services.has(owner, 'api'),
       arrived: (id) => this.#transfers.hasUpload(id),
     })
+    this.states = states
     const ownership = new ClusterOwnership(this.#options.host, this.#leadership)
     const statusWriter = new StatusWriter({
       host: this.#host,
@@ -288,6 +304,26 @@ export class Manager {
       return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)
     }
     warnAboutOrphans(startup, onHost)
+    this.#unsubscribe.push(
+      serveOrphanRequests({
+        host: this.#host,
+        namespace,
+        store,
+        states,
+        log,
+        runIfHeld: this.#runIfHeld,
+        finishDeletion: async (tombstone, moving) => {
+          const deletion = finishDeletion(startup, reconciler, this.#services, tombstone, moving)
+          this.#queue.trackDeletion(
+            deletion.then(
+              (owner) => this.enqueue(owner),
+              () => undefined,
+            ),
+          )
+          await deletion
+        },
+      }),
+    )
     const backups = createBackupScheduler({
       host: this.#host,
       transfers: this.#transfers,
@@ -384,6 +420,7 @@ export class Manager {
       trials: this.trials,
       copies: this.copies,
       store: this.#options.store,
+      storePlace: this.#options.installation === undefined ? 'data directory' : 'database',
       budget: this.#options.budget,
       sleeping: this.#sleeping,
       unloader: this.#unloader,

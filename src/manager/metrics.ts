@@ -49,6 +49,11 @@ export function registerAdmissionMetrics(
   )
 }
 
+export function registerOrphanMetric(registry: Registry, countOrphans: () => number): void {
+  const help = 'Stored states without a VirtualCluster; see `tenantry orphans`. Each replica counts all of them.'
+  registry.gauge({ name: 'tenantry_orphaned_states', help }, countOrphans)
+}
+
 /** Registers the gauges of stored data. They are read from the budget at each scrape. */
 export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget): void {
   const labels = ['virtual_cluster']

@@ -15,6 +15,7 @@ import { openStore, getStoreLocation, type StoreChoice } from '../cluster/storag
 import type { Log } from '../controllers/contract.ts'
 import { addedUserSigner, hostControllers, type HostControllerSet } from '../controllers/controller-sets.ts'
 import type { HostRules } from '../syncer/policy/host-rules.ts'
+import { INCOMING_DIRECTORY } from './backup/pending-restores.ts'
 import { registerBackupMetrics } from './backup/scheduled/metrics.ts'
 import { PodLauncher } from './engines/launchers/pod/launcher.ts'
 import { ChildLauncher } from './engines/launchers/child/launcher.ts'
@@ -32,7 +33,7 @@ import type { ManagerOptions } from './options.ts'
 import { createBudget } from './memory/setup.ts'
 import { Unloader } from './memory/unloader.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
-import { budgetMetrics, registerAdmissionMetrics, syncerMetrics } from './metrics.ts'
+import { budgetMetrics, registerAdmissionMetrics, registerOrphanMetric, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
 import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
@@ -190,6 +191,7 @@ export function createManager({
   registerAdmissionMetrics(runtime.registry, () => manager)
   budgetMetrics(runtime.registry, () => budget)
   if (typeof store !== 'string') registerReplicaMetrics(runtime.registry, () => manager.replica!)
+  registerOrphanMetric(runtime.registry, () => manager.states?.listOrphans().length ?? 0)
   registerJobMetrics(runtime.registry)
   registerQuarantineMetrics(runtime.registry, () => manager.trials.blamed.values())
   registerBackupMetrics(runtime.registry, () => manager.backups?.listStates() ?? [])
@@ -266,7 +268,7 @@ export function createManager({
       if (typeof store === 'string') return new SoleManager({ ...common, store: runtime.store })
       return new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
     },
-    incoming: join(dataDir, 'incoming'),
+    incoming: join(dataDir, INCOMING_DIRECTORY),
     ...(pod !== undefined && { pod }),
     volatile: store === 'memory',
     hasControlPlanePods: controlPlanePodsNamespace !== undefined,

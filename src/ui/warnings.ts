@@ -9,6 +9,7 @@ const REASONS_BY_CONDITION: Readonly<Record<string, readonly string[]>> = {
     'Failed',
     'StateLost',
     'StateOutdated',
+    'StateOrphaned',
     'Restoring',
     'InsufficientMemory',
     'WaitingForSource',

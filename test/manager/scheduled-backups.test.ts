@@ -107,12 +107,13 @@ describe('spec.backup', () => {
     await eventually('the deletion', async () => (await host.client.list(virtualclusters)).items.length === 0)
 
     const restore = `restore ${getDirectory('a')}`
+    rmSync(join(getDirectory('a'), formatFileName(0, 'predecessor', false)))
     const [withoutKey, wrongKey, listed, printed] = await Promise.all(
       [restore, `${restore} --identity ${host.path('other-key')}`, `${restore} --list`, `${restore} --print`].map(run),
     )
     assert.match(withoutKey.stderr, /the backup is encrypted[^]*--identity/)
     assert.match(wrongKey.stderr, /cannot decrypt the backup/)
-    assert.equal(listed.stdout.match(/\.backup/g).length, 3)
+    assert.equal(listed.stdout.match(/\.backup/g).length, 2)
     assert.equal(printed.stdout, readFileSync(/newest backup, (.*)/.exec(printed.stderr)[1], 'utf8'))
     const { code, stderr } = await run(`${restore} --identity ${host.path('key')}`)
     assert.equal(code, 0, stderr)

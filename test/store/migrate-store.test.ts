@@ -1,6 +1,16 @@
 import assert from 'node:assert/strict'
 import { hash, randomBytes, randomUUID } from 'node:crypto'
-import { cpSync, existsSync, globSync, readFileSync, statSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { command } from '../../src/cli/commands/migrate-store.ts'
@@ -8,7 +18,7 @@ import { openStore } from '../../src/cluster/storage/store.ts'
 import { toStateId } from '../../src/manager/api/ids.ts'
 import { openDatabase } from '../../src/manager/state/database.ts'
 import { listDedicatedStates, scopeToState } from '../../src/manager/state/dedicated-keyspaces.ts'
-import { migrateToPostgres, migrateToSqlite } from '../../src/manager/state/migration.ts'
+import { migrateToPostgres, migrateToSqlite } from '../../src/manager/backup/store-migration.ts'
 import { base, del, put } from '../../src/store/contract.suite.ts'
 import type { Store } from '../../src/store/contract.ts'
 import { durableStore } from '../../src/store/durable.ts'
@@ -96,6 +106,25 @@ describe('migrate-store', { skip: skipWithoutPostgres() }, () => {
         assert.match(stderr, new RegExp(`the data is ${word} in`))
       }
     assert.deepEqual(await readSqlite(dataDir), original)
+  })
+
+  it('moves an upload that is not restored yet in both directions, and drops one that was restored', async () => {
+    const { url, dataDir, options } = await prepare()
+    const [incoming, name, bytes] = [join(dataDir, 'incoming'), `${randomUUID()}.new-volumes`, randomBytes(1000)]
+    mkdirSync(incoming)
+    writeFileSync(join(incoming, name), bytes)
+    await migrateToPostgres(options)
+    const chunks = await query(url, "SELECT value FROM tenantry.entries WHERE encode(key, 'escape') LIKE '%/uploads/%'")
+    assert.deepEqual(
+      chunks.map(({ value }) => value.includes(bytes)),
+      [false],
+      'the upload is encrypted',
+    )
+    rmSync(join(incoming, name))
+    writeFileSync(join(incoming, `${randomUUID()}.same`), 'restored by another replica')
+    await migrateToSqlite(options)
+    assert.deepEqual(readdirSync(incoming), [name])
+    assert.deepEqual(readFileSync(join(incoming, name)), bytes)
   })
 
   it('keeps only the source usable after an interruption, and completes when it is repeated', async () => {

@@ -22,6 +22,7 @@ import { createOrUpgrade, upgradeOnHost, type Upgrade } from '../../operations/u
 import { recordKeys } from '../../operations/upgrade-patch.ts'
 import { convertVclusterKeys } from '../vcluster/recognize.ts'
 import { waitFor, type Host } from '../../operations/virtual-clusters.ts'
+import { hasAdoptedState } from '../../operations/orphans.ts'
 
 export const command: Command = {
   name: 'create',
@@ -178,6 +179,8 @@ export const command: Command = {
     if (managerWarning !== undefined) printMessage(managerWarning)
     const generation = upgrade?.object.metadata.generation
     const running = await waitUntilRunning(host, { namespace, name, seconds: timeout, generation })
+    if (upgrade === undefined && hasAdoptedState(running))
+      printMessage(`warning: virtual cluster "${name}" continues with the data of an earlier one of this name`)
     printExpiryNotice(host, running)
     if (running.status!.phase === 'Paused') {
       printMessage(`virtual cluster "${name}" is paused; resume it with "${host.again(`resume ${name}`)}"`)

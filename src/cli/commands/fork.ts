@@ -17,6 +17,7 @@ import { print, printMessage } from '../output.ts'
 import { printOnSignal } from '../signals.ts'
 import { getVirtualCluster, waitFor, type Host } from '../../operations/virtual-clusters.ts'
 import { command as create, explainRejection } from './create.ts'
+import { hasAdoptedState } from '../../operations/orphans.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 120
 
@@ -116,13 +117,20 @@ export async function waitUntilForked(
     () => `the manager finishes the fork "${name}"; to remove it, run "${host.again(`delete ${name}`)}"`,
   )
   const findReady = (now: VirtualCluster) => now.status?.conditions?.find(({ type }) => type === 'Ready')
+  const rejections = ['Invalid', 'InitFailed', 'StateOrphaned']
   const isSettled = (now: VirtualCluster): boolean =>
-    ['Serving', 'Paused', 'Sleeping', 'Invalid', 'InitFailed'].includes(findReady(now)?.reason ?? '')
+    ['Serving', 'Paused', 'Sleeping', ...rejections].includes(findReady(now)?.reason ?? '')
   const subject = `virtual cluster "${name}"`
   const done = (now: VirtualCluster | undefined) => (now !== undefined && isSettled(now) ? now : undefined)
   const fork = await waitFor(host, { namespace, name, seconds, subject, done }).finally(cancelNotice)
   const { reason, message } = findReady(fork)!
-  if (reason !== 'Invalid' && reason !== 'InitFailed') return fork
+  if (hasAdoptedState(fork))
+    throw new CliError(
+      `virtual cluster "${name}" is not a fork: it continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
+      exitCodes.failed,
+      `Choose another name, or delete that data with "${host.again(`delete ${name}`)}" and fork again.`,
+    )
+  if (!rejections.includes(reason)) return fork
   const preconditions = { uid: fork.metadata.uid! }
   const isDeleted = await host.client.delete(resources.virtualclusters, name, { namespace, preconditions }).then(
     () => true,

@@ -39,7 +39,7 @@ export const command: Command = {
       throw new CliError('--to is missing; it must be postgres or sqlite', exitCodes.usage, 'See "tenantry help migrate-store".') // prettier-ignore
     const database = takeDatabaseSettings(input)
     const dataDir = resolve(readString(input, 'data-dir') ?? defaultDataDir())
-    const { migrateToPostgres, migrateToSqlite } = await import('../../manager/state/migration.ts')
+    const { migrateToPostgres, migrateToSqlite } = await import('../../manager/backup/store-migration.ts')
     const migrate = to === 'postgres' ? migrateToPostgres : migrateToSqlite
     try {
       // Every failure also rejects the step that caused it.

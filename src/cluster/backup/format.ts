@@ -16,6 +16,8 @@ const VERSION = 1
 export interface BackupHeader {
   /** When the backup was taken, in RFC 3339. */
   readonly taken: string
+  /** The identity of the data, which changes when lost data is discarded. @default `state.id` */
+  readonly dataId?: string
   /** Fields of the VirtualCluster object. */
   readonly virtualCluster: {
     readonly namespace: string

@@ -1,11 +1,14 @@
 /** Uploaded backups that are waiting to be restored. They are files next to the store, so an interrupted restore resumes. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
+import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { randomBytes } from 'node:crypto'
 import type { RestoreSource } from '../../cluster/backup/restore.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
+import { syncToDisk } from './storage/volume.ts'
 
+/** The subdirectory of the data directory. */
+export const INCOMING_DIRECTORY = 'incoming'
 /** Only a Kubernetes uid may become part of a path. */
 const ID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 /** The restore options for each file name `ID_PATTERN.KIND`. */
@@ -16,7 +19,7 @@ const KINDS = {
 } as const
 export type RestoreKind = keyof typeof KINDS
 
-export type PendingRestore = Omit<RestoreSource, 'running'>
+export type PendingRestore = Omit<RestoreSource, 'running'> & { readonly kind: RestoreKind }
 
 export class PendingRestores {
   readonly #dir: string
@@ -36,6 +39,10 @@ export class PendingRestores {
     return this.#files.get(id)
   }
 
+  list(): StateId[] {
+    return [...this.#files.keys()]
+  }
+
   /** Returns a temporary path for an upload. */
   createUploadPath(): string {
     mkdirSync(this.#dir, { recursive: true, mode: 0o700 })
@@ -45,23 +52,24 @@ export class PendingRestores {
   /** Commits a complete upload. From then on, the backup replaces the state. */
   async commit(id: StateId, kind: RestoreKind, file: string): Promise<void> {
     if (!ID_PATTERN.test(id)) throw new Error(`"${id}" is not a valid state id`)
-    {
-      await using written = await open(file, 'r+')
-      await written.sync()
-    }
+    await syncToDisk(file)
     await this.remove(id)
     await rename(file, join(this.#dir, `${id}.${kind}`))
+    await syncToDisk(this.#dir)
     this.#register(id, kind)
   }
 
   async remove(id: StateId): Promise<void> {
     const pending = this.#files.get(id)
     this.#files.delete(id)
-    if (pending !== undefined) await rm(pending.file, { force: true })
+    if (pending === undefined) return
+    await rm(pending.file, { force: true })
+    // A file that returned after a power loss would undo the writes since its restore.
+    await syncToDisk(this.#dir)
   }
 
   #register(id: StateId, kind: RestoreKind): void {
-    this.#files.set(id, { file: join(this.#dir, `${id}.${kind}`), ...KINDS[kind], done: () => this.remove(id) })
+    this.#files.set(id, { file: join(this.#dir, `${id}.${kind}`), ...KINDS[kind], kind })
   }
 }
 

@@ -1,5 +1,5 @@
 /** Handles backup and restore requests. A client annotates the VirtualCluster, and the manager answers with its endpoint. */
-import { createWriteStream } from 'node:fs'
+import { createReadStream, createWriteStream } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
@@ -17,7 +17,7 @@ import { InvalidSpecError } from '../api/errors.ts'
 import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
-import { keyOf } from '../state/registry.ts'
+import { keyOf, type StateRegistry } from '../state/registry.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
   KUBECONFIG_KEY,
@@ -35,6 +35,10 @@ import { BackupServer, sha256Hex, TransferError, type BackupServerOptions, type 
 import { getUid, type StateId } from '../api/ids.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
 import type { Trials } from '../quarantine/trials.ts'
+import { readBackup } from '../../cluster/backup/file.ts'
+import { replaceAnnotations } from '../api/annotations.ts'
+import { chooseRestoredDataId } from '../state/data-ids.ts'
+import { describeOutdatedCopy } from '../state/outdated.ts'
 
 export interface TransfersOptions extends BackupServerOptions {
   readonly host: Client
@@ -44,6 +48,9 @@ export interface TransfersOptions extends BackupServerOptions {
   now(): number
   readonly engine: Pick<StoredStates, 'backup' | 'scanBackup'>
   readonly trials: Trials
+  getStates(): StateRegistry
+  /** See state/outdated.ts. */
+  explainOutdated(object: VirtualCluster, id: StateId): Promise<string | undefined>
   /** The running control plane of a state. */
   plane(id: StateId): ControlPlane | undefined
   /** @default this is the only manager of its store */
@@ -69,7 +76,7 @@ export class Transfers {
   readonly #options: TransfersOptions
   readonly #server: BackupServer
   readonly #pendingRestores: PendingRestores
-  /** The virtual cluster of each state that this replica is about to restore. A paused cluster restores later. */
+  /** The virtual cluster of each state that this replica is about to restore. Any replica can restore a paused cluster. */
   readonly #uploaded = new Map<StateId, string>()
   /** The virtual clusters whose scheduled backup is being read. */
   readonly #spooling = new Set<string>()
@@ -86,8 +93,38 @@ export class Transfers {
   getPendingRestore(id: StateId): PendingRestore | undefined {
     const { markers } = this.#options
     const pending = this.#pendingRestores.get(id)
-    if (pending === undefined || markers === undefined) return pending
-    return markers.isOwn(id) ? { ...pending, done: () => this.forget(id) } : undefined
+    if (pending === undefined || markers?.isOwn(id) === false) return undefined
+    return { ...pending, done: () => this.#finishRestore(id, pending) }
+  }
+
+  /** Calls `restore` with the upload, which no other upload replaces meanwhile, and then reports the end to the client. */
+  async consumeUpload(
+    object: VirtualCluster,
+    id: StateId,
+    restore: (upload: PendingRestore) => Promise<void>,
+  ): Promise<void> {
+    await this.fetchUpload(id)
+    await this.#copying.take(async () => {
+      const upload = this.getPendingRestore(id)
+      if (upload === undefined) return
+      await restore(upload)
+      // In this order, a retry after any failure still has the upload, and so reports the end.
+      if (this.isRestoreRequested(object))
+        await replaceAnnotations(this.#options.host, resources.virtualclusters, object, TRANSFER_ANNOTATION, {
+          [BACKUP_ENDPOINT_ANNOTATION]: null,
+        })
+      await upload.done!()
+    })
+  }
+
+  async #finishRestore(id: StateId, upload: PendingRestore): Promise<void> {
+    // A later upload has replaced this one, and is restored next.
+    if (this.#pendingRestores.get(id) !== upload) return
+    for await (const first of readBackup(createReadStream(upload.file))) {
+      if ('head' in first) await this.#options.getStates().replaceDataId(id, chooseRestoredDataId(id, first.head))
+      break
+    }
+    await this.forget(id)
   }
 
   /** Whether a backup was uploaded for the state, to any replica. */
@@ -171,6 +208,7 @@ export class Transfers {
   /** Writes a backup to a temporary file, which the caller must delete, and returns its path. It loads no cluster. */
   async spoolBackup(object: VirtualCluster, id: StateId, { transform, signal }: SpoolOptions): Promise<string> {
     this.#begin(object, id, 'backup')
+    await this.#requireCurrentData(object, id)
     const place = this.#pendingRestores.createUploadPath()
     const scanned = await this.#options.engine.scanBackup(id, this.#describe(object, id))
     const file = scanned ?? (await this.#download(object, { id, state: 'kept' }))
@@ -222,9 +260,24 @@ export class Transfers {
     return secret && sha256Hex((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
   }
 
+  /** A backup of older data would get the current time, and displace better ones. @throws TransferError */
+  async #requireCurrentData(object: VirtualCluster, id: StateId): Promise<void> {
+    const { plane, explainOutdated } = this.#options
+    // A restore that was reported as done may still be removing its upload.
+    if (this.hasUpload(id)) await this.#copying.take(async () => undefined)
+    const outdated = plane(id) === undefined ? await explainOutdated(object, id) : undefined
+    if (this.hasUpload(id))
+      throw new TransferError(
+        409,
+        'a restore of the virtual cluster is not finished; see its conditions, and try again afterwards',
+      )
+    if (outdated !== undefined) throw new TransferError(409, describeOutdatedCopy(keyOf(object), outdated))
+  }
+
   async #download(object: VirtualCluster, { id, state }: IdentifiedState): Promise<AsyncIterable<Uint8Array>> {
     if (state !== 'kept' && this.#options.plane(id) === undefined)
-      throw new TransferError(409, 'the virtual cluster has no stored state to back up')
+      throw new TransferError(409, 'the virtual cluster has no stored state to back up; see its condition Ready')
+    await this.#requireCurrentData(object, id)
     const about = this.#describe(object, id)
     try {
       return this.#options.plane(id)?.backup(about) ?? (await this.#options.engine.backup(id, about))
@@ -245,7 +298,8 @@ export class Transfers {
       ...(own.length > 0 && { annotations: Object.fromEntries(own) }),
       spec: object.spec,
     }
-    return { id, taken: new Date(this.#options.now()).toISOString(), virtualCluster }
+    const dataId = this.#options.getStates().getDataId(id)
+    return { id, ...(dataId !== id && { dataId }), taken: new Date(this.#options.now()).toISOString(), virtualCluster }
   }
 
   async #upload(
@@ -279,7 +333,7 @@ export class Transfers {
 
   async #commit(id: StateId, kind: RestoreKind, place: string, usage: Usage): Promise<void> {
     const { markers, uploads } = this.#options
-    if (markers === undefined) return this.#pendingRestores.commit(id, kind, place)
+    if (markers === undefined) return this.#copying.take(() => this.#pendingRestores.commit(id, kind, place))
     if ((await stat(place)).size > 2 * usage.memoryBytes + FILE_SLACK_BYTES)
       throw corruptBackupError('the file is much larger than its objects')
     const upload = randomUUID()

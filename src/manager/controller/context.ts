@@ -19,6 +19,7 @@ import type { ClassCatalog } from './classes/catalog.ts'
 import type { KubeconfigExports } from './kubeconfig-exports.ts'
 import type { StatusWriter } from './status-writer.ts'
 import type { ClusterTracker, ClusterTrackerOptions, RunningCluster } from './tracker.ts'
+import type { StorePlace } from '../state/recovery.ts'
 
 /** The dependencies that all reconciliations share. */
 export interface ReconcileContext extends ClusterTrackerOptions {
@@ -27,6 +28,7 @@ export interface ReconcileContext extends ClusterTrackerOptions {
   readonly services: ControlPlaneServices
   readonly states: StateRegistry
   readonly store: Store
+  readonly storePlace: StorePlace
   readonly budget: MemoryBudget
   readonly ownership: ClusterOwnership
   readonly statusWriter: StatusWriter

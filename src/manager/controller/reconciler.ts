@@ -7,7 +7,13 @@ import { FINALIZER, MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtu
 import type { ControlPlane } from '../engines/engine.ts'
 import { ExposureMonitor, type ExposureMonitorOptions } from '../networking/exposure-monitor.ts'
 import type { IdentifiedState } from '../state/identify.ts'
-import { getRecoveryDecision, isLost, RecoveryRequiredError } from '../state/recovery.ts'
+import {
+  describeAdoption,
+  explainOrphaned,
+  getRecoveryDecision,
+  isLost,
+  RecoveryRequiredError,
+} from '../state/recovery.ts'
 import { keyOf, type Tombstone } from '../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from './context.ts'
 import { reviewDeletion } from './deletion/review.ts'
@@ -85,8 +91,12 @@ export class Reconciler {
       context.unloader?.forgetUnloaded(state.id)
       // A cluster with a lost state is not claimed: the manager that has the state may return.
       const claim = !isLost(object, state) || getRecoveryDecision(object) !== undefined
+      const adoption = describeAdoption(object, state)
       object = await context.statusWriter.ensureMetadata(object, state.id, claim)
+      if (adoption !== undefined) context.event(object, 'Warning', 'StateAdopted', adoption)
       await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
+      const orphaned = context.transfers.isRestoreRequested(object) ? undefined : explainOrphaned(state)
+      if (orphaned !== undefined) throw new RecoveryRequiredError('StateOrphaned', orphaned)
       await step(applyQuarantine(context, object, state))
       if (!(await step(ensureFork(context, object, state, choice)))) return 'done'
       requireClassIfNew(context, choice, state)

@@ -37,6 +37,21 @@ export async function reopenPort(
 
 const isServed = ({ status }: VirtualCluster): boolean => status?.phase === 'Running' || status?.phase === 'Sleeping'
 
+/** Deletes a state whose VirtualCluster no longer exists, and returns the name that it had. */
+export async function finishDeletion(
+  { virtualClusters }: Pick<StartupContext, 'virtualClusters'>,
+  reconciler: Reconciler,
+  services: ControlPlaneServices,
+  tombstone: Tombstone,
+  stopping: AbortSignal,
+): Promise<Owner> {
+  const [namespace, name] = tombstone.of.split('/') as [string, string]
+  await reconciler.finishDeletion(tombstone, stopping)
+  // A new VirtualCluster with the same name reuses the Services.
+  if (virtualClusters.get(namespace, name) === undefined) await services.remove({ namespace, name })
+  return { namespace, name }
+}
+
 /** Resumes interrupted deletions whose VirtualCluster no longer exists. The returned promises never reject. */
 export function resumeDeletions(
   { virtualClusters, states, log }: StartupContext,
@@ -53,11 +68,8 @@ export function resumeDeletions(
   const resume = async (tombstone: Tombstone, stopping: AbortSignal): Promise<void> => {
     const { id, of } = tombstone
     log.info(`resuming the deletion of virtual cluster ${of}`, { id })
-    const [namespace, name] = of.split('/') as [string, string]
     try {
-      await reconciler.finishDeletion(tombstone, stopping)
-      // A new VirtualCluster with the same name reuses the Services.
-      if (virtualClusters.get(namespace, name) === undefined) await services.remove({ namespace, name })
+      await finishDeletion({ virtualClusters }, reconciler, services, tombstone, stopping)
     } catch (error) {
       if (!stopping.aborted)
         log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) })

@@ -8,14 +8,15 @@ import { toStateId, type StateId } from '../api/ids.ts'
 import { STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { explainUncheckedFork } from '../escalation/fork-policy.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
+import { describeOutdatedCopy, explainOutdated, type RevisionSources } from '../state/outdated.ts'
 
 /** The host checks the permissions once, so an object must not be kept waiting until after they were revoked. */
 const AUTHORIZED_FOR_MS = 3_600_000
 
-/** The source may still appear, so the fork is tried again. */
+/** The source may still appear or get its data back, so the fork is tried again. */
 export class SourceMissingError extends InvalidSpecError {}
 
-export interface SourceLookup {
+export interface SourceLookup extends RevisionSources {
   readonly host: Client
   readonly states: StateRegistry
   now(): number
@@ -29,10 +30,11 @@ export interface Source {
 
 /** @throws InvalidSpecError */
 export async function findSource(
-  { host, states, now }: SourceLookup,
+  lookup: SourceLookup,
   fork: VirtualCluster,
   { name, namespace = fork.metadata.namespace! }: ForkSource,
 ): Promise<Source> {
+  const { host, states, now } = lookup
   if (`${namespace}/${name}` === keyOf(fork))
     throw new InvalidSpecError('spec.from names the virtual cluster itself; name another one')
   const unchecked = await explainUncheckedFork(host, fork)
@@ -48,5 +50,9 @@ export async function findSource(
     )
   // The owner of the source can write its annotation, but not the manager's record.
   const named = toStateId(object.metadata.annotations?.[STATE_ANNOTATION] ?? '')
-  return { object, id: states.getCreationSettings(object, named).id }
+  const { id } = states.getCreationSettings(object, named)
+  const outdated = id && (await explainOutdated(lookup, object, id))
+  if (outdated !== undefined)
+    throw new SourceMissingError(`spec.from: ${describeOutdatedCopy(keyOf(object), outdated)}`)
+  return { object, id }
 }

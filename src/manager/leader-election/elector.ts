@@ -192,10 +192,15 @@ export class LeaderElector implements Leadership {
     const { isLeader: valid } = this
     this.#validity.revoke()
     if (!valid) return
-    const body = { metadata: { resourceVersion: this.#version }, spec: { holderIdentity: null } }
+    // An annotation may have changed the resource version since the last renewal.
+    const path = '/spec/holderIdentity'
+    const body = [
+      { op: 'test', path, value: this.#identity },
+      { op: 'remove', path },
+    ]
     const signal = AbortSignal.timeout(Math.ceil(this.#leaseDurationMs / 10))
     await this.#options.host
-      .patch(resources.leases, this.#lease, { type: 'merge', body }, { namespace: this.namespace, signal })
+      .patch(resources.leases, this.#lease, { type: 'json', body }, { namespace: this.namespace, signal })
       // The Lease then expires by itself.
       .catch(() => undefined)
   }

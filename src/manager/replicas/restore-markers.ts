@@ -28,6 +28,10 @@ export class RestoreMarkers {
     })
   }
 
+  list(): StateId[] {
+    return [...this.#uploads.keys()]
+  }
+
   has(id: StateId): boolean {
     return this.#uploads.has(id)
   }

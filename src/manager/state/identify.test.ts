@@ -7,6 +7,7 @@ interface Given {
   readonly named?: string
   readonly recorded?: string
   readonly onHost?: readonly string[]
+  readonly isRecordObsolete?: boolean
   readonly ran?: boolean
   readonly kept?: readonly string[]
   readonly others?: readonly string[]
@@ -26,6 +27,16 @@ const CASES: readonly (readonly [string, Given, Expected])[] = [
   ['recreated from a backup', { named: 'old', kept: ['old'] }, { id: 'old', state: 'kept' }],
   ['recreated from Git', { recorded: 'old', kept: ['old'] }, { id: 'old', state: 'kept' }],
   ['recreated, and only host objects name the state', { onHost: ['old'], kept: ['old'] }, { id: 'old', state: 'kept' }],
+  [
+    'a restored store has a deleted namesake',
+    { recorded: 'old', kept: ['old'], isRecordObsolete: true },
+    { id: 'uid', state: 'new', instead: 'old' },
+  ],
+  [
+    'the same, once annotated',
+    { named: 'uid', recorded: 'old', kept: ['old'] },
+    { id: 'uid', state: 'new', instead: 'old' },
+  ],
   ['the directory is empty', { named: 'uid', onHost: ['uid'], ran: true }, { id: 'uid', state: 'lost' }],
   ['empty directory, and nothing was on the host', { named: 'uid', ran: true }, { id: 'uid', state: 'lost' }],
   ['empty directory, from a version without annotations', { ran: true }, { id: 'uid', state: 'lost' }],
@@ -53,6 +64,7 @@ for (const [what, given, expected] of CASES) {
       named: given.named as StateId | undefined,
       recorded: given.recorded as StateId | undefined,
       onHost: (given.onHost ?? []).map(toStateId),
+      isRecordObsolete: given.isRecordObsolete ?? false,
       ran: given.ran ?? false,
       kept: (id) => given.kept?.includes(id) === true,
       ownerOf: (id) => (given.others?.includes(id) === true ? 'other/one' : undefined),

@@ -16,6 +16,8 @@ export interface Evidence {
   readonly onHost: readonly StateId[]
   /** Whether the status shows that the cluster has run before. */
   readonly ran: boolean
+  /** Whether the recorded state seems to be that of a deleted cluster, which a restore of the store has brought back. */
+  readonly isRecordObsolete: boolean
   /** Whether this manager stores a state with this id. */
   kept(id: StateId): boolean
   /** Returns the `namespace/name` of another virtual cluster that the state belongs to, if there is one. */
@@ -39,12 +41,15 @@ export function identify(evidence: Evidence): IdentifiedState {
   const foreign = evidence.named === undefined || evidence.ownerOf(evidence.named) !== undefined
   const named = foreign || evidence.deleted(evidence.named!) ? undefined : evidence.named!
   const here = [recorded, uid].find((id) => id !== undefined && kept(id))
+  const other = here !== undefined && { instead: here }
   if (named !== undefined) {
     if (kept(named)) return { id: named, state: 'kept' }
     // The creation was interrupted before anything was stored.
-    if (named === uid && !ran && onHost.length === 0) return { id: uid, state: 'new' }
-    return { id: named, state: 'lost', ...(here !== undefined && { instead: here }) }
+    if (named === uid && !ran && onHost.length === 0) return { id: uid, state: 'new', ...other }
+    return { id: named, state: 'lost', ...other }
   }
+  if (here !== undefined && here !== uid && !ran && evidence.isRecordObsolete)
+    return { id: uid, state: 'new', ...other }
   if (here !== undefined) return { id: here, state: 'kept' }
   const free = onHost.filter((id) => evidence.ownerOf(id) === undefined)
   const found = free.find(kept)

@@ -3,7 +3,7 @@ import { StaleStateError } from '../../cluster/storage/revision-check.ts'
 import type { Store } from '../../store/contract.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 import type { StateId } from '../api/ids.ts'
-import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { getKeyspaceId } from './keyspaces.ts'
 
 export interface RevisionSources {
@@ -31,4 +31,9 @@ export async function explainOutdated(
   const seen = volatile ? 0 : findSeenRevision(syncer, object, id)
   const stored = seen === 0 ? undefined : await store.describe(getKeyspaceId(id))
   return stored !== undefined && stored.revision < seen ? new StaleStateError(seen).message : undefined
+}
+
+/** Returns the error message of a backup or a fork. @param cause the result of {@link explainOutdated} */
+export function describeOutdatedCopy(cluster: string, cause: string): string {
+  return `the data of ${cluster} is outdated: ${cause}. Bring the newer data back first, for example with "tenantry restore", or accept the older data with the annotation ${LOST_STATE_ANNOTATION}=discard; see its condition Ready`
 }

@@ -11,7 +11,14 @@ import {
 
 /** The virtual cluster cannot start yet. Its phase becomes Waiting, and nothing is changed on the host. */
 export class RecoveryRequiredError extends Error {
-  readonly reason: 'StateLost' | 'StateOutdated' | 'Restoring' | 'InsufficientMemory' | 'Suspected' | 'Quarantined'
+  readonly reason:
+    | 'StateLost'
+    | 'StateOutdated'
+    | 'StateOrphaned'
+    | 'Restoring'
+    | 'InsufficientMemory'
+    | 'Suspected'
+    | 'Quarantined'
 
   constructor(reason: RecoveryRequiredError['reason'], message: string) {
     super(message)
@@ -19,7 +26,33 @@ export class RecoveryRequiredError extends Error {
   }
 }
 
-export const RECOVERY_HINT = `Restore the data directory and restart the manager, or annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard to continue with the data that is present and delete all other synced objects from the host.`
+/** Where the manager's store is. */
+export type StorePlace = 'data directory' | 'database'
+
+const STORE_REMEDIES: Readonly<Record<StorePlace, string>> = {
+  'data directory': 'restart the manager with the right volume or a newer copy of its data directory',
+  database: 'restart the managers with the right PostgreSQL database or a newer copy of it',
+}
+
+/** Completes the message of StateLost or StateOutdated. */
+export function addRecoveryAdvice(problem: string, place: StorePlace): string {
+  return `${problem}. Nothing was changed on the host. To bring the data back, ${STORE_REMEDIES[place]}, or run "tenantry restore" with a backup. To continue with the data that is present and delete all other synced objects from the host, annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard.`
+}
+
+/**
+ * Returns why a new virtual cluster must wait with the reason StateOrphaned, if it must. The message leaves out the id,
+ * with which the new owner of the name could adopt the data.
+ */
+export function explainOrphaned({ state, instead }: IdentifiedState): string | undefined {
+  if (state !== 'new' || instead === undefined) return undefined
+  return `the manager's store has the data of an earlier virtual cluster of this name. Choose another name, or ask the host administrator, who finds its ID with "tenantry orphans": "tenantry orphans --delete ID" lets this virtual cluster start without that data, and the annotation ${STATE_ANNOTATION}=ID lets it continue with that data.`
+}
+
+/** Returns the message of the event StateAdopted, if the VirtualCluster gets earlier data without having named it. */
+export function describeAdoption({ metadata }: VirtualCluster, { id, state }: IdentifiedState): string | undefined {
+  if (state !== 'kept' || id === metadata.uid || id === metadata.annotations?.[STATE_ANNOTATION]) return undefined
+  return `the virtual cluster continues with the state ${id} of an earlier VirtualCluster of this name; to start without that data, delete the virtual cluster and create it again`
+}
 
 /** An in-memory state is expected to disappear, so it never counts as lost. */
 export function isLost(object: VirtualCluster, { state }: Pick<IdentifiedState, 'state'>): boolean {
@@ -27,12 +60,12 @@ export function isLost(object: VirtualCluster, { state }: Pick<IdentifiedState, 
 }
 
 /** A lost state is replaced with an empty one only if the administrator has decided so. @throws RecoveryRequiredError */
-export function requireState(object: VirtualCluster, { id, state, instead }: IdentifiedState): void {
+export function requireState(object: VirtualCluster, { id, state, instead }: IdentifiedState, place: StorePlace): void {
   if (getRecoveryDecision(object) !== undefined || !isLost(object, { state })) return
   const other = instead === undefined ? '' : ` (a different state is stored under this name: to use it, set the annotation ${STATE_ANNOTATION} to ${instead})` // prettier-ignore
   throw new RecoveryRequiredError(
     'StateLost',
-    `the virtual cluster's state ${id} is not in this manager's data directory${other}. Nothing was changed on the host. ${RECOVERY_HINT}`,
+    addRecoveryAdvice(`the virtual cluster's state ${id} is not in this manager's ${place}${other}`, place),
   )
 }
 

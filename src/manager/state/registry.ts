@@ -12,15 +12,22 @@ import { identify, type IdentifiedState } from './identify.ts'
 import type { RegistryEntries } from './registry-entries.ts'
 import { STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { createDataId } from './data-ids.ts'
 
 /** The properties of a virtual cluster that are fixed at its creation. */
 export interface StateRecord {
   readonly id: StateId
   readonly placement: VirtualClusterSpec['placement']
+  /** The host on which the state was last started: see host-id.ts. Earlier releases did not record it. */
+  readonly host?: string
 }
 
 /** Earlier releases find a state by this field of its record or tombstone. Every keyspace is now where they keep packed ones. */
 const LAYOUT = { engine: 'packed' } as const
+
+interface DisplacedRecord extends StateRecord {
+  readonly of: string
+}
 
 export interface Tombstone {
   readonly id: StateId
@@ -33,6 +40,10 @@ export const REGISTRY_KEYSPACE = 'manager'
 const RECORD_PREFIX = 'tenantry.internal/states/'
 const TOMBSTONE_PREFIX = 'tenantry.internal/tombstones//'
 const DELETED_PREFIX = 'tenantry.internal/deleted//'
+/** By state id: the record of a state whose name another state has taken, with that name. */
+const DISPLACED_PREFIX = 'tenantry.internal/displaced//'
+/** By state id: the data id, if it has ever differed. */
+const DATA_ID_PREFIX = 'tenantry.internal/data-ids//'
 /** Ids of deleted states are remembered, so that a VirtualCluster applied from an old manifest gets a new state. */
 const MAX_DELETED = 1000
 
@@ -44,6 +55,11 @@ export interface StateRegistryOptions {
   readonly virtualClusters: Informer<VirtualCluster>
   /** The ids of states that have host objects, each with the `namespace/name` of the owners that those objects name. */
   readonly onHost: ReadonlyMap<string, ReadonlySet<string>>
+  readonly hostId: string
+  /** The namespaces that the informer covers. @default all */
+  readonly namespaces?: readonly string[] | undefined
+  /** Whether the host has the API server's Service, which only the deletion of a virtual cluster removes. */
+  hasService(owner: { readonly namespace: string; readonly name: string }): boolean
   /** Whether a backup is waiting to be restored into the state. */
   arrived(id: StateId): boolean
 }
@@ -56,6 +72,8 @@ export class StateRegistry {
   readonly #records = new Map<string, StateRecord>()
   /** The `namespace/name` that owns each state, including states that are not recorded yet. */
   readonly #owners = new Map<StateId, string>()
+  readonly #displaced = new Map<StateId, DisplacedRecord>()
+  readonly #dataIds = new Map<StateId, string>()
   readonly #tombstones = new Map<StateId, Tombstone>()
   /** Oldest first. */
   readonly #deleted = new Set<StateId>()
@@ -91,6 +109,16 @@ export class StateRegistry {
       const record = parseJson(value) as StateRecord
       this.#records.set(of, record)
       this.#owners.set(record.id, of)
+    } else if (key.startsWith(DISPLACED_PREFIX)) {
+      const id = toStateId(key.slice(DISPLACED_PREFIX.length))
+      if (value === undefined) return void this.#displaced.delete(id)
+      const record = parseJson(value) as DisplacedRecord
+      this.#displaced.set(id, record)
+      this.#owners.set(id, record.of)
+    } else if (key.startsWith(DATA_ID_PREFIX)) {
+      const id = toStateId(key.slice(DATA_ID_PREFIX.length))
+      if (value === undefined) this.#dataIds.delete(id)
+      else this.#dataIds.set(id, value)
     } else if (key.startsWith(TOMBSTONE_PREFIX)) {
       const id = toStateId(key.slice(TOMBSTONE_PREFIX.length))
       if (value === undefined) this.#tombstones.delete(id)
@@ -123,6 +151,7 @@ export class StateRegistry {
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
       ran: object.status?.endpoint !== undefined || object.status?.state !== undefined,
+      isRecordObsolete: this.#isRecordObsolete(object),
       kept: (id) => (this.#stored.has(id) || this.#options.arrived(id)) && !this.#tombstones.has(id),
       deleted: (id) => this.#deleted.has(id),
       ownerOf: (id) => {
@@ -134,20 +163,81 @@ export class StateRegistry {
     return identified
   }
 
+  /** A lost VirtualCluster leaves host objects, unless the host was lost too. A fork asks for other data on any host. */
+  #isRecordObsolete(object: VirtualCluster): boolean {
+    const { namespace = '', name = '' } = object.metadata
+    const record = this.#records.get(keyOf(object))
+    if (record === undefined || (record.host !== this.#options.hostId && object.spec.from === undefined)) return false
+    const onHost = this.#onHost.get(keyOf(object)) ?? []
+    return onHost.length > 0 ? !onHost.includes(record.id) : !this.#options.hasService({ namespace, name })
+  }
+
+  /** See data-ids.ts. */
+  getDataId(id: StateId): string {
+    return this.#dataIds.get(id) ?? id
+  }
+
+  /** Must be called before a state continues without data that it had. */
+  async replaceDataId(id: StateId, dataId = createDataId(id)): Promise<void> {
+    if (dataId !== this.getDataId(id)) await this.#options.entries.write([[DATA_ID_PREFIX + id, dataId]])
+  }
+
+  /** Returns the `namespace/name` that a state belongs or belonged to. */
+  getOwner(id: StateId): string | undefined {
+    return this.#tombstones.get(id)?.of ?? this.#owners.get(id)
+  }
+
+  /**
+   * Lists the states that no VirtualCluster has or is about to adopt, including those whose deletion is unfinished.
+   * @param uncached VirtualClusters that the informer may lack
+   */
+  listOrphans(uncached: readonly VirtualCluster[] = []): StateId[] {
+    const { virtualClusters, namespaces } = this.#options
+    const ids = new Set([...this.#stored, ...this.#records.values().map(({ id }) => id)])
+    for (const object of [...virtualClusters.list(), ...uncached]) {
+      const of = keyOf(object)
+      const named = object.metadata.annotations?.[STATE_ANNOTATION] as StateId | undefined
+      const isNamed = named !== undefined && !this.#deleted.has(named) && (this.getOwner(named) ?? of) === of
+      const used = isNamed ? [named] : [this.#records.get(of)?.id, ...(this.#onHost.get(of) ?? [])]
+      for (const id of [toStateId(getUid(object)), ...used]) if (id !== undefined) ids.delete(id)
+    }
+    const isVisible = (of: string | undefined): boolean =>
+      of === undefined || namespaces === undefined || namespaces.some((one) => of.startsWith(`${one}/`))
+    return [...ids].filter((id) => isVisible(this.#owners.get(id)))
+  }
+
+  /** Marks a state for deletion if it is an orphan. No cluster can adopt it between the check and the write. */
+  async addOrphanTombstone(tombstone: Tombstone, uncached: readonly VirtualCluster[]): Promise<boolean> {
+    if (!this.listOrphans(uncached).includes(tombstone.id)) return false
+    const written = this.addTombstone(tombstone)
+    this.#tombstones.set(tombstone.id, tombstone)
+    await written.catch((error: unknown) => {
+      this.#tombstones.delete(tombstone.id)
+      throw error
+    })
+    return true
+  }
+
   /** Returns the immutable settings that the state was created with, as far as they are known. */
   getCreationSettings(object: VirtualCluster, id: StateId): Partial<StateRecord> {
     const record = this.#records.get(keyOf(object))
-    return record?.id === id ? record : {}
+    const displaced = this.#displaced.get(id)
+    return record?.id === id ? record : displaced?.of === keyOf(object) ? displaced : {}
   }
 
   /** Durably binds a state that is being served to its virtual cluster. */
   async record(object: VirtualCluster, id: StateId): Promise<void> {
-    const record = { id, ...LAYOUT, placement: object.spec.placement }
+    const record = { id, ...LAYOUT, placement: object.spec.placement, host: this.#options.hostId }
     const of = keyOf(object)
     this.#stored.add(id)
     const before = this.#records.get(of)
     if (before !== undefined && equalJson(before, record)) return
-    await this.#options.entries.write([[RECORD_PREFIX + of, JSON.stringify(record)]])
+    // Without an owner, a VirtualCluster of any namespace could adopt the earlier state.
+    const displaces = before !== undefined && before.id !== id
+    await this.#options.entries.write([
+      [RECORD_PREFIX + of, JSON.stringify(record)],
+      ...(displaces ? [[DISPLACED_PREFIX + before.id, JSON.stringify({ ...before, of })] as const] : []),
+    ])
   }
 
   get tombstones(): readonly Tombstone[] {
@@ -172,6 +262,8 @@ export class StateRegistry {
     if (forgotten !== undefined) this.#deleted.delete(forgotten)
     await this.#options.entries.write([
       [TOMBSTONE_PREFIX + id, undefined],
+      [DISPLACED_PREFIX + id, undefined],
+      [DATA_ID_PREFIX + id, undefined],
       [DELETED_PREFIX + id, '{}'],
       ...(forgotten === undefined ? [] : [[DELETED_PREFIX + forgotten, undefined] as const]),
     ])

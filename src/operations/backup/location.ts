@@ -88,16 +88,21 @@ export async function listBackups(directory: BackupDirectory): Promise<BackupFil
   )
 }
 
-/** Returns the content of the named file, or of the newest backup in the directory. */
+/** Returns the content of the named file, or of the newest backup in a directory. @throws CliError if that is ambiguous */
 export async function readLocation(
   { directory, name }: Location,
   notify: (line: string) => void,
 ): Promise<AsyncIterable<Uint8Array>> {
   if (name !== undefined) return directory.read(name)
-  const [newest, ...older] = (await listBackups(directory)) as [BackupFile, ...BackupFile[]]
+  const byData = Map.groupBy(await listBackups(directory), ({ dataId }) => dataId)
+  const candidates = [...byData.values()].map((files) => files[0]!)
+  if (candidates.length > 1)
+    throw new CliError(
+      `${directory.locate('')} has backups of different data, because the virtual cluster was recreated or its data was replaced`,
+      exitCodes.usage,
+      `Name one file. The last backup of each, newest first: ${candidates.map((file) => directory.locate(file.name)).join(' ')}`,
+    )
+  const newest = candidates[0]!
   notify(`using the newest backup, ${directory.locate(newest.name)}`)
-  const predecessor = older.find(({ stateId }) => stateId !== newest.stateId)
-  if (predecessor !== undefined)
-    notify(`an earlier virtual cluster of this name has backups there too; its newest is ${predecessor.name}`)
   return directory.read(newest.name)
 }

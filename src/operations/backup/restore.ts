@@ -168,7 +168,7 @@ async function* readBackupLines(file: string, wanted: number): AsyncGenerator<Bu
   }
 }
 
-/** Waits until the virtual cluster is Paused, or is Running with the restored data. @throws CliError */
+/** Waits until the virtual cluster has the restored data, which the manager reports by removing the request. @throws CliError */
 function waitUntilRestored(
   host: Host,
   namespace: string,
@@ -187,9 +187,8 @@ function waitUntilRestored(
       // The manager retries every other failure, which may also be the reason for the restore.
       if (phase === 'Failed' && ready?.reason === 'Invalid')
         throw new CliError(`virtual cluster "${name}" failed: ${ready.message}`, exitCodes.failed, `See "${host.again(`status ${name}`)}" for details.`) // prettier-ignore
-      if (phase === 'Paused') return now
       const waits = now?.metadata.annotations?.[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true
-      return phase === 'Running' && !waits ? now : undefined
+      return (phase === 'Running' || phase === 'Paused' || phase === 'Pausing') && !waits ? now : undefined
     },
   })
 }

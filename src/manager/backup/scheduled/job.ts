@@ -19,10 +19,12 @@ import { S3Directory } from '../storage/s3.ts'
 import { VolumeDirectory } from '../storage/volume.ts'
 import type { Transfers } from '../transfers.ts'
 import { hashSettings } from './settings.ts'
+import type { StateRegistry } from '../../state/registry.ts'
 
 export interface BackupJobOptions {
   readonly host: Client
   readonly transfers: Transfers
+  readonly states: Pick<StateRegistry, 'getDataId'>
   /** The directory of the storage type `volume`. */
   readonly backupDir: string | undefined
   readonly egress: EgressOptions | undefined
@@ -56,7 +58,8 @@ export async function runBackup(options: BackupJobOptions, request: BackupReques
   const encrypt =
     backup.encryption && (await import('../storage/encryption.ts')).createEncryption(backup.encryption.recipients)
   const time = options.now()
-  const name = formatFileName(time, stateId, encrypt !== undefined)
+  const dataId = options.states.getDataId(stateId)
+  const name = formatFileName(time, dataId, encrypt !== undefined)
   // With a local file, a slow storage does not hold a snapshot of the cluster in memory.
   const file = await options.transfers.spoolBackup(object, stateId, { transform: encrypt, signal })
   let sizeBytes: number
@@ -71,7 +74,7 @@ export async function runBackup(options: BackupJobOptions, request: BackupReques
   try {
     const names = await directory.list()
     if (!names.includes(name)) throw new Error('the storage does not list the new backup')
-    for (const expired of selectExpired(names, { name, time, stateId }, backup.retention))
+    for (const expired of selectExpired(names, { name, time, dataId }, backup.retention))
       await directory.remove(expired)
     return { status }
   } catch (error) {

@@ -4,13 +4,13 @@ import { formatFileName, parseFileNames, selectExpired } from './file-names.ts'
 
 const DAY_MS = 86_400_000
 const NOW = Date.parse('2026-03-10T03:00:00.250Z')
-const named = (daysAgo: number, stateId = 'a-1') => formatFileName(NOW - daysAgo * DAY_MS, stateId, daysAgo % 2 === 1)
-const latest = { name: named(0), time: NOW, stateId: 'a-1' }
+const named = (daysAgo: number, dataId = 'a-1') => formatFileName(NOW - daysAgo * DAY_MS, dataId, daysAgo % 2 === 1)
+const latest = { name: named(0), time: NOW, dataId: 'a-1' }
 
 test('parseFileNames reads the names that earlier releases have stored, newest first', () => {
   const names = ['2026-03-09T03-00-00.250Z_a-1.backup.age', '2026-03-10T03-00-00.250Z_a-1.backup']
   assert.deepEqual([named(1), named(0)], names)
-  assert.deepEqual(parseFileNames(names), [latest, { name: names[0], time: NOW - DAY_MS, stateId: 'a-1' }])
+  assert.deepEqual(parseFileNames(names), [latest, { name: names[0], time: NOW - DAY_MS, dataId: 'a-1' }])
 })
 
 test('selectExpired applies the count and the age, and keeps seven by default', () => {

@@ -6,7 +6,7 @@ import type { ControlPlane, ControlPlaneSpec } from '../../engines/engine.ts'
 import { computeDigest } from '../../init/content.ts'
 import { toApiServerAddress } from '../../networking/address.ts'
 import { listClusterDomains } from '../../networking/dns-settings.ts'
-import { RECOVERY_HINT, getRecoveryDecision, RecoveryRequiredError } from '../../state/recovery.ts'
+import { addRecoveryAdvice, getRecoveryDecision, RecoveryRequiredError } from '../../state/recovery.ts'
 import { keyOf } from '../../state/registry.ts'
 import { resolveAuthenticationAndAudit } from '../authentication-audit.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
@@ -17,6 +17,7 @@ import type { RunningCluster } from '../tracker.ts'
 import { findPublishedPort, listHostNames, type ApiAddresses } from './expose.ts'
 import { placeControlPlane } from './place.ts'
 import type { ResolvedSettings } from './validate.ts'
+import { findSeenRevision } from '../../state/outdated.ts'
 
 export type ConfiguredControlPlane = Pick<RunningCluster, 'plane' | 'controlPlaneFingerprint'>
 
@@ -123,11 +124,11 @@ function buildSpec(
 
 /** Starts a control plane, unless its state is older than a revision that the status or the host objects record. */
 async function start(
-  { engine, syncer, statusWriter, volatile, coordinator, services, now }: ReconcileContext,
+  { engine, syncer, statusWriter, volatile, storePlace, coordinator, services, now }: ReconcileContext,
   { object, owner, state: { id, state } }: Reconciliation,
   spec: ControlPlaneSpec,
 ): Promise<ControlPlane> {
-  const revision = Math.max(object.status?.state?.revision ?? 0, syncer.newestOnHost(id))
+  const revision = findSeenRevision(syncer, object, id)
   // An in-memory state starts empty in every process, which is not a data loss.
   const mayBeOlder =
     spec.incoming !== undefined || volatile || state === 'lost' || getRecoveryDecision(object) !== undefined
@@ -148,9 +149,6 @@ async function start(
     })
   } catch (error) {
     if (!(error instanceof StaleStateError)) throw error
-    throw new RecoveryRequiredError(
-      'StateOutdated',
-      `${error.message}. Nothing was changed on the host. ${RECOVERY_HINT}`,
-    )
+    throw new RecoveryRequiredError('StateOutdated', addRecoveryAdvice(error.message, storePlace))
   }
 }

@@ -63,15 +63,17 @@ export async function findRestoreTarget(
  */
 export async function requireRoomForCopy(
   { copies, store, statusWriter, requeue }: ReconcileContext,
-  { object, state: { id }, running }: Reconciliation,
+  { object, state: { id, state }, running }: Reconciliation,
   backup: RestoreSource | undefined,
 ): Promise<void> {
   const latest = statusWriter.getLatest(object)
-  const isNewFork = latest.status?.fork !== undefined && latest.status.endpoint === undefined
-  if (running !== undefined || !(isNewFork || (backup !== undefined && getPauseStart(latest) !== undefined))) return
+  const wasPaused = getPauseStart(latest) !== undefined
+  const isNewCopy =
+    latest.status?.endpoint === undefined && (latest.status?.fork !== undefined || (wasPaused && state === 'kept'))
+  if (running !== undefined || !(isNewCopy || (backup !== undefined && wasPaused))) return
   const stored = await store.measure(getKeyspaceId(id))
   const usage = await measureWithBackup(stored, backup)
-  const copy = { usage, replaced: isNewFork ? NO_USAGE : stored, hasHeadroom: backup?.copy === false }
+  const copy = { usage, replaced: isNewCopy ? NO_USAGE : stored, hasHeadroom: backup?.copy === false }
   const shortage = copies.reserveStart({ id, spec: object.spec }, copy)
   if (shortage === undefined) return
   requeue(object, RETRY_MS)

@@ -5,6 +5,7 @@ import type { StopKind } from '../../engines/switch.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext } from '../context.ts'
 import { areAllStuck, describePausing, getPauseStart, getPollDelayMs, PAUSED, SYNC_PAUSED } from '../pause-status.ts'
+import { restoreStopped } from '../../backup/stopped-restore.ts'
 
 export async function pause(context: ReconcileContext, object: VirtualCluster, id: StateId): Promise<void> {
   const { statusWriter } = context
@@ -15,6 +16,7 @@ export async function pause(context: ReconcileContext, object: VirtualCluster, i
   if (!context.tracker.running.has(id)) {
     context.sleeping.release(id)
     context.coordinator.ports.refuse(keyOf(object))
+    await restoreStopped(context, object, id)
   }
   if (!hasStopped) return
   if (statusWriter.getLatest(object).status?.phase !== 'Paused')

@@ -23,7 +23,7 @@ export async function reportRestore(
  * @throws RecoveryRequiredError if the state is lost or its backup has not been uploaded yet
  */
 export async function recoverState(
-  { transfers, tracker }: ReconcileContext,
+  { transfers, tracker, states, storePlace }: ReconcileContext,
   current: Reconciliation,
 ): Promise<RestoreSource | undefined> {
   const { object, state } = current
@@ -48,6 +48,7 @@ export async function recoverState(
       'Restoring',
       `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard to start without the backup.`,
     )
-  requireState(object, state)
+  requireState(object, state, storePlace)
+  if (state.state === 'lost' || getRecoveryDecision(object) !== undefined) await states.replaceDataId(state.id)
   return backup
 }

@@ -19,15 +19,16 @@ import { copyRange, dropRange, takeRange } from '../../store/copy.ts'
 import { PostgresBackend, type PostgresOptions } from '../../store/postgres.ts'
 import { sqliteBackend } from '../../store/sqlite.ts'
 import type { StateId } from '../api/ids.ts'
-import { describeDatabase, lockDataDirectory, StoreMismatchError, type StoreContents } from './database.ts'
+import { describeDatabase, lockDataDirectory, StoreMismatchError, type StoreContents } from '../state/database.ts'
 import {
   DEDICATED_DIRECTORY,
   isDedicatedKeyspace,
   listDedicatedFiles,
   listDedicatedStates,
   scopeToState,
-} from './dedicated-keyspaces.ts'
-import { REGISTRY_KEYSPACE } from './registry.ts'
+} from '../state/dedicated-keyspaces.ts'
+import { REGISTRY_KEYSPACE } from '../state/registry.ts'
+import { copyUploadsToDatabase, copyUploadsToFiles } from './upload-migration.ts'
 
 export interface MigrationOptions {
   readonly dataDir: string
@@ -72,6 +73,7 @@ export async function migrateToPostgres(options: MigrationOptions): Promise<bool
   const transfer = randomUUID()
   await database.setInstallation({ state: 'importing', transfer })
   await copyShared(files, database, options)
+  await copyUploadsToDatabase(database, dataDir)
   const states = listDedicatedFiles(dataDir)
   for (const stateId of await listDedicatedStates(database))
     if (!states.includes(stateId)) await dropRange(scopeToState(database, stateId), ONLY_CLUSTER)
@@ -114,6 +116,7 @@ export async function migrateToSqlite(options: MigrationOptions): Promise<boolea
   await database.setInstallation({ state: 'exported', transfer })
   files ??= resources.adopt(await openFile(dataDir), close)
   await copyShared(database, files, options)
+  await copyUploadsToFiles(files, dataDir)
   const states = await listDedicatedStates(database)
   for (const stateId of listDedicatedFiles(dataDir))
     if (!states.includes(stateId)) rmSync(join(dataDir, DEDICATED_DIRECTORY, stateId), { recursive: true })
