@@ -156,7 +156,7 @@ crd:
   install: true
 
 escalationPolicy:
-  # Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. false: any user who may create a VirtualCluster can run privileged pods on the nodes.
+  # Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. The policies for forks and deletions come with it. false: any user who may create a VirtualCluster can run privileged pods on the nodes.
   enabled: true
 
 rbac:

@@ -5,6 +5,7 @@ import { getNamespaceQuery } from '../client/path.ts'
 import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
+import { explainNewerCrd } from '../manager/api/crd-revision.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
 import { removeVariables } from '../manager/escalation/host-variables.ts'
 import { isEscalationPolicy, INSTALLED_KINDS, getInstalledKind, formatObjectRef, type InstalledKind } from './kinds.ts'
@@ -13,7 +14,7 @@ import { OWN_LABELS } from './options.ts'
 /** The field manager for server-side apply. */
 const FIELD_MANAGER = 'tenantry-install'
 
-/** An object of the same name exists and belongs to another owner. */
+/** An object of the same name exists and belongs to another owner, or to a later release. */
 export class ForeignObjectError extends Error {
   /** A sentence that tells the user how to resolve the conflict. */
   readonly hint: string
@@ -43,6 +44,14 @@ export async function findExisting(
   // Installations that are restricted to namespaces share the CRD.
   const shares = !objects.some(({ kind }) => kind === 'ClusterRole')
   for (const found of there) if (found !== undefined) rejectForeign(found, namespace, shares)
+  for (const [index, found] of there.entries()) {
+    const newer = found?.kind === 'CustomResourceDefinition' ? explainNewerCrd(found, objects[index]!) : undefined
+    if (newer !== undefined)
+      throw new ForeignObjectError(
+        newer,
+        'An earlier CRD would erase fields of existing objects. Install the later release, or keep its CRDs with --set crd.install=false.',
+      )
+  }
   return there
 }
 

@@ -1,7 +1,12 @@
 /**
- * The escalation and fork policies of an installation. They never have `spec.variables`, which can crash older hosts:
+ * The escalation, fork and deletion policies of an installation. They never have `spec.variables`, which can crash older hosts:
  * printed manifests, `helm template` and clusterctl components do not know the version of their host.
  */
+import {
+  buildDeletionPolicySpec,
+  DELETION_BINDING_SPEC,
+  DELETION_POLICY_NAME,
+} from '../manager/escalation/deletion-policy.ts'
 import { FORK_BINDING_SPEC, FORK_POLICY_NAME, FORK_POLICY_SPEC } from '../manager/escalation/fork-policy.ts'
 import { buildInlineValidations } from '../manager/escalation/inline-policy.ts'
 import {
@@ -13,7 +18,7 @@ import {
   POLICY_MINOR_VERSION,
   POLICY_NAME,
 } from '../manager/escalation/policy.ts'
-import { all, given, managerDefaults, since, text, when, type Members, type Template } from './template.ts'
+import { all, given, managerDefaults, namespace, since, text, when, type Members, type Template } from './template.ts'
 import { metadata } from './workload.ts'
 
 const PLACEHOLDER = 'MANAGER_DEFAULTS'
@@ -37,6 +42,8 @@ const PARTS: readonly (readonly [kind: string, name: string, spec: object])[] = 
   [BINDINGS.kind, POLICY_NAME, BINDING_SPEC],
   [POLICIES.kind, FORK_POLICY_NAME, FORK_POLICY_SPEC],
   [BINDINGS.kind, FORK_POLICY_NAME, FORK_BINDING_SPEC],
+  [POLICIES.kind, DELETION_POLICY_NAME, buildDeletionPolicySpec(namespace)],
+  [BINDINGS.kind, DELETION_POLICY_NAME, DELETION_BINDING_SPEC],
 ]
 
 export const escalationPolicy: readonly Template[] = PARTS.map(([kind, name, spec]) =>

@@ -3,6 +3,7 @@ import type { Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { workloads } from '../controllers/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
+import { DELETION_POLICY_NAME } from '../manager/escalation/deletion-policy.ts'
 import { FORK_POLICY_NAME } from '../manager/escalation/fork-policy.ts'
 import { BINDINGS, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
 
@@ -55,9 +56,12 @@ export function getInstalledKind(object: KubeObject): InstalledKind {
   return found
 }
 
-/** Reports whether an object is the escalation policy or its binding. They are installed and kept with the CRD. */
+/** Reports whether an object is one of the policies and bindings that are installed and kept with the CRD. */
 export function isEscalationPolicy({ kind, metadata }: KubeObject): boolean {
-  return (kind === POLICIES.kind || kind === BINDINGS.kind) && [POLICY_NAME, FORK_POLICY_NAME].includes(metadata.name!)
+  return (
+    (kind === POLICIES.kind || kind === BINDINGS.kind) &&
+    [POLICY_NAME, FORK_POLICY_NAME, DELETION_POLICY_NAME].includes(metadata.name!)
+  )
 }
 
 /** Formats an object for messages: `StatefulSet tenantry/tenantry`. */

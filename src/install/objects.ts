@@ -6,6 +6,7 @@ import { formatCelLiteral } from '../manager/escalation/defaults.ts'
 import { POLICY_MINOR_VERSION } from '../manager/escalation/policy.ts'
 import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
 import { virtualClusterClassCrd } from '../manager/api/class-crd.ts'
+import { REVISION_ANNOTATIONS } from '../manager/api/crd-revision.ts'
 import { virtualClusterCrd } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
 import { controlPlaneNetworkPolicy, controlPlaneTemplate } from './control-plane.ts'
@@ -66,13 +67,13 @@ const isNamespaced = given('namespaces')
 const crd = when(given('crd.install'), {
   ...(virtualClusterCrd as unknown as Members),
   // Deleting the CRD would delete every virtual cluster.
-  metadata: metadata(virtualClusterCrd.metadata.name!, {}, KEEP_ANNOTATIONS),
+  metadata: metadata(virtualClusterCrd.metadata.name!, {}, { ...KEEP_ANNOTATIONS, ...REVISION_ANNOTATIONS }),
   spec: withPlacement(when(isNamespaced, 'single', 'namespaces')),
 })
 
 const classCrd = when(given('crd.install'), {
   ...(virtualClusterClassCrd as unknown as Members),
-  metadata: metadata(virtualClusterClassCrd.metadata.name!, {}, KEEP_ANNOTATIONS),
+  metadata: metadata(virtualClusterClassCrd.metadata.name!, {}, { ...KEEP_ANNOTATIONS, ...REVISION_ANNOTATIONS }),
 })
 
 /** Whether Cluster API is installed, or is being installed together with Tenantry. */

@@ -334,7 +334,7 @@ export const OPTIONS = {
     type: 'boolean',
     default: true,
     about:
-      "Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. false: any user who may create a VirtualCluster can run privileged pods on the nodes.",
+      "Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. The policies for forks and deletions come with it. false: any user who may create a VirtualCluster can run privileged pods on the nodes.",
   },
   'rbac.create': {
     type: 'boolean',

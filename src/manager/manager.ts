@@ -11,6 +11,7 @@ import type { Owner } from '../syncer/host/control-plane-services.ts'
 import { Syncer } from '../syncer/syncer.ts'
 import { startAuditLogCleanup } from './controller/audit-logs.ts'
 import { ClassCatalog } from './controller/classes/catalog.ts'
+import { HostHistory } from './controller/expiry/host-history.ts'
 import { UptimeCounter } from './controller/expiry/uptime.ts'
 import { ClusterOwnership } from './leader-election/ownership.ts'
 import type { ControlPlane } from './engines/engine.ts'
@@ -34,6 +35,7 @@ import {
   resumeDeletions,
   warnAboutOrphans,
 } from './controller/startup.ts'
+import { claimDataFormat } from './state/data-format.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ConfigReferences } from './controller/config-references.ts'
 import { ReferencedObjects } from './controller/referenced-objects.ts'
@@ -222,10 +224,10 @@ export class Manager {
     return this.#coordinator instanceof Replica ? this.#coordinator : undefined
   }
 
-  #startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter): void {
+  #startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter, history?: HostHistory): void {
     if (this.#stopping.signal.aborted) return
     const parts = { host: this.#host, leadership: this.#leadership, classes: this.#classes, virtualClusters }
-    this.#stopRunningSingletons = startSingletons({ ...this.#options, ...parts, uptime })
+    this.#stopRunningSingletons = startSingletons({ ...this.#options, ...parts, uptime, history })
   }
 
   async #stopSingletons(): Promise<void> {
@@ -265,6 +267,7 @@ export class Manager {
     const { signal } = this.#stopping
     const candidate = { namespace, data, ...(place !== undefined && { place }) }
     await coordinator.join(candidate, signal)
+    claimDataFormat(coordinator.registry, log)
     await retryTransient(() => reconcilePolicy(this.#options))
     await this.#replication?.start(() => this.#dns.listOwners().forEach((owner) => this.enqueue(owner)))
     await Promise.all([this.syncer.start(), this.#classes.start(), engine.start(this.#host)])
@@ -274,6 +277,10 @@ export class Manager {
     const onHost = this.syncer.clustersOnHost()
     const entries = coordinator.registry
     const uptime = new UptimeCounter(entries, this.#options.clock)
+    const history =
+      this.#options.tracksHostHistory === true
+        ? new HostHistory({ ...this.#options, host: this.#host, namespace, entries, virtualClusters: informer })
+        : undefined
     const states = await StateRegistry.open({
       entries,
       listStoredIds: () => engine.listStoredIds(),
@@ -391,7 +398,7 @@ export class Manager {
         transfers: this.#transfers,
         reopenPort: (object) => reopenPort(object, this.#services, coordinator),
         resume: (selects) => void resume(selects),
-        startSingletons: () => this.#startSingletons(informer, uptime),
+        startSingletons: () => this.#startSingletons(informer, uptime, history),
         stopSingletons: () => this.#stopSingletons(),
       }),
     )

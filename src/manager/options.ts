@@ -50,6 +50,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly leaseSeconds?: number
   /** Called when leadership is lost. The manager can no longer write and should be stopped. */
   readonly onLost?: (reason: string) => void
+  /** Whether the host can be restored to an earlier state while the store keeps its own. @default false */
+  readonly tracksHostHistory?: boolean
   newQueue<T>(): FairQueue<T>
   readonly clock: Clock
   readonly log: Log

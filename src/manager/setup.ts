@@ -265,12 +265,14 @@ export function createManager({
     ...(typeof store !== 'string' && { installation: store.installation }),
     createCoordinator(callbacks) {
       const common = { ...callbacks, host, address: address ?? '127.0.0.1', leaseSeconds, clock: runtime.clock, log }
-      if (typeof store === 'string') return new SoleManager({ ...common, store: runtime.store })
+      if (typeof store === 'string')
+        return new SoleManager({ ...common, store: runtime.store, endsAtRestore: store !== 'memory' })
       return new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
     },
     incoming: join(dataDir, INCOMING_DIRECTORY),
     ...(pod !== undefined && { pod }),
     volatile: store === 'memory',
+    tracksHostHistory: store !== 'memory' && embedded === undefined,
     hasControlPlanePods: controlPlanePodsNamespace !== undefined,
     unloadsDedicated: store !== 'memory' && !keepsDedicated,
     backupDir,

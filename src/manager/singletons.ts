@@ -3,25 +3,29 @@ import type { Client, Informer } from '../client/contract.ts'
 import type { VirtualCluster } from './api/virtual-cluster.ts'
 import type { ClassCatalog } from './controller/classes/catalog.ts'
 import { ClassController } from './controller/classes/class-controller.ts'
+import { ClaimGuard } from './controller/deletion/claim-guard.ts'
 import { ExpiryController } from './controller/expiry/expiry-controller.ts'
+import type { HostHistory } from './controller/expiry/host-history.ts'
 import type { UptimeCounter } from './controller/expiry/uptime.ts'
 import { Provider } from './cluster-api/provider.ts'
 import type { Leadership } from './leader-election/elector.ts'
 import { FencedClient } from './leader-election/fenced-client.ts'
 import type { ManagerOptions } from './options.ts'
 
-export interface SingletonOptions extends Pick<ManagerOptions, 'newQueue' | 'clock' | 'log'> {
+export interface SingletonOptions extends Pick<ManagerOptions, 'newQueue' | 'clock' | 'log' | 'pod'> {
   /** Writes only while this process is the leader. */
   readonly host: Client
   readonly leadership: Leadership
   readonly uptime: UptimeCounter
+  readonly history: HostHistory | undefined
   readonly classes: ClassCatalog
   readonly virtualClusters: Informer<VirtualCluster>
 }
 
 /** Starts the controllers, and returns a function that stops them. */
 export function startSingletons(options: SingletonOptions): () => Promise<void> {
-  const { host, leadership, classes, virtualClusters, uptime, clock, log } = options
+  const { host, leadership, classes, virtualClusters, uptime, history, pod, clock, log } = options
+  const identity = leadership.namespace
   const controllers = [
     new Provider({
       client: host,
@@ -38,7 +42,9 @@ export function startSingletons(options: SingletonOptions): () => Promise<void> 
       log,
       now: () => clock.now(),
     }),
-    new ExpiryController({ host, virtualClusters, identity: leadership.namespace, uptime, clock, log }),
+    ...(history === undefined ? [] : [history]),
+    new ExpiryController({ host, virtualClusters, identity, uptime, classes, history, clock, log }),
+    new ClaimGuard({ host, virtualClusters, identity, classes, pod, queue: options.newQueue(), log }),
   ]
   for (const controller of controllers) controller.start()
   return async () => void (await Promise.all(controllers.map((controller) => controller.stop())))

@@ -6,6 +6,9 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { silentLog } from '../../src/cluster/log.ts'
 import { createCluster, resources, type KubeObject } from '../../src/index.ts'
+import { applyAll, findExisting } from '../../src/install/apply.ts'
+import { renderObjects } from '../../src/install/objects.ts'
+import { resolveOptions } from '../../src/install/values.ts'
 import { installCrd } from '../../src/manager/api/install-crd.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
@@ -44,6 +47,39 @@ for (const [server, start, skip] of [
         },
       }
     }
+
+    test('an installation rejects the deletions and the rollbacks that would lose data', async () => {
+      await using host = await open()
+      const { client } = host
+      const { customresourcedefinitions: crds, namespaces, virtualclusters } = resources
+      const crd = 'virtualclusters.tenantry.dev'
+      const objects = renderObjects(resolveOptions({}), {
+        namespace: 'home',
+        version: '0.1.0',
+        serves: () => false,
+      }).filter(({ metadata }) => metadata.name === crd || metadata.name === 'tenantry-deletion')
+      await applyAll(client, objects, await findExisting(client, objects, 'home'), {})
+      for (const name of ['home', 'other']) await client.create(namespaces, { metadata: { name } })
+      await eventually('the policy is in force', () =>
+        assert.rejects(client.delete(namespaces, 'home', { dryRun: true }), /Remove Tenantry first/).then(() => true),
+      )
+      await assert.rejects(client.delete(crds, crd), /Remove Tenantry first/)
+      await client.delete(namespaces, 'other')
+
+      const status = { class: { defaults: { deletionProtection: true } } }
+      for (const [name, deletionProtection] of [['own', true], ['inherits'], ['overrides', false], ['plain']] as const)
+        await client.create(virtualclusters, vc(name, { deletionProtection }), at)
+      for (const name of ['inherits', 'overrides'])
+        await client.patch(virtualclusters, name, { type: 'merge', body: { status } }, { ...at, subresource: 'status' })
+      for (const name of ['own', 'inherits'])
+        await assert.rejects(client.delete(virtualclusters, name, at), /has deletionProtection/)
+      for (const name of ['overrides', 'plain']) await client.delete(virtualclusters, name, at)
+
+      const path = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/later'
+      await client.patch(crds, crd, { type: 'json', body: [{ op: 'add', path, value: { type: 'string' } }] })
+      await assert.rejects(findExisting(client, objects, 'home'), /later release: it has v1alpha1.spec.later/)
+      await assert.rejects(applyAll(client, objects, [], {}), /would erase the newer fields/)
+    })
 
     test('overlong names and forbidden changes are rejected at admission', async () => {
       await using host = await open()

@@ -8,6 +8,7 @@ import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { createCluster, type HostCluster } from '../../src/index.ts'
+import { CLAIM_FINALIZER, setClaimFinalizer } from '../../src/manager/api/deletion.ts'
 import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
 import { freePort } from '../support/processes.ts'
@@ -110,6 +111,22 @@ suite('an installation', () => {
     const rejected = await run('uninstall')
     assert.equal(rejected.code, 1)
     assert.match(rejected.stderr, /a virtual cluster exists: tenantry\/team-a\nDelete them with/)
+    await assert.rejects(host.client.delete(resources.namespaces, 'tenantry'), /Remove Tenantry first/)
+    const protect = (deletionProtection: boolean) =>
+      host.client.patch(
+        resources.virtualclusters,
+        'team-a',
+        { type: 'merge', body: { spec: { deletionProtection } } },
+        at,
+      )
+    await protect(true)
+    assert.match((await run('uninstall --delete-virtual-clusters')).stderr, /team-a has deletionProtection, so nothing/)
+    await protect(false)
+    await setClaimFinalizer(
+      host.client,
+      await host.client.get(resources.persistentvolumeclaims, 'tenantry-data', at),
+      true,
+    )
     const { code, stderr } = await run('uninstall --delete-virtual-clusters')
     assert.equal(code, 0, stderr)
     assert.match(stderr, /^virtual cluster tenantry\/team-a deleted$/m)
@@ -121,6 +138,7 @@ suite('an installation', () => {
     assert.deepEqual((await host.client.list(workloads.statefulsets, at)).items, [])
     const claims = (await host.client.list(resources.persistentvolumeclaims, at)).items
     assert.equal(claims.length, 1)
+    assert.ok(!claims[0]!.metadata.finalizers?.includes(CLAIM_FINALIZER))
     // Another controller still holds a finalizer.
     const body = { metadata: { finalizers: ['example.com/backup'] } }
     await host.client.patch(resources.persistentvolumeclaims, claims[0]!.metadata.name!, { type: 'merge', body }, at)

@@ -1,12 +1,19 @@
 /** Accidents on the host delete no data, also without admission policies. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { systemClock } from '../../src/client/clock.ts'
 import type { Client, Resource } from '../../src/client/contract.ts'
 import { ignoreNotFound } from '../../src/client/errors.ts'
 import { MultiNamespaceClient } from '../../src/client/middleware/multi-namespace.ts'
 import { resources } from '../../src/client/resources.ts'
+import { silentLog } from '../../src/cluster/log.ts'
+import { openStore } from '../../src/cluster/storage/store.ts'
+import { HOST_RESTORED_REASON, LeaderElector } from '../../src/manager/leader-election/elector.ts'
+import { SharedLease } from '../../src/manager/replicas/shared-lease.ts'
+import { KeyspaceEntries } from '../../src/manager/state/registry-entries.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, type RunningManager } from '../support/managers.ts'
+import { startRestorableHost } from '../support/restorable-host.ts'
 
 const { customresourcedefinitions: crds, persistentvolumeclaims: claims, virtualclusters } = resources
 const CRD = 'virtualclusters.tenantry.dev'
@@ -48,7 +55,7 @@ const waitUntilGone = (host: ManagedHost, resource: Resource, name: string) =>
 test('a CRD that is deleted while no manager runs deletes no data, and the runbook brings the cluster back', async () => {
   await using host = await ManagedHost.start()
   const first = await host.manager('data', withoutPolicies)
-  const claim = await createWithClaim(host, first).finally(() => first[Symbol.asyncDispose]())
+  const claim = await createWithClaim(host, first).finally(async () => first[Symbol.asyncDispose]())
   await host.client.delete(crds, CRD)
   await using running = new AsyncDisposableStack()
   const second = running.use(await host.manager('data', withoutPolicies))
@@ -79,4 +86,164 @@ test('a manager that cannot read the CRD notices its deletion, and purges only a
   await confirm((await waitForBlock(host, 'CrdDeleted')).metadata.deletionTimestamp!)
   await waitUntilGone(host, crds, CRD)
   assert.deepEqual(await host.listSyncedObjects(), [])
+})
+
+const waitForFinalizer = (host: ManagedHost, name: string, isWanted = true) =>
+  eventually(`the finalizer of ${name} is ${isWanted}`, async () => {
+    const { finalizers = [] } = (await host.client.get(claims, name, at)).metadata
+    return finalizers.includes('tenantry.dev/data-protection') === isWanted
+  })
+
+const waitForSuspension = (host: ManagedHost, cause: RegExp) =>
+  eventually(`the suspension matches ${cause}`, async () =>
+    cause.test((await host.get('a')).status!.expiry!.suspended ?? ''),
+  )
+
+/** Reads a stopped manager's registry, after writing the given entries. */
+async function editRegistry(host: ManagedHost, changes: Record<string, string> = {}) {
+  const store = await openStore({ store: 'sqlite', dataDir: host.path('data') })
+  const entries = new KeyspaceEntries(await store.open('manager'))
+  await entries.update(() => Object.entries(changes))
+  const all = new Map<string, string | undefined>()
+  entries.follow((key, value) => all.set(key, value))
+  await store.close()
+  return all
+}
+
+test("deleting the installation's namespace keeps the claims of the manager and of tenants in it", async () => {
+  await using host = await ManagedHost.start()
+  const pod = { ...at, name: 'tenantry-0' }
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'tenantry-data' } }]
+  await host.client.create(claims, buildClaim('tenantry-data'), at)
+  await eventually('the pod is admitted', () =>
+    host.client.create(
+      resources.pods,
+      {
+        metadata: pod,
+        spec: { volumes, terminationGracePeriodSeconds: 0, containers: [{ name: 'main', image: 'tenantry' }] },
+      },
+      at,
+    ),
+  )
+  let name: string
+  {
+    await using manager = await host.manager('data', { ...withoutPolicies, pod })
+    const createGuarded = async (): Promise<string> => {
+      const { metadata } = await createWithClaim(host, manager, { placement: 'single' })
+      for (const one of [metadata.name!, 'tenantry-data']) await waitForFinalizer(host, one)
+      return metadata.name!
+    }
+    name = await createGuarded()
+    await host.client.delete(virtualclusters, 'a', at)
+    await waitUntilGone(host, claims, name)
+    await waitUntilGone(host, virtualclusters, 'a')
+    await waitForFinalizer(host, 'tenantry-data', false)
+    name = await createGuarded()
+  }
+  await host.client.delete(resources.namespaces, at.namespace)
+  await eventually('the claim is terminating', async () => (await listClaims(host))[0]!.metadata.deletionTimestamp)
+  await using manager = await host.manager('data', withoutPolicies)
+  const { metadata } = await waitForBlock(host, 'NamespaceDeleted')
+  await manager.manager.settled(at.namespace, 'a')
+  assert.equal((await host.client.list(claims, at)).items.length, 2)
+  await change(host, 'a', {
+    metadata: { annotations: { 'tenantry.dev/confirm-deletion': metadata.deletionTimestamp } },
+  })
+  await waitUntilGone(host, claims, name)
+  await waitUntilGone(host, virtualclusters, 'a')
+})
+
+test('deletionProtection of a class holds against expiry and deletion until the spec turns it off', async () => {
+  await using host = await ManagedHost.start()
+  await host.client.create(resources.virtualclusterclasses, {
+    metadata: { name: 'kept' },
+    spec: { defaults: { deletionProtection: true } },
+  })
+  await using manager = await host.manager('data', withoutPolicies)
+  await createWithClaim(host, manager, { className: 'kept', ttl: '1s' })
+  await waitForSuspension(host, /has deletionProtection/)
+  await host.client.delete(virtualclusters, 'a', at)
+  await waitForBlock(host, 'Protected')
+  await manager.manager.settled(at.namespace, 'a')
+  await (await connect(host, manager, 'a')).get(claims, 'data', inDefault)
+  await change(host, 'a', { spec: { deletionProtection: false } })
+  await waitUntilGone(host, virtualclusters, 'a')
+})
+
+test('a time to live that a restored host brings back is suspended, also after a restart, until a user extends it', async () => {
+  await using host = await ManagedHost.start()
+  const start = () => host.manager('data', { ...withoutPolicies, ...at, embedded: undefined })
+  const { metadata } = await host.create('a', { spec: { ttl: '1h' } })
+  let snapshot: object
+  {
+    await using _ = await start()
+    await waitForSuspension(host, /^$/)
+    snapshot = { data: (await host.client.get(resources.configmaps, 'tenantry-history', at))['data'] }
+    await change(host, 'a', { spec: { ttl: 'never' } })
+    await eventually('the expiry is removed', async () => (await host.get('a')).status!.expiry === undefined)
+  }
+  await change(host, 'a', { spec: { ttl: '1h' } })
+  await change(host, 'tenantry-history', snapshot, resources.configmaps)
+  {
+    await using _ = await start()
+    await waitForSuspension(host, /the host was restored/)
+  }
+  // The stored formats, which every later release must read.
+  const stored = await editRegistry(host)
+  assert.equal(stored.get('tenantry.internal/doubtful-expiries//'), `{"${metadata.uid!}":"1h "}`)
+  assert.match(stored.get('tenantry.internal/host-counter//')!, /^\d+$/)
+
+  const body = { status: { expiry: null } }
+  await host.client.patch(virtualclusters, 'a', { type: 'merge', body }, { ...at, subresource: 'status' })
+  await using _ = await start()
+  await waitForSuspension(host, /the host was restored/)
+  await change(host, 'a', { metadata: { annotations: { 'tenantry.dev/keep-until': '2100-01-01T00:00:00Z' } } })
+  await waitForSuspension(host, /^$/)
+})
+
+test('a manager keeps a newer CRD, names a newer field, and rejects newer data', async () => {
+  await using host = await ManagedHost.start()
+  const fields = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties'
+  const body = [
+    { op: 'add', path: `${fields}/later`, value: { type: 'string' } },
+    { op: 'add', path: `${fields}/engine/enum/-`, value: 'later' },
+  ]
+  const { spec } = await host.client.patch(crds, CRD, { type: 'json', body })
+  {
+    await using _ = await host.manager('data', withoutPolicies)
+    assert.deepEqual((await host.client.get(crds, CRD))['spec'], spec)
+    await host.create('a', { spec: { later: 'on' } })
+    assert.match(JSON.stringify((await host.phase('a', 'Failed')).status), /spec.later is a field of a later release/)
+  }
+  assert.equal((await editRegistry(host)).get('tenantry.internal/format//'), '1')
+  await editRegistry(host, { 'tenantry.internal/format//': '2' })
+  await assert.rejects(host.manager('data', withoutPolicies), /format 2 of a later release/)
+})
+
+test('the Lease of a single manager and that of replicas both end when the host is restored', async () => {
+  await using host = await startRestorableHost()
+  const durationMs = 3_600_000
+  let steady = 0
+  const lost: string[] = []
+  const common = { host: host.client, clock: { ...systemClock, steady: () => steady }, log: silentLog }
+  const single = new LeaderElector({
+    ...common,
+    seconds: durationMs / 1000,
+    endsAtRestore: true,
+    onReturn: async () => {},
+    onLost: (reason) => lost.push(reason),
+  })
+  const shared = new SharedLease({ ...common, id: 'one', durationMs })
+  const { signal } = new AbortController()
+  await single.claim({ namespace: 'default', data: 'a' }, signal)
+  await shared.join({ namespace: 'kube-system', data: 'b' }, signal)
+  const renewBoth = (): Promise<boolean[]> => {
+    steady += durationMs
+    return Promise.all([single.runAsLeader(async () => true).catch(() => false), shared.renew('reaches-database')])
+  }
+  await host.save()
+  assert.deepEqual(await renewBoth(), [true, true])
+  await host.restore()
+  assert.deepEqual(await renewBoth(), [false, false])
+  assert.deepEqual(lost, [HOST_RESTORED_REASON])
 })

@@ -16,6 +16,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
+    tenantry.dev/schema-revision: '1'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -1257,6 +1258,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
+    tenantry.dev/schema-revision: '1'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -216,3 +216,100 @@ spec:
   validationActions:
     - Deny
 {{- end }}
+{{- if and .Values.crd.install .Values.escalationPolicy.enabled (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: tenantry-deletion
+  labels:
+    app.kubernetes.io/name: tenantry
+    app.kubernetes.io/managed-by: {{ .Release.Service | toJson }}
+    app.kubernetes.io/version: {{ .Chart.AppVersion | toJson }}
+    tenantry.dev/component: manager
+    {{- with .Values.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  annotations:
+    tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    {{- with .Values.annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - tenantry.dev
+        apiVersions:
+          - '*'
+        operations:
+          - DELETE
+        resources:
+          - virtualclusters
+      - apiGroups:
+          - apiextensions.k8s.io
+        apiVersions:
+          - '*'
+        operations:
+          - UPDATE
+        resources:
+          - customresourcedefinitions
+        resourceNames:
+          - virtualclusters.tenantry.dev
+      - apiGroups:
+          - apiextensions.k8s.io
+        apiVersions:
+          - '*'
+        operations:
+          - DELETE
+        resources:
+          - customresourcedefinitions
+        resourceNames:
+          - virtualclusters.tenantry.dev
+          - tenantrycontrolplanes.tenantry.dev
+      - apiGroups:
+          - ''
+        apiVersions:
+          - '*'
+        operations:
+          - DELETE
+        resources:
+          - namespaces
+        resourceNames:
+          - {{ .Release.Namespace | toJson }}
+  validations:
+    - expression: '!(request.resource.resource == ''virtualclusters'') || dyn(oldObject).?spec.?deletionProtection.orValue(dyn(oldObject).?status.?class.?defaults.?deletionProtection.orValue(false)) != true'
+      message: the virtual cluster has deletionProtection, in its spec or from its class. To delete it, first set spec.deletionProtection to false
+      reason: Forbidden
+    - expression: request.resource.resource == 'virtualclusters' || request.operation != 'DELETE' || has(dyn(oldObject).metadata.deletionTimestamp) || request.resource.resource != 'namespaces' && !dyn(oldObject).metadata.?annotations[?'tenantry.dev/installation'].hasValue()
+      message: the virtual clusters of Tenantry depend on this object. Remove Tenantry first, with "tenantry uninstall" or "helm uninstall". To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
+      reason: Forbidden
+    - expression: request.operation != 'UPDATE' || dyn(oldObject).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}).all(k, k in dyn(object).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}))
+      message: this CRD is of an earlier release, and would erase the newer fields of every VirtualCluster. Keep the current CRD. To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
+      reason: Forbidden
+{{- end }}
+{{- if and .Values.crd.install .Values.escalationPolicy.enabled (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: tenantry-deletion
+  labels:
+    app.kubernetes.io/name: tenantry
+    app.kubernetes.io/managed-by: {{ .Release.Service | toJson }}
+    app.kubernetes.io/version: {{ .Chart.AppVersion | toJson }}
+    tenantry.dev/component: manager
+    {{- with .Values.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  annotations:
+    tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    {{- with .Values.annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  policyName: tenantry-deletion
+  validationActions:
+    - Deny
+{{- end }}

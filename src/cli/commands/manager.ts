@@ -10,6 +10,7 @@ import { createHostCheck, createStoreCheck } from '../../serving/checks.ts'
 import { readInteger, readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
+import { HOST_RESTORED_REASON } from '../../manager/leader-election/elector.ts'
 import type { Manager } from '../../manager/manager.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
 import { createStderrLog, printMessage } from '../output.ts'
@@ -155,10 +156,11 @@ export const command: Command = {
     for (;;) {
       const lost = await serve({ input, settings, pod, health, log, ended })
       if (lost === undefined) break
-      if (typeof settings.store === 'string')
+      const isSole = typeof settings.store === 'string'
+      if (isSole && lost !== HOST_RESTORED_REASON)
         throw new CliError(`${lost}: two managers must not use the same stored data`, exitCodes.failed)
-      // Nothing of the evicted replica is reused, because its data and its caches of the host may be out of date.
-      log.warn(`${lost}; joining the replicas again`)
+      // Nothing of the previous manager is reused, because its data and its caches of the host may be out of date.
+      log.warn(`${lost}; ${isSole ? 'starting' : 'joining the replicas'} again`)
       health.host = await openOwnHost(input)
     }
     probes?.close()
@@ -301,6 +303,8 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
   printMessage('stopping …')
   for (const server of metrics) server.close()
   await manager.stop()
+  // A closed store must not fail the probes of a process that starts again.
+  health.localStore = undefined
   await runtime.close()
   return reason
 }

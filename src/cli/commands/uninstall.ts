@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
@@ -7,7 +8,10 @@ import { isEscalationPolicy, formatObjectRef } from '../../install/kinds.ts'
 import { readManagerNamespaces } from '../../install/workload.ts'
 import { isReason } from '../../machinery/status.ts'
 import { CLASS_FINALIZER } from '../../manager/api/class.ts'
+import { isDeletionConfirmed, setClaimFinalizer } from '../../manager/api/deletion.ts'
+import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { DELETION_POLICY_NAME } from '../../manager/escalation/deletion-policy.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openCluster } from '../host.ts'
@@ -50,14 +54,21 @@ export const command: Command = {
       const clusters = await listClusters(own)
       if (clusters.length > 0) {
         if (input.options['delete-virtual-clusters'] !== true) throw createInUseError(clusters)
+        clusters.forEach(rejectProtected)
         await deleteAll(own, clusters, timeout)
       }
-      // Delete the CRDs while the manager still runs, so that it finalizes virtual clusters that were just created.
-      const { first = [], last = [] } = Object.groupBy(installed, ({ object }) =>
-        object.kind === 'CustomResourceDefinition' ? 'first' : 'last',
-      )
+      // The CRDs go before the manager, so that no virtual cluster is created without one. The policy would keep them.
+      const {
+        policy = [],
+        crds = [],
+        others = [],
+      } = Object.groupBy(installed, ({ object }) => {
+        if (object.metadata.name === DELETION_POLICY_NAME) return 'policy'
+        return object.kind === 'CustomResourceDefinition' ? 'crds' : 'others'
+      })
+      await retryBriefly(() => releaseClaims(host.client, namespace))
       if (places === undefined) await releaseClasses(host.client)
-      for (const { object } of [...first, ...last]) {
+      for (const { object } of [...policy, ...crds, ...others]) {
         if (
           (object.kind === 'CustomResourceDefinition' || isEscalationPolicy(object)) &&
           places !== undefined &&
@@ -72,7 +83,7 @@ export const command: Command = {
           )
           continue
         }
-        await deleteObject(host.client, object)
+        await retryBriefly(() => deleteObject(host.client, object))
         printMessage(`${formatObjectRef(object)} removed`)
       }
     } catch (error) {
@@ -100,6 +111,46 @@ async function releaseClasses(client: Client): Promise<void> {
     const body = { metadata: { finalizers: metadata.finalizers.filter((name) => name !== CLASS_FINALIZER) } }
     await ignoreNotFound(client.patch(resources.virtualclusterclasses, metadata.name!, { type: 'merge', body }))
   }
+}
+
+/** Like the classes, the manager's own claims have a finalizer while virtual clusters exist. */
+async function releaseClaims(client: Client, namespace: string): Promise<void> {
+  const { items } = await client.list(resources.persistentvolumeclaims, { namespace })
+  // A claim that is already deleted waits for its rescue.
+  for (const claim of items)
+    if (claim.metadata.deletionTimestamp === undefined) await setClaimFinalizer(client, claim, false)
+}
+
+const MAX_ATTEMPTS = 100
+const RETRY_DELAY_MS = 200
+
+/** An API server enforces a deleted policy for a moment longer, and the manager may write the same claim. */
+async function retryBriefly(send: () => Promise<void>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await send()
+    } catch (error) {
+      const isDenied =
+        isReason(error, 'Forbidden') && (error as Error).message.includes(`Policy '${DELETION_POLICY_NAME}'`)
+      if (attempt === MAX_ATTEMPTS || !(isDenied || isReason(error, 'Conflict'))) throw error
+      await delay(RETRY_DELAY_MS)
+    }
+  }
+}
+
+/** @throws CliError if the manager would keep the virtual cluster */
+function rejectProtected(object: VirtualCluster): void {
+  const { metadata, status } = object
+  const title = `virtual cluster ${metadata.namespace!}/${metadata.name!}`
+  if (getEffectiveSpec(object).deletionProtection === true)
+    throw new CliError(
+      `${title} has deletionProtection, so nothing was deleted`,
+      exitCodes.failed,
+      'Set its spec.deletionProtection to false first.',
+    )
+  const block = status?.deletionBlocked
+  if (block !== undefined && block.reason !== 'Protected' && !isDeletionConfirmed(metadata))
+    throw new CliError(`${title}: ${block.message}`)
 }
 
 /** The maximum number of names in an error message. */

@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { RULE_TYPES } from '../../syncer/policy/rule-validation.ts'
 import { DEFAULT_CLASS_ANNOTATION } from './class.ts'
+import { REVISION_ANNOTATIONS } from './crd-revision.ts'
 import { conditionsSchema } from './crd.ts'
 import { EXPOSE_METHODS, SPEC_FIELDS, type FieldSchema } from './effective-spec.ts'
 import { listFields } from './fields.ts'
@@ -110,7 +111,7 @@ const namespaceSelector = {
 export const virtualClusterClassCrd: KubeObject = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: 'virtualclusterclasses.tenantry.dev' },
+  metadata: { name: 'virtualclusterclasses.tenantry.dev', annotations: REVISION_ANNOTATIONS },
   spec: {
     group: 'tenantry.dev',
     scope: 'Cluster',

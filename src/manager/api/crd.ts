@@ -1,5 +1,6 @@
 /** The VirtualCluster CRD, with the schema that the host's API server validates. */
 import type { KubeObject } from '../../machinery/object.ts'
+import { REVISION_ANNOTATIONS } from './crd-revision.ts'
 import { CREDENTIALS_VERSION_SCHEMA } from './credentials.ts'
 import { DELETION_BLOCK_SCHEMA, DELETION_PROTECTION_SCHEMA } from './deletion.ts'
 import { DNS_SCHEMA, DNS_STATUS_SCHEMA } from './dns.ts'
@@ -181,7 +182,7 @@ const rules = [
 export const virtualClusterCrd: KubeObject = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: 'virtualclusters.tenantry.dev' },
+  metadata: { name: 'virtualclusters.tenantry.dev', annotations: REVISION_ANNOTATIONS },
   spec: {
     group: 'tenantry.dev',
     scope: 'Namespaced',

@@ -1,5 +1,8 @@
 /** `spec.deletionProtection` and `status.deletionBlocked`: deleted VirtualClusters whose data the manager keeps. */
-import type { ObjectMeta } from '../../machinery/object.ts'
+import type { Client } from '../../client/contract.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
+import { resources } from '../../client/resources.ts'
+import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 
 /** The namespace of an installation and of its VirtualClusters, unless a user names another. */
 export const DEFAULT_INSTALLATION_NAMESPACE = 'tenantry'
@@ -33,3 +36,12 @@ export const DELETION_BLOCK_SCHEMA = {
 
 export const isDeletionConfirmed = ({ annotations, deletionTimestamp }: ObjectMeta): boolean =>
   deletionTimestamp !== undefined && annotations?.[CONFIRM_DELETION_ANNOTATION] === deletionTimestamp
+
+/** @throws StatusError Conflict if the claim has changed */
+export async function setClaimFinalizer(host: Client, { metadata }: KubeObject, isWanted: boolean): Promise<void> {
+  const { name = '', namespace = '', resourceVersion, finalizers: before = [] } = metadata
+  if (before.includes(CLAIM_FINALIZER) === isWanted) return
+  const finalizers = isWanted ? [...before, CLAIM_FINALIZER] : before.filter((one) => one !== CLAIM_FINALIZER)
+  const body = { metadata: { resourceVersion, finalizers } }
+  await ignoreNotFound(host.patch(resources.persistentvolumeclaims, name, { type: 'merge', body }, { namespace }))
+}

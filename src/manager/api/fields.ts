@@ -1,4 +1,5 @@
 /** One row for each field of a VirtualCluster's spec. Every feature that treats fields differently reads this table. */
+import { InvalidSpecError } from './errors.ts'
 
 export interface FieldTraits {
   /** `untilCopied`: the field can be corrected until the fork exists, and removed at any time. */
@@ -96,4 +97,13 @@ export function fingerprintFields(spec: object, fields: readonly string[]): stri
   // An object that is older than `spec.nodes` lacks the field until the host applies the default.
   const values: Readonly<Record<string, unknown>> = { nodes: 'shared', ...spec }
   return JSON.stringify(fields.map((field) => values[field]))
+}
+
+/** The CRD of a later release admits fields that this manager would otherwise ignore. @throws InvalidSpecError */
+export function rejectUnknownFields(spec: object): void {
+  const unknown = Object.keys(spec).find((field) => !Object.hasOwn(FIELDS, field))
+  if (unknown !== undefined)
+    throw new InvalidSpecError(
+      `spec.${unknown} is a field of a later release; upgrade the manager, or remove the field`,
+    )
 }

@@ -7,14 +7,15 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { virtualClusterClassCrd } from './class-crd.ts'
+import { explainNewerCrd } from './crd-revision.ts'
 import { virtualClusterCrd } from './crd.ts'
 import { INSTALLATION_ANNOTATION } from './virtual-cluster.ts'
 
 const { customresourcedefinitions: crds } = resources
 
 /**
- * Creates or updates the CRD and waits until it is established. Without permission to update the CRD, the existing
- * version is used as it is. A namespace-scoped manager cannot read CRDs, so it only checks that VirtualClusters can be
+ * Creates or updates the CRD and waits until it is established. A newer CRD, or one that the manager may not update,
+ * is used as it is. A namespace-scoped manager cannot read CRDs, so it only checks that VirtualClusters can be
  * listed.
  *
  * @param beforeCreate runs if the host has no such CRD yet
@@ -34,13 +35,21 @@ export async function installCrd(host: Client, log: Log, beforeCreate?: () => Pr
 async function install(host: Client, log: Log, crd: KubeObject, beforeCreate?: () => Promise<void>): Promise<void> {
   const name = crd.metadata.name!
   const existing = await find(host, crd)
+  const newer = existing && explainNewerCrd(existing, crd)
   if (existing === undefined) {
     await beforeCreate?.()
     await create(host, crd)
+  } else if (newer !== undefined) {
+    log.warn(
+      `${newer}. This manager leaves the CRD as it is and cannot apply the newer settings; run the later release`,
+    )
   } else if (!isSuperset(existing['spec'], crd['spec'])) {
     try {
-      await host.patch(crds, name, { type: 'merge', body: { spec: crd['spec'] } })
+      const metadata = { ...crd.metadata, resourceVersion: existing.metadata.resourceVersion }
+      await host.patch(crds, name, { type: 'merge', body: { metadata, spec: crd['spec'] } })
     } catch (error) {
+      // The other writer may be of a later release.
+      if (isReason(error, 'Conflict')) return install(host, log, crd)
       if (!isReason(error, 'Forbidden')) throw error
       log.warn(
         `the ${crd['spec'].names.kind} CRD is from another version and the manager may not update it; run "tenantry install"`,

@@ -11,6 +11,7 @@ import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
 import type { IsolationDefaults } from '../isolation/profiles.ts'
 import { getInstalledSpec } from './class-policy.ts'
 import { describesDefaults, formatCelLiteral, type PolicyDefaults } from './defaults.ts'
+import { DELETION_POLICY_NAME, DELETION_POLICY_PARTS } from './deletion-policy.ts'
 import { FORK_POLICY_NAME, FORK_POLICY_PARTS } from './fork-policy.ts'
 import { hasVariables, removeVariables, toleratesVariables } from './host-variables.ts'
 import {
@@ -72,7 +73,7 @@ export async function reconcilePolicy(options: EscalationOptions): Promise<void>
   if (options.escalationPolicy === false) return removeUnownedPolicy(host)
   const defaults = collectDefaults(options)
   const state = await inspectPolicy(host, defaults)
-  if (state !== 'unsupported') await reconcileForkPolicy(host)
+  if (state !== 'unsupported') await reconcileFixedPolicies(host)
   if (state === 'current') return
   // An installation without the policy has turned it off, or is older. That is the installer's decision.
   const isOwn = state === 'different' || (state === 'missing' && (await getInstallationNamespace(host)) === undefined)
@@ -92,7 +93,7 @@ export async function preparePolicy(options: EscalationOptions): Promise<void> {
 /** Deletes a policy that a manager created. One that belongs to an installation stays. */
 export async function removeUnownedPolicy(host: Client): Promise<void> {
   if (host.namespaces !== undefined) return
-  for (const name of [POLICY_NAME, FORK_POLICY_NAME])
+  for (const name of [POLICY_NAME, FORK_POLICY_NAME, DELETION_POLICY_NAME])
     for (const resource of [BINDINGS, POLICIES]) {
       const object = await unlessForbidden(ignoreNotFound(host.get(resource, name)))
       if (object !== undefined && object.metadata.annotations?.[INSTALLATION_ANNOTATION] === undefined)
@@ -100,10 +101,13 @@ export async function removeUnownedPolicy(host: Client): Promise<void> {
     }
 }
 
-/** Outside an installation, the manager writes the fork policy itself. Without the policy, it rejects forks. */
-async function reconcileForkPolicy(host: Client): Promise<void> {
+/** Outside an installation, the manager writes the fork and deletion policies itself. */
+async function reconcileFixedPolicies(host: Client): Promise<void> {
   if (host.namespaces !== undefined || (await getInstallationNamespace(host)) !== undefined) return
-  await Promise.all(FORK_POLICY_PARTS.map(([resource, spec]) => applyPart(host, resource, FORK_POLICY_NAME, spec)))
+  await Promise.all([
+    ...FORK_POLICY_PARTS.map(([resource, spec]) => applyPart(host, resource, FORK_POLICY_NAME, spec)),
+    ...DELETION_POLICY_PARTS.map(([resource, spec]) => applyPart(host, resource, DELETION_POLICY_NAME, spec)),
+  ])
 }
 
 function collectDefaults({ isolation = {}, storeLimitBytes }: EscalationOptions): PolicyDefaults {

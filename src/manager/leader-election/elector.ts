@@ -17,6 +17,9 @@ import { Validity, type Moment } from './validity.ts'
 
 export const MANAGER_LEASE_NAME = 'tenantry-manager'
 
+/** Watches of a restored host miss changes without an error, so every cache of the host must be rebuilt. */
+export const HOST_RESTORED_REASON = 'the host was restored to an earlier state'
+
 /** Annotations of the Lease: the `data` and the `place` of its holder. See {@link Candidate}. */
 const DATA_ANNOTATION = 'tenantry.dev/data'
 const PLACE_ANNOTATION = 'tenantry.dev/place'
@@ -38,6 +41,8 @@ export interface LeaderElectorOptions {
   readonly clock: Clock
   /** The lease duration. @default 30 */
   readonly seconds?: number
+  /** Whether leadership ends with {@link HOST_RESTORED_REASON} when the Lease goes back in time. @default false */
+  readonly endsAtRestore?: boolean
   readonly log: Log
   /** Called when the Lease is renewed after leadership had lapsed. Writes resume only after the promise resolves. */
   onReturn(): Promise<void>
@@ -247,13 +252,18 @@ export class LeaderElector implements Leadership {
       }
       const lease = await this.#read()
       const holder = getHolder(lease) ?? ''
-      if (holder === this.#identity) this.#version = lease!.metadata.resourceVersion!
+      // A restore of etcd keeps the resource version of each object, even if it raises the revision.
+      const isRestored = Number(lease?.metadata.resourceVersion) < Number(this.#version)
+      const ends = isRestored && this.#options.endsAtRestore === true
+      if (isRestored && !ends) this.#options.log.warn(`${HOST_RESTORED_REASON}; this process needs a restart to resync`)
+      if (holder === this.#identity && !ends) this.#version = lease!.metadata.resourceVersion!
       else {
         // Even a free Lease ends leadership: a holder in between may have changed anything.
-        const reason =
+        const takeover =
           holder === ''
             ? `the Lease ${this.namespace}/${this.#lease} was deleted or cleared`
             : `${this.#holders} ${holder} has taken over`
+        const reason = ends ? HOST_RESTORED_REASON : takeover
         this.#lost = new Error(reason)
         this.#options.onLost(reason)
       }

@@ -14,6 +14,7 @@ import { isReason } from '../../machinery/status.ts'
 import {
   formatMicroTime,
   getHolder,
+  HOST_RESTORED_REASON,
   LeaderElector,
   MANAGER_LEASE_NAME,
   type Candidate,
@@ -92,9 +93,12 @@ export class SharedLease {
     }
   }
 
-  /** Resolves with false if this replica was evicted. Calls must not overlap. @throws Error if the host is unavailable */
+  /**
+   * Resolves with false if this replica was evicted, or if the host has lost a renewal. Calls must not overlap.
+   * @throws Error if the host is unavailable
+   */
   async renew(state: EntryState): Promise<boolean> {
-    const { id, clock } = this.#options
+    const { id, clock, log } = this.#options
     for (let attempt = 0; attempt < 3; attempt++) {
       const entry = this.entries.get(id)
       if (entry === undefined || getHolder(this.#lease) !== this.#holder) return false
@@ -106,6 +110,10 @@ export class SharedLease {
       if (isRenewed) return true
       // An earlier renewal may have succeeded although its response was lost.
       this.#lease = await this.#read()
+      if (Number.parseInt(this.entries.get(id) ?? '') < Number.parseInt(entry)) {
+        log.warn(HOST_RESTORED_REASON)
+        return false
+      }
     }
     throw new Error(`the host rejects the renewal of the Lease ${this.#namespace}/${MANAGER_LEASE_NAME}`)
   }

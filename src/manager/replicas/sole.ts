@@ -17,6 +17,8 @@ export interface SoleManagerOptions extends CoordinatorCallbacks {
   /** The address to listen on. */
   readonly address: string
   readonly leaseSeconds?: number | undefined
+  /** See LeaderElectorOptions. A store in memory would not outlast the restart. */
+  readonly endsAtRestore?: boolean
   readonly clock: Clock
   readonly log: Log
 }
@@ -31,13 +33,24 @@ export class SoleManager implements Coordinator {
   readonly #store: Store
   readonly #closed = new AbortController()
 
-  constructor({ host, store, address, leaseSeconds, clock, log, onReturn, onEnd }: SoleManagerOptions) {
+  constructor({
+    host,
+    store,
+    address,
+    leaseSeconds,
+    endsAtRestore = false,
+    clock,
+    log,
+    onReturn,
+    onEnd,
+  }: SoleManagerOptions) {
     this.#store = store
     this.leadership = new LeaderElector({
       host,
       clock,
       ...(leaseSeconds !== undefined && { seconds: leaseSeconds }),
       log,
+      endsAtRestore,
       onReturn,
       onLost(reason) {
         log.error(`${reason}: this manager is no longer the leader and stops`)

@@ -80,7 +80,7 @@ function wasDeletedWith(container: ObjectMeta, { creationTimestamp, deletionTime
   return container.deletionTimestamp !== undefined || (created > creationTimestamp! && created >= deletionTimestamp!)
 }
 
-async function wasNamespaceDeleted(host: Client, object: ObjectMeta): Promise<boolean> {
+export async function wasNamespaceDeleted(host: Client, object: ObjectMeta): Promise<boolean> {
   try {
     return wasDeletedWith((await host.get(resources.namespaces, object.namespace!)).metadata, object)
   } catch (error) {

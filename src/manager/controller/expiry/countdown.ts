@@ -42,18 +42,31 @@ export interface Decision {
 }
 
 /** Whether a countdown was computed from the object as it is now. */
-export function isUpToDate({ status }: Countdown, object: VirtualCluster): boolean {
+export function isUpToDate({ status }: Countdown, object: VirtualCluster, hold: string | undefined): boolean {
   const keepUntil = object.metadata.annotations?.[KEEP_UNTIL_ANNOTATION]
   return (
-    status.ttl === object.spec.ttl && status.keepUntil === keepUntil && status.suspended === explainSuspension(object)
+    status.ttl === object.spec.ttl &&
+    status.keepUntil === keepUntil &&
+    status.suspended === (hold ?? explainSuspension(object))
   )
 }
 
-/** @param object has a `spec.ttl` that is a duration */
-export function decide(object: VirtualCluster, previous: Countdown | undefined, clocks: ClockReading): Decision {
+/**
+ * @param object has a `spec.ttl` that is a duration
+ * @param hold a reason to suspend the expiry that the object alone does not show
+ */
+export function decide(
+  object: VirtualCluster,
+  previous: Countdown | undefined,
+  clocks: ClockReading,
+  hold?: string,
+): Decision {
   const known = previous?.status.ttl === object.spec.ttl ? previous : undefined
   const followed = follow(known ?? start(object, clocks), clocks)
-  const countdown = recordUptime(applyExtension(followed, object, clocks), clocks.uptime)
+  const countdown = recordUptime(
+    applyExtension(followed, object, clocks, hold ?? explainSuspension(object)),
+    clocks.uptime,
+  )
   const { status, deadline, warnedAt } = countdown
   const { steady, host } = clocks
   if (status.suspended !== undefined) return { countdown, action: 'wait', next: Infinity }
@@ -102,9 +115,9 @@ function applyExtension(
   countdown: Countdown,
   object: VirtualCluster,
   { host, local, steady }: ClockReading,
+  suspended: string | undefined,
 ): Countdown {
   const keepUntil = object.metadata.annotations?.[KEEP_UNTIL_ANNOTATION]
-  const suspended = explainSuspension(object)
   const { ttl, time } = countdown.status
   const status = { ttl, time, ...(keepUntil !== undefined && { keepUntil }), ...(suspended && { suspended }) }
   const earliest = keepUntil === countdown.status.keepUntil ? undefined : parseTime(keepUntil)

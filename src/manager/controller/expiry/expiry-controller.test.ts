@@ -33,7 +33,7 @@ test('ExpiryController follows jumps of both wall clocks, also while it is stopp
   await installCrd(host, silentLog)
   const virtualClusters = host.informer(resources.virtualclusters)
   const uptime = new UptimeCounter(new KeyspaceEntries(await runtime.store.open('registry')), hostClock)
-  const createController = () => new ExpiryController({ host, virtualClusters, identity: 'own', uptime, clock: { ...hostClock, after }, log: silentLog }) // prettier-ignore
+  const createController = () => new ExpiryController({ host, virtualClusters, identity: 'own', uptime, classes: { informer: undefined }, clock: { ...hostClock, after }, log: silentLog }) // prettier-ignore
   let controller = createController()
   parts.defer(() => controller.stop())
   controller.start()

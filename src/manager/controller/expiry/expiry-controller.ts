@@ -13,7 +13,10 @@ import { isReason } from '../../../machinery/status.ts'
 import { parseTtl, type ExpiryStatus } from '../../api/ttl.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { keyOf } from '../../state/registry.ts'
+import type { ClassCatalog } from '../classes/catalog.ts'
+import { isProtected } from '../deletion/protection.ts'
 import { CLOCK_TOLERANCE_MS, decide, isUpToDate, type ClockReading, type Countdown } from './countdown.ts'
+import type { HostHistory } from './host-history.ts'
 import type { UptimeCounter } from './uptime.ts'
 
 /** How soon a jump of the wall clock is noticed. */
@@ -26,6 +29,9 @@ export interface ExpiryControllerOptions {
   /** The value of MANAGER_ANNOTATION on the virtual clusters of this manager. */
   readonly identity: string
   readonly uptime: UptimeCounter
+  readonly classes: Pick<ClassCatalog, 'informer'>
+  /** Undefined if the host cannot be restored without the manager's store. */
+  readonly history?: HostHistory | undefined
   readonly clock: Clock
   readonly log: Log
 }
@@ -84,7 +90,12 @@ export class ExpiryController {
     this.#entries.set(uid, entry)
     entry.object = object
     const { countdown } = entry
-    if (countdown !== undefined && isUpToDate(countdown, object) && equalJson(countdown.status, status.expiry)) return
+    if (
+      countdown !== undefined &&
+      isUpToDate(countdown, object, this.#explainHold(object)) &&
+      equalJson(countdown.status, status.expiry)
+    )
+      return
     entry.next = -Infinity
     this.#schedule(0)
   }
@@ -113,7 +124,13 @@ export class ExpiryController {
     const offset = clock.now() - steady
     const hasJumped = Math.abs(offset - this.#offset) > CLOCK_TOLERANCE_MS
     if (hasJumped) this.#offset = offset
-    const due = [...this.#entries.values()].filter(({ next }) => hasJumped || next <= steady)
+    const due = [...this.#entries.values()].filter(
+      ({ next, countdown, object }) =>
+        hasJumped ||
+        next <= steady ||
+        // A class or a restore can change the hold without a change of the object.
+        (countdown !== undefined && !isUpToDate(countdown, object, this.#explainHold(object))),
+    )
     for (const entry of due) {
       const { object } = entry
       if (this.#stopping.signal.aborted) return
@@ -140,8 +157,9 @@ export class ExpiryController {
       return Infinity
     }
     const { name = '', namespace = '', uid = '', resourceVersion = '' } = object.metadata
+    await this.#options.history?.verify()
     const clocks = await this.#readClocks(namespace)
-    const { countdown, action, next } = decide(object, entry.countdown, clocks)
+    const { countdown, action, next } = decide(object, entry.countdown, clocks, this.#explainHold(object))
     const { time, suspended, ttl } = countdown.status
     const isNewlySuspended = suspended !== undefined && suspended !== entry.countdown?.status.suspended
     entry.countdown = countdown
@@ -160,6 +178,15 @@ export class ExpiryController {
     this.#recorder.record(object, { type: 'Normal', reason: 'Expired', message })
     this.#options.log.info(`${keyOf(object)}: ${message}`)
     return Infinity
+  }
+
+  #explainHold(object: VirtualCluster): string | undefined {
+    const { classes, history } = this.#options
+    const { name = '', namespace = '' } = object.metadata
+    if (isProtected(object, classes))
+      return 'the virtual cluster has deletionProtection; to let it expire, set spec.deletionProtection to false'
+    if (history?.isDoubtful(object) !== true) return undefined
+    return `the host was restored, and spec.ttl may have been removed or extended after its snapshot; to let the virtual cluster expire, change spec.ttl or run "tenantry extend ${name} 1h -n ${namespace}"`
   }
 
   /** The API server stamps an object with its own time even in a dry run. */

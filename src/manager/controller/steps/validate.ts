@@ -4,6 +4,7 @@ import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { checkTenantRules, mergeRules } from '../../../syncer/policy/tenant-rules.ts'
 import type { WithdrawnRules } from '../../../syncer/policy/withdrawn-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
+import { rejectUnknownFields } from '../../api/fields.ts'
 import { getUid } from '../../api/ids.ts'
 import { MAX_NAME_LENGTH, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { checkInit } from '../../init/content.ts'
@@ -48,6 +49,7 @@ export function validateSpec(
     throw new InvalidSpecError(
       `spec.placement ${spec.placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
     )
+  rejectUnknownFields(spec)
   checkInit(spec.init)
   resolveKubeconfigSecrets(spec.kubeconfigSecrets, { namespace: metadata.namespace!, name })
   if (spec.nodes === 'own' && spec.isolation !== undefined)
