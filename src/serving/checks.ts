@@ -20,15 +20,16 @@ export function createHostCheck({ client }: { readonly client: Client }): Check 
   }
 }
 
-/** Checks that the store can persist writes. */
-export function createStoreCheck(store: () => Store | undefined): Check {
+/** Checks that the store can persist writes. Liveness tolerates a full volume: a restart frees nothing, and ends reads. */
+export function createStoreCheck(store: () => Store | undefined, probe: 'liveness' | 'readiness'): Check {
   return {
     name: 'store',
     async problem() {
       try {
         await store()?.check()
       } catch (error) {
-        return error instanceof StoreError && error.code === 'full' ? 'the disk is full' : 'writes are failing'
+        if (!(error instanceof StoreError) || error.code !== 'full') return 'writes are failing'
+        if (probe === 'readiness') return 'the disk is full'
       }
       return undefined
     },

@@ -50,6 +50,8 @@ export interface Committed {
   readonly opened: readonly Opened[]
   /** The keyspaces whose rows were not written, by number. @default none */
   readonly rejected?: ReadonlyMap<number, StoreError>
+  /** Set if the storage accepts only some writes, so that this commit is no sign of health. */
+  readonly problem?: StoreError
 }
 
 /** See `Store.copy`. */

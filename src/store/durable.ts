@@ -430,9 +430,10 @@ class DurableStore implements Store, RangeOwner {
     return memory
   }
 
-  #committed(batch: Batch, { opened, rejected }: Committed): void {
+  #committed(batch: Batch, { opened, rejected, problem }: Committed): void {
     this.#committing = undefined
-    this.#lastWriteAt = this.now()
+    if (problem === undefined) this.#lastWriteAt = this.now()
+    else this.#report(problem)
     const transactions = rejected === undefined ? batch.transactions : this.#abortRejected(batch, rejected)
     // Under load the backend starts the next commit while this one is published. Otherwise the next commit waits for the
     // end of the tick and includes its writes, because a message to the backend costs more than a write.

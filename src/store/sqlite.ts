@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import type { Backend } from './backend.ts'
 import type { Store } from './contract.ts'
 import { durableStore } from './durable.ts'
+import { StoreError } from './error.ts'
 import { withDefaults, type StoreOptions } from './memory.ts'
 import { DatabaseThread } from './sqlite/thread.ts'
 
@@ -20,6 +21,11 @@ export interface SqliteOptions extends StoreOptions {
    * @default 0
    */
   readonly loopCommits?: number
+  /**
+   * The keyspace that records deletions. The store reserves space, so that drops and the writes of this keyspace succeed
+   * on a full volume. @default no space is reserved
+   */
+  readonly essentialKeyspace?: string | undefined
 }
 
 /**
@@ -35,7 +41,12 @@ export async function sqliteStore(options: SqliteOptions): Promise<Store> {
 /** @throws StoreError (`locked`, `format`, `full`, `failed`) */
 export async function sqliteBackend(options: SqliteOptions): Promise<Backend> {
   const thread = await DatabaseThread.start(
-    { file: resolve(options.file), maxBytes: options.maxBytes, maxLogBytes: options.maxLogBytes ?? 32 << 20 },
+    {
+      file: resolve(options.file),
+      maxBytes: options.maxBytes,
+      maxLogBytes: options.maxLogBytes ?? 32 << 20,
+      essentialKeyspace: options.essentialKeyspace,
+    },
     options.loopCommits ?? 0,
     withDefaults(options).onError,
   )
@@ -43,7 +54,15 @@ export async function sqliteBackend(options: SqliteOptions): Promise<Backend> {
     get isDead() {
       return thread.dead !== undefined
     },
-    commit: ({ opens, rows, drops }) => thread.request({ type: 'commit', opens, rows, drops }),
+    async commit({ opens, rows, drops }) {
+      const { opened, skipped } = await thread.request({ type: 'commit', opens, rows, drops })
+      if (skipped === undefined) return { opened }
+      const problem = new StoreError(
+        'full',
+        `the volume of ${options.file} is full; enlarge the volume, or delete a virtual cluster`,
+      )
+      return { opened, problem, rejected: new Map([...skipped].map((number) => [number, problem])) }
+    },
     page: (range, after) => thread.request({ type: 'page', range, after }),
     ids: async () => (await thread.request({ type: 'ids' })).ids,
     measure: async (id) => (await thread.request({ type: 'measure', id })).usage,

@@ -140,14 +140,15 @@ export const command: Command = {
     const started: Check = { name: 'started', problem: () => (health.isReady ? undefined : 'the manager is starting') }
     const hostCheck: Check = { name: 'host', problem: () => createHostCheck(health.host).problem() }
     // No probe depends on a database: a restart cannot repair it, and would lose the memory that serves reads.
-    const stored = createStoreCheck(() => health.localStore)
+    const stored = createStoreCheck(() => health.localStore, 'readiness')
+    const alive = createStoreCheck(() => health.localStore, 'liveness')
     const probes =
       probePort === undefined
         ? undefined
         : await serveProbes(
             probePort,
             pod === undefined ? '127.0.0.1' : '::',
-            { '/startupz': [started], '/livez': [stored], '/readyz': [started, hostCheck, stored] },
+            { '/startupz': [started], '/livez': [alive], '/readyz': [started, hostCheck, stored] },
             systemClock.steady,
           )
     // A store that cannot be opened must end the process.
@@ -210,10 +211,11 @@ interface ServeOptions {
 /** Runs a manager on `health.host`, which it closes. Resolves with the reason if the manager has lost its data to another. */
 async function serve({ input, settings, pod, health, log, ended }: ServeOptions): Promise<string | undefined> {
   await using host = health.host
-  const [{ Runtime }, { openStore }, { createManager }] = await Promise.all([
+  const [{ Runtime }, { openStore }, { createManager }, { REGISTRY_KEYSPACE }] = await Promise.all([
     import('../../cluster/runtime/runtime.ts'),
     import('../../cluster/storage/store.ts'),
     import('../../manager/setup.ts'),
+    import('../../manager/state/registry.ts'),
   ])
   const { dataDir, store: chosen } = settings
   makeDataDir(dataDir)
@@ -233,7 +235,10 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
         })
   const store = typeof chosen === 'string' ? chosen : database
   if (store === undefined) return undefined
-  const opened = typeof store === 'string' ? (health.localStore = await openStore({ store, dataDir })) : store.store
+  const opened =
+    typeof store === 'string'
+      ? (health.localStore = await openStore({ store, dataDir, essentialKeyspace: REGISTRY_KEYSPACE }))
+      : store.store
   const runtime = new Runtime({ log, store: opened })
   const [first, ...others] = readStrings(input, 'namespace')
   const home = first ?? pod?.namespace

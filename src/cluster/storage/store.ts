@@ -19,6 +19,8 @@ export interface StoreChoice {
   readonly dataDir: string
   /** See SqliteOptions. */
   readonly loopCommits?: number
+  /** See SqliteOptions. */
+  readonly essentialKeyspace?: string
 }
 
 /** Returns the location of an open store's file, or undefined for a memory store. */
@@ -43,13 +45,13 @@ export function getFileLocation(file: string): string | undefined {
 
 /** @param now milliseconds since the epoch */
 export async function openStore(
-  { store, dataDir, loopCommits = 0 }: StoreChoice,
+  { store, dataDir, loopCommits = 0, essentialKeyspace }: StoreChoice,
   now: () => number = Date.now,
 ): Promise<Store> {
   if (store === 'memory') return (await import('../../store/memory.ts')).memoryStore({ now })
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
   const { sqliteStore } = await import('../../store/sqlite.ts')
-  const opened = await sqliteStore({ file: join(dataDir, STORE_FILE), loopCommits, now })
+  const opened = await sqliteStore({ file: join(dataDir, STORE_FILE), loopCommits, essentialKeyspace, now })
   // A migration writes the marker while it has the file open, so only a check after opening is reliable.
   if (readMovedMarker(dataDir) === undefined) return opened
   await opened.close()

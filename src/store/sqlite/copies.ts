@@ -7,7 +7,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { CopyRequest, CopyResult } from '../backend.ts'
 
 const SLICE_ROWS = 2000
-const SLICE_BYTES = 2 << 20
+export const SLICE_BYTES = 2 << 20
 
 interface Copy {
   readonly source: number

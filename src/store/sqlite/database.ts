@@ -3,8 +3,10 @@ import { DatabaseSync, type StatementSync } from 'node:sqlite'
 import type { CopyRequest, CopyResult, Opened, Page, RangeRecord } from '../backend.ts'
 import { UsageCounter, type Usage } from '../usage.ts'
 import { readRows, removed, rowSize, tombstone, writeRow, type Row } from '../frame.ts'
-import { Copies } from './copies.ts'
-import type { DatabaseOptions } from './protocol.ts'
+import { Copies, SLICE_BYTES } from './copies.ts'
+import type { CommitResult, DatabaseOptions } from './protocol.ts'
+import { isOutOfSpace } from './reserve.ts'
+import { SpaceKeeper } from './space.ts'
 import type { RangeSummary } from '../contract.ts'
 
 /** "TNRY" */
@@ -15,6 +17,8 @@ const VERSION = 1
 const PAGE_BYTES = 512 * 1024
 /** The number of entries of a dropped keyspace that one transaction removes. */
 const DELETE_BATCH_ROWS = 256
+/** The log of this many fits into the reserve. */
+const SCARCE_DELETE_BATCH_ROWS = 32
 
 /**
  * Entries have a row id and an index on their key. In a table ordered by key, values larger than a quarter of a page
@@ -48,7 +52,11 @@ export class FormatError extends Error {}
 
 /** The store's SQLite file. Every method blocks its thread. */
 export class Database {
+  readonly maxLogBytes: number
   readonly #db: DatabaseSync
+  readonly #space: SpaceKeeper | undefined
+  readonly #essentialKeyspace: string
+  #mayShrink = false
   readonly #put: StatementSync
   readonly #remove: StatementSync
   readonly #setRevision: StatementSync
@@ -63,13 +71,15 @@ export class Database {
   /** The approximate bytes written to the log since the last checkpoint. */
   #logged: number
 
-  constructor({ file, maxBytes }: DatabaseOptions) {
+  constructor({ file, maxBytes, maxLogBytes, essentialKeyspace }: DatabaseOptions) {
     // Counts the log that a killed process left. Otherwise the log would grow across a series of short-lived processes.
     this.#logged = statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0
     const db = new DatabaseSync(file, { timeout: 0 })
     this.#db = db
     // Set before the first read, so that SQLite creates no shared-memory file and rejects a second process.
     db.exec('PRAGMA locking_mode = EXCLUSIVE')
+    // Only an empty file can get this setting, which lets the file shrink.
+    if (essentialKeyspace !== undefined && statSync(file).size === 0) db.exec('PRAGMA auto_vacuum = INCREMENTAL')
     const mode = db.prepare('PRAGMA journal_mode = WAL').get()
     if (mode?.['journal_mode'] !== 'wal') throw new FormatError('the file system does not allow a write-ahead log')
     // FULL syncs the log before each commit returns. serve.ts decides when to checkpoint.
@@ -84,6 +94,9 @@ export class Database {
     this.#prepareSchema()
     db.exec('COMMIT')
     if (maxBytes !== undefined) db.exec(`PRAGMA max_page_count = ${Math.max(1, Math.floor(maxBytes / 4096))}`)
+    this.#essentialKeyspace = essentialKeyspace ?? ''
+    this.#space = essentialKeyspace === undefined ? undefined : new SpaceKeeper(db, file)
+    this.maxLogBytes = Math.min(maxLogBytes, this.#space?.maxLogBytes ?? Infinity)
 
     this.#put = db.prepare(`
       INSERT INTO entries (range, key, value, revision, created) VALUES (?, ?, ?, ?, ?)
@@ -106,11 +119,36 @@ export class Database {
   }
 
   /** Commits atomically. The changes are on disk when this method returns. */
-  commit(opens: readonly RangeRecord[], rows: Buffer, drops: readonly string[]): readonly Opened[] {
+  commit(opens: readonly RangeRecord[], rows: Buffer, drops: readonly string[]): CommitResult {
+    try {
+      return { opened: this.#runOrdinary(rows.length * 2, () => this.#commit(opens, rows, drops)) }
+    } catch (error) {
+      if (this.#space === undefined || !isOutOfSpace(error)) throw error
+    }
+    const essential = this.#findRange.get(this.#essentialKeyspace)?.['number']
+    const skipped = new Set<number>()
+    for (const { range, value } of readRows(rows)) if (value !== removed && range !== essential) skipped.add(range)
+    return { opened: this.#runEssential(() => this.#commit(opens, rows, drops, skipped)), skipped }
+  }
+
+  #runOrdinary<T>(bytes: number, work: () => T): T {
+    return this.#space === undefined ? work() : this.#space.runOrdinary(bytes, this.#logged, work)
+  }
+
+  #runEssential<T>(work: () => T): T {
+    return this.#space === undefined ? work() : this.#space.runEssential(work)
+  }
+
+  #commit(
+    opens: readonly RangeRecord[],
+    rows: Buffer,
+    drops: readonly string[],
+    skipped?: ReadonlySet<number>,
+  ): readonly Opened[] {
     const dropped: number[] = []
     const opened = this.#transaction(() => {
       const found = opens.map((range) => this.#open(range))
-      this.#write(rows)
+      this.#write(rows, skipped)
       for (const id of drops) {
         const number = this.#dropRange.get(id)?.['number'] as number | undefined
         if (number === undefined) continue
@@ -175,6 +213,8 @@ export class Database {
     const copies = (this.#copies ??= new Copies(this.#db, (range) => this.#garbage.push(range)))
     let isOver = true
     try {
+      // A slice cannot be repeated after a rollback, so its space is secured beforehand.
+      this.#runOrdinary(SLICE_BYTES, () => undefined)
       const { result, bytes } = this.#transaction(() => copies.advance(request))
       this.#logged += bytes * 2 + 16_384
       isOver = result !== undefined
@@ -193,30 +233,32 @@ export class Database {
 
   /** Verifies that the file is writable by rewriting and syncing its version. */
   check(): void {
-    this.#transaction(() => this.#db.exec(`PRAGMA user_version = ${VERSION}`))
+    this.#space?.check()
+    this.#runOrdinary(0, () => this.#transaction(() => this.#db.exec(`PRAGMA user_version = ${VERSION}`)))
     this.#logged += 4096
   }
 
-  /** Whether entries of dropped keyspaces remain. */
+  /** Whether entries or pages of dropped keyspaces remain. */
   get hasGarbage(): boolean {
-    return this.#garbage.length > 0
+    return this.#garbage.length > 0 || this.#mayShrink
   }
 
   /** Removes one batch of entries of dropped keyspaces. */
   collect(): void {
     const range = this.#garbage[0]
+    this.#mayShrink = this.#space !== undefined && (range !== undefined || this.#space.shrink())
     if (range === undefined) return
-    const done = this.#transaction(() => {
+    const limit = this.#space?.isScarce() === true ? SCARCE_DELETE_BATCH_ROWS : DELETE_BATCH_ROWS
+    const removeBatch = (): boolean => {
       const { changes } = this.#db
-        .prepare(
-          `DELETE FROM entries WHERE number IN (SELECT number FROM entries WHERE range = ? LIMIT ${DELETE_BATCH_ROWS})`,
-        )
+        .prepare(`DELETE FROM entries WHERE number IN (SELECT number FROM entries WHERE range = ? LIMIT ${limit})`)
         .run(range)
-      if (changes === DELETE_BATCH_ROWS) return false
+      if (changes === limit) return false
       this.#db.prepare('DELETE FROM dropped WHERE range = ?').run(range)
       return true
-    })
-    this.#logged += DELETE_BATCH_ROWS * 4096
+    }
+    const done = this.#runEssential(() => this.#transaction(removeBatch))
+    this.#logged += limit * 4096
     if (done) this.#garbage.shift()
   }
 
@@ -228,10 +270,11 @@ export class Database {
   /** Moves the write-ahead log into the file. The next commit restarts the log. */
   checkpoint(): void {
     this.#logged = 0
-    this.#db.exec('PRAGMA wal_checkpoint(PASSIVE)')
+    this.#runEssential(() => this.#db.exec('PRAGMA wal_checkpoint(PASSIVE)'))
   }
 
   close(): void {
+    this.#space?.close()
     this.#db.close()
   }
 
@@ -263,9 +306,10 @@ export class Database {
     return { id, number: Number(lastInsertRowid), seed, createdAt, revision: 1 }
   }
 
-  #write(rows: Buffer): void {
+  #write(rows: Buffer, skipped: ReadonlySet<number> | undefined): void {
     const revisions = new Map<number, number>()
     for (const row of readRows(rows)) {
+      if (skipped?.has(row.range) === true) continue
       this.#writeRow(row.range, row)
       if (this.#copies?.isActive === true)
         for (const target of this.#copies.listTargets(row.range)) this.#writeRow(target, row)

@@ -24,9 +24,15 @@ export interface Failure {
   readonly code: number | undefined
 }
 
+export interface CommitResult {
+  readonly opened: readonly Opened[]
+  /** Set if the volume is full: the numbers of the keyspaces whose rows were left out. */
+  readonly skipped?: ReadonlySet<number>
+}
+
 export type Reply =
   | { readonly type: 'ready' }
-  | { readonly type: 'committed'; readonly opened: readonly Opened[] }
+  | ({ readonly type: 'committed' } & CommitResult)
   | ({ readonly type: 'page' } & Page)
   | { readonly type: 'ids'; readonly ids: readonly string[] }
   | { readonly type: 'measure'; readonly usage: Usage }
@@ -44,4 +50,6 @@ export interface DatabaseOptions {
   readonly maxBytes: number | undefined
   /** A log of about this size is checkpointed before the next commit. */
   readonly maxLogBytes: number
+  /** See SqliteOptions. */
+  readonly essentialKeyspace: string | undefined
 }

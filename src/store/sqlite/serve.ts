@@ -37,10 +37,10 @@ export function serve(options: DatabaseOptions, port: Port): void {
     switch (request.type) {
       case 'commit': {
         const { rows } = request
-        const opened = db.commit(request.opens, Buffer.from(rows.buffer, 0, rows.length), request.drops)
+        const result = db.commit(request.opens, Buffer.from(rows.buffer, 0, rows.length), request.drops)
         reply(
-          { type: 'committed', opened },
-          opened.map(({ rows }) => rows),
+          { type: 'committed', ...result },
+          result.opened.map(({ rows }) => rows),
         )
         break
       }
@@ -80,7 +80,7 @@ export function serve(options: DatabaseOptions, port: Port): void {
    * idle.
    */
   function keepHouse(db: Database): void {
-    if (db.logged > options.maxLogBytes) db.checkpoint()
+    if (db.logged > db.maxLogBytes) db.checkpoint()
     if (db.hasGarbage && !collecting) {
       collecting = true
       setImmediate(collect)
