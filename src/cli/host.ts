@@ -11,6 +11,7 @@ import { readString, type Input } from './command.ts'
 import { readMark } from '../operations/connect/contexts.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { printMessage } from './output.ts'
+import { printOnSignal } from './signals.ts'
 import { readState } from './state.ts'
 import { TenantCheckWire } from '../operations/tenant-check.ts'
 import { SlowRequestWire } from '../operations/slow-request-notice.ts'
@@ -91,6 +92,7 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
     ...(cluster !== undefined && { cluster }),
     again: (words, without) => formatCommandLine(words, input, without),
     notify: printMessage,
+    notifyOnInterrupt: printOnSignal,
     [Symbol.asyncDispose]: () => client.close(),
   }
 }

@@ -18,6 +18,8 @@ export interface Host {
   again(words: string, without?: 'namespace'): string
   /** Reports progress. A line that needs the user's attention starts with `warning: ` or `note: `. */
   notify(line: string): void
+  /** Sets what the user is told after interrupting the operation. Returns the function that withdraws it. */
+  notifyOnInterrupt?(describe: () => string): () => void
 }
 
 /** A host that messages name. */

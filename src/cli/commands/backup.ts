@@ -1,8 +1,7 @@
-import type { Writable } from 'node:stream'
 import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openOutput } from '../../operations/backup/output-file.ts'
-import { saveBackup } from '../../operations/backup/save.ts'
+import { saveAll } from '../../operations/backup/save.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
@@ -103,28 +102,4 @@ async function selectClusters(host: OpenHost, input: Input): Promise<readonly Vi
   })
   if (items.length === 0) throw new CliError('there are no virtual clusters', exitCodes.notFound)
   return items
-}
-
-/** Continues after a virtual cluster fails. Returns the failures, all but the last of which it has printed. */
-async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: Writable, timeoutSeconds: number) {
-  const failed: CliError[] = []
-  for (const object of objects) {
-    const progress = { hasWritten: false }
-    try {
-      await saveBackup(host, object, out, timeoutSeconds, progress)
-    } catch (error) {
-      const { name = '', namespace = '' } = object.metadata
-      const { message, code, hint } = toCliError(error)
-      const failure = new CliError(
-        `cannot save virtual cluster "${name}" in namespace "${namespace}": ${message}`,
-        code,
-        hint,
-      )
-      // A partial backup makes the whole file unreadable.
-      if (progress.hasWritten) throw failure
-      for (const before of failed.slice(-1)) printMessage(`tenantry: ${before.message}`)
-      failed.push(failure)
-    }
-  }
-  return failed
 }

@@ -1,20 +1,15 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { HostControllerSet } from '../../controllers/controller-sets.ts'
 import { optimizeEarly } from '../../serving/early-optimization.ts'
+import { startStandaloneCluster } from '../../serving/standalone-cluster.ts'
 import { parseServiceRange } from '../flags/service-range.ts'
-import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
-import type { ClusterFacts } from '../../cluster/contract.ts'
-import { StaleStateError } from '../../cluster/storage/revision-check.ts'
-import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
 import { readInteger, readString, type Command } from '../command.ts'
 import { readAuthenticationFlags, authenticationOptions } from '../flags/authentication.ts'
 import { readAuditFlags, auditOptions } from '../flags/audit.ts'
 import { crdOptions, readCrdFlags } from '../flags/crds.ts'
-import { ENVTEST_OPTIONS } from '../../cluster/envtest.ts'
-import { CliError, exitCodes } from '../../operations/errors.ts'
+import { exitCodes } from '../../operations/errors.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { makeDataDir } from '../../operations/paths.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
@@ -22,9 +17,6 @@ import { waitForSignal, waitForParentExit } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../flags/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { PodRules } from '../../syncer/resources/pod/guard.ts'
-
-/** A tenant's process starts its database thread only after this many commits, because the thread costs 10 MiB. */
-const LOOP_COMMITS = 50
 
 export const command: Command = {
   name: 'cluster',
@@ -180,38 +172,28 @@ export const command: Command = {
     const older = input.options['accept-older'] === true ? 'accept' : 'refuse'
     const backup = readString(input, 'from-backup')
     const role = readString(input, 'role') ?? 'host'
-    const mixed = role === 'mixed'
-    const [virtual, tenants] = [role === 'virtual' || mixed, role !== 'host']
+    const tenants = role !== 'host'
     for (const flag of tenants ? [] : Object.keys(egressOptions))
       if (input.options[flag] !== undefined) printMessage(`warning: --${flag} has no effect with --role host`)
     const advertisePort = readInteger(input, 'advertise-port', 1, 65_535)
     const proxyPort = readInteger(input, 'proxy-port', 1, 65_535)
     const name = readString(input, 'name') ?? 'tenantry'
-    // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.
-    const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
-    const opening = openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
-    await Promise.race([opening, nextTurn()])
-    const [
-      { startCluster },
-      { Runtime },
-      { hostControllers, mixedControllers, virtualControllers },
-      { simulatedNodes },
-    ] = await Promise.all([
-      import('../../cluster/cluster.ts'),
-      import('../../cluster/runtime/runtime.ts'),
-      import('../../controllers/controller-sets.ts'),
-      import('../../cluster/simulated.ts'),
-    ])
-    const runtime = new Runtime({ log: createStderrLog('warn'), store: await opening })
+    const log = createStderrLog('warn')
     const range = parseServiceRange(readString(input, 'service-cluster-ip-range'))
-    const audit = await readAuditFlags(input, runtime.log)
+    const audit = await readAuditFlags(input, log)
     const rulesFile = readString(input, 'pod-rules')
     const podRules = rulesFile === undefined ? undefined : (parseJson(readFileSync(rulesFile, 'utf8')) as PodRules)
-    const signs = role === 'own-nodes' || input.options['bootstrap-signer'] === true
-    const withSigner = (found: ClusterFacts) => ({ ...found, bootstrapSigner: signs })
-    const starting = startCluster({
-      runtime,
-      ...(controllerSet === 'envtest' && !tenants && ENVTEST_OPTIONS),
+    const settings = {
+      store: (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory',
+      dataDir,
+      role,
+      nodes,
+      controllerSet,
+      bootstrapSigner: input.options['bootstrap-signer'] === true,
+      podRules,
+      log,
+    }
+    const { cluster, runtime } = await startStandaloneCluster(settings, {
       ...(seen !== undefined && { seen: { revision: seen, older } }),
       ...(pausedAt !== undefined && { pausedAt }),
       ...(backup !== undefined && {
@@ -226,8 +208,6 @@ export const command: Command = {
       ...(await readAuthenticationFlags(input)),
       serviceAccountIssuer: readString(input, 'service-account-issuer'),
       credentialsVersion: readString(input, 'credentials-version'),
-      ...(podRules !== undefined && { podGuard: await loadPodGuard(podRules) }),
-      id: ONLY_CLUSTER,
       name,
       ...(port !== undefined && { port }),
       ...(proxyPort !== undefined && { proxyPort }),
@@ -238,21 +218,6 @@ export const command: Command = {
       ...(serviceIp !== undefined && { serviceIp }),
       names,
       ...(tenants && { egress: readEgressFlags(input) }),
-      ...(virtual
-        ? {
-            mixed,
-            lazyControllers: (mixed ? mixedControllers : virtualControllers).map(({ of, ...rest }) => ({
-              ...rest,
-              of: (found) => of(withSigner(found)),
-            })),
-          }
-        : { controllers: (found) => hostControllers({ ...withSigner(found), nodes }, controllerSet) }),
-      ...simulatedNodes(runtime.now),
-    })
-    const cluster = await starting.catch(async (error: unknown) => {
-      if (!(error instanceof StaleStateError)) throw error
-      await runtime.close()
-      throw new CliError(error.message, exitCodes.outdated, 'Restore the newer data, or continue with --accept-older.')
     })
     const file = readString(input, 'write-kubeconfig')
     try {
@@ -262,9 +227,7 @@ export const command: Command = {
       const write = async () => file !== undefined && writeKubeconfig(file, name, cluster.kubeconfig, tenants)
       await write()
       cluster.onRenewal(() => {
-        write().catch((error: unknown) =>
-          runtime.log.error('cannot update the kubeconfig', { file, error: String(error) }),
-        )
+        write().catch((error: unknown) => log.error('cannot update the kubeconfig', { file, error: String(error) }))
       })
       process.stdout.write(`cluster is ready: ${cluster.url}${file === undefined ? '' : `, kubeconfig ${file}`}\n`)
       if (!tenants) optimizeEarly()
@@ -296,10 +259,4 @@ async function restorePreviousContext(file: string, name: string, server: string
   const { readOwnContext, removeContext } = await import('../../operations/connect/contexts.ts')
   const found = await readOwnContext(file, name)
   if (found?.mark?.previous !== undefined) await removeContext(file, name, server)
-}
-
-/** Imports the isolation policy lazily, because only virtual clusters need it. */
-async function loadPodGuard(rules: PodRules): Promise<PodGuard> {
-  const { createPodGuard } = await import('../../syncer/resources/pod/guard.ts')
-  return createPodGuard(rules)
 }

@@ -1,17 +1,14 @@
-import { kubeconfigPaths } from '../../client/kubeconfig.ts'
-import { resources } from '../../client/resources.ts'
 import { isDeletionConfirmed, type DeletionBlock } from '../../manager/api/deletion.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { listNames, deleteOne } from '../../operations/deletion.ts'
 import { runForEach } from '../batch.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
-import { removeContextsOf } from '../../operations/connect/contexts.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost, type OpenHost } from '../host.ts'
+import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
 import { printOnSignal } from '../signals.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
-import { getVirtualCluster, waitFor } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
   name: 'delete',
@@ -82,49 +79,8 @@ export const command: Command = {
   },
 }
 
-async function listNames({ client }: OpenHost, namespace: string, labelSelector?: string): Promise<string[]> {
-  try {
-    const query = { namespace, ...(labelSelector !== undefined && { labelSelector }) }
-    return (await client.list(resources.virtualclusters, query)).items.map(({ metadata }) => metadata.name!)
-  } catch (error) {
-    throw toCliError(error, 'cannot list virtual clusters')
-  }
-}
-
-interface DeleteRequest {
-  readonly namespace: string
-  readonly name: string
-  readonly seconds: number
-  readonly wait: boolean
-  readonly dryRun: boolean
-}
-
-export async function deleteOne(
-  host: OpenHost,
-  { namespace, name, seconds, wait, dryRun }: DeleteRequest,
-): Promise<void> {
-  const started = performance.now()
-  const { uid } = (await getVirtualCluster(host, namespace, name)).metadata
-  await host.client.delete(resources.virtualclusters, name, { namespace, preconditions: { uid: uid! }, dryRun })
-  if (dryRun) return printMessage(`dry run: virtual cluster "${name}" would be deleted`)
-  for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) printMessage(`context "${context}" removed`)
-  if (!wait) {
-    printMessage(`virtual cluster "${name}" is being deleted`)
-    return
-  }
-  const outcome = await waitFor(host, {
-    namespace,
-    name,
-    seconds,
-    subject: `deletion of virtual cluster "${name}"`,
-    done: (now) => (now === undefined || now.metadata.uid !== uid ? true : findBlock(now)),
-  })
-  if (outcome !== true) throw new CliError(`virtual cluster "${name}" was not deleted: ${outcome.message}`)
-  printMessage(`virtual cluster "${name}" deleted (${Math.round(performance.now() - started)} ms)`)
-}
-
 /** Ignores a block that a user has lifted, and that the manager has yet to remove from the status. */
-function findBlock({ metadata, spec, status }: VirtualCluster): DeletionBlock | undefined {
+export function findBlock({ metadata, spec, status }: VirtualCluster): DeletionBlock | undefined {
   const block = status?.deletionBlocked
   const isLifted = block?.reason === 'Protected' ? spec.deletionProtection === false : isDeletionConfirmed(metadata)
   return isLifted ? undefined : block

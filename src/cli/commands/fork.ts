@@ -1,8 +1,7 @@
-import { resources } from '../../client/resources.ts'
-import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectInheritedFields } from '../../manager/api/fork.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { waitUntilForked } from '../../operations/fork.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command, type Input } from '../command.ts'
@@ -14,10 +13,8 @@ import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { createOnHost } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
-import { printOnSignal } from '../signals.ts'
-import { getVirtualCluster, waitFor, type Host } from '../../operations/virtual-clusters.ts'
+import { getVirtualCluster, type Host } from '../../operations/virtual-clusters.ts'
 import { command as create, explainRejection } from './create.ts'
-import { hasAdoptedState } from '../../operations/orphans.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 120
 
@@ -104,38 +101,4 @@ export function buildFork(input: Input, source: VirtualCluster, namespace: strin
   }
   const { manifest } = readManifest({ ...input, words: words.slice(1) }, { spec })
   return markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace } })
-}
-
-/** Deletes a fork that the manager has rejected, so that the command can be repeated. @throws CliError */
-export async function waitUntilForked(
-  host: Host,
-  { metadata }: VirtualCluster,
-  seconds: number,
-): Promise<VirtualCluster> {
-  const { name = '', namespace = '' } = metadata
-  const cancelNotice = printOnSignal(
-    () => `the manager finishes the fork "${name}"; to remove it, run "${host.again(`delete ${name}`)}"`,
-  )
-  const findReady = (now: VirtualCluster) => now.status?.conditions?.find(({ type }) => type === 'Ready')
-  const rejections = ['Invalid', 'InitFailed', 'StateOrphaned']
-  const isSettled = (now: VirtualCluster): boolean =>
-    ['Serving', 'Paused', 'Sleeping', ...rejections].includes(findReady(now)?.reason ?? '')
-  const subject = `virtual cluster "${name}"`
-  const done = (now: VirtualCluster | undefined) => (now !== undefined && isSettled(now) ? now : undefined)
-  const fork = await waitFor(host, { namespace, name, seconds, subject, done }).finally(cancelNotice)
-  const { reason, message } = findReady(fork)!
-  if (hasAdoptedState(fork))
-    throw new CliError(
-      `virtual cluster "${name}" is not a fork: it continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
-      exitCodes.failed,
-      `Choose another name, or delete that data with "${host.again(`delete ${name}`)}" and fork again.`,
-    )
-  if (!rejections.includes(reason)) return fork
-  const preconditions = { uid: fork.metadata.uid! }
-  const isDeleted = await host.client.delete(resources.virtualclusters, name, { namespace, preconditions }).then(
-    () => true,
-    (error: unknown) => isReason(error, 'NotFound'),
-  )
-  const hint = isDeleted ? 'The fork was deleted.' : `To remove it, run "${host.again(`delete ${name}`)}".`
-  throw new CliError(`virtual cluster "${name}" failed: ${message}`, exitCodes.failed, hint)
 }

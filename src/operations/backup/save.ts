@@ -1,6 +1,7 @@
-/** Writes the backup of one virtual cluster to a stream. */
+/** Writes the backups of virtual clusters to a stream. */
 import { PassThrough, type Writable } from 'node:stream'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { CliError, toCliError } from '../errors.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket } from './client.ts'
@@ -54,4 +55,28 @@ async function copy(
     throw error
   }
   return { ...(await summary)[0]!, bytes }
+}
+
+/** Continues after a virtual cluster fails. Returns the failures, all but the last of which it has printed. */
+export async function saveAll(host: Host, objects: readonly VirtualCluster[], out: Writable, timeoutSeconds: number) {
+  const failed: CliError[] = []
+  for (const object of objects) {
+    const progress = { hasWritten: false }
+    try {
+      await saveBackup(host, object, out, timeoutSeconds, progress)
+    } catch (error) {
+      const { name = '', namespace = '' } = object.metadata
+      const { message, code, hint } = toCliError(error)
+      const failure = new CliError(
+        `cannot save virtual cluster "${name}" in namespace "${namespace}": ${message}`,
+        code,
+        hint,
+      )
+      // A partial backup makes the whole file unreadable.
+      if (progress.hasWritten) throw failure
+      for (const before of failed.slice(-1)) host.notify(`tenantry: ${before.message}`)
+      failed.push(failure)
+    }
+  }
+  return failed
 }

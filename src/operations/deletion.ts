@@ -1,0 +1,45 @@
+/** Deletes virtual clusters and their kubeconfig contexts. */
+import { findBlock } from '../cli/commands/delete.ts'
+import { kubeconfigPaths } from '../client/kubeconfig.ts'
+import { resources } from '../client/resources.ts'
+import { removeContextsOf } from './connect/contexts.ts'
+import { CliError, toCliError } from './errors.ts'
+import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
+
+export async function listNames({ client }: Host, namespace: string, labelSelector?: string): Promise<string[]> {
+  try {
+    const query = { namespace, ...(labelSelector !== undefined && { labelSelector }) }
+    return (await client.list(resources.virtualclusters, query)).items.map(({ metadata }) => metadata.name!)
+  } catch (error) {
+    throw toCliError(error, 'cannot list virtual clusters')
+  }
+}
+
+interface DeleteRequest {
+  readonly namespace: string
+  readonly name: string
+  readonly seconds: number
+  readonly wait: boolean
+  readonly dryRun: boolean
+}
+
+export async function deleteOne(host: Host, { namespace, name, seconds, wait, dryRun }: DeleteRequest): Promise<void> {
+  const started = performance.now()
+  const { uid } = (await getVirtualCluster(host, namespace, name)).metadata
+  await host.client.delete(resources.virtualclusters, name, { namespace, preconditions: { uid: uid! }, dryRun })
+  if (dryRun) return host.notify(`dry run: virtual cluster "${name}" would be deleted`)
+  for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) host.notify(`context "${context}" removed`)
+  if (!wait) {
+    host.notify(`virtual cluster "${name}" is being deleted`)
+    return
+  }
+  const outcome = await waitFor(host, {
+    namespace,
+    name,
+    seconds,
+    subject: `deletion of virtual cluster "${name}"`,
+    done: (now) => (now === undefined || now.metadata.uid !== uid ? true : findBlock(now)),
+  })
+  if (outcome !== true) throw new CliError(`virtual cluster "${name}" was not deleted: ${outcome.message}`)
+  host.notify(`virtual cluster "${name}" deleted (${Math.round(performance.now() - started)} ms)`)
+}

@@ -1,0 +1,41 @@
+/** Waits for the manager to finish a fork. */
+import { resources } from '../client/resources.ts'
+import { isReason } from '../machinery/status.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { CliError, exitCodes } from './errors.ts'
+import { hasAdoptedState } from './orphans.ts'
+import { waitFor, type Host } from './virtual-clusters.ts'
+
+/** Deletes a fork that the manager has rejected, so that the command can be repeated. @throws CliError */
+export async function waitUntilForked(
+  host: Host,
+  { metadata }: VirtualCluster,
+  seconds: number,
+): Promise<VirtualCluster> {
+  const { name = '', namespace = '' } = metadata
+  const cancelNotice = host.notifyOnInterrupt?.(
+    () => `the manager finishes the fork "${name}"; to remove it, run "${host.again(`delete ${name}`)}"`,
+  )
+  const findReady = (now: VirtualCluster) => now.status?.conditions?.find(({ type }) => type === 'Ready')
+  const rejections = ['Invalid', 'InitFailed', 'StateOrphaned']
+  const isSettled = (now: VirtualCluster): boolean =>
+    ['Serving', 'Paused', 'Sleeping', ...rejections].includes(findReady(now)?.reason ?? '')
+  const subject = `virtual cluster "${name}"`
+  const done = (now: VirtualCluster | undefined) => (now !== undefined && isSettled(now) ? now : undefined)
+  const fork = await waitFor(host, { namespace, name, seconds, subject, done }).finally(cancelNotice)
+  const { reason, message } = findReady(fork)!
+  if (hasAdoptedState(fork))
+    throw new CliError(
+      `virtual cluster "${name}" is not a fork: it continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
+      exitCodes.failed,
+      `Choose another name, or delete that data with "${host.again(`delete ${name}`)}" and fork again.`,
+    )
+  if (!rejections.includes(reason)) return fork
+  const preconditions = { uid: fork.metadata.uid! }
+  const isDeleted = await host.client.delete(resources.virtualclusters, name, { namespace, preconditions }).then(
+    () => true,
+    (error: unknown) => isReason(error, 'NotFound'),
+  )
+  const hint = isDeleted ? 'The fork was deleted.' : `To remove it, run "${host.again(`delete ${name}`)}".`
+  throw new CliError(`virtual cluster "${name}" failed: ${message}`, exitCodes.failed, hint)
+}
