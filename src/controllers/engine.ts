@@ -6,6 +6,7 @@ import type { FairQueue, Taken } from '../client/queue.ts'
 import { TimeBudget } from '../client/time-budget.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory, Log } from './contract.ts'
+import { isQuotaRejection, QuotaRetries } from './quota-retries.ts'
 
 /** The engine's metrics. All calls are cheap and synchronous. */
 export interface EngineMetrics {
@@ -54,6 +55,8 @@ interface Item {
   readonly cluster: EngineCluster
   readonly controller: Controller
   readonly key: string
+  /** Aborted when the cluster's controllers stop. */
+  readonly signal: AbortSignal
 }
 
 /** Maximum number of failing keys whose last log line is tracked. The oldest is evicted first. */
@@ -72,6 +75,7 @@ export class ControllerEngine {
   readonly #clock: Clock
   readonly #queue: FairQueue<Item>
   readonly #stops = new Map<string, AbortController>()
+  readonly #quotaRetries = new WeakMap<EngineCluster, QuotaRetries>()
   readonly #logged = new Map<string, number>()
   readonly #workers: Promise<void>[]
   readonly #stretches: TimeBudget
@@ -148,9 +152,9 @@ export class ControllerEngine {
       enqueue: (key, delay = 0) => {
         if (signal.aborted) return
         const name = `${controller.name}/${key}`
-        if (delay > 0) this.#queue.addAfter(cluster.id, name, { cluster, controller, key }, delay)
-        else if (finds) this.#queue.addOld(cluster.id, name, { cluster, controller, key })
-        else this.#queue.add(cluster.id, name, { cluster, controller, key })
+        if (delay > 0) this.#queue.addAfter(cluster.id, name, { cluster, controller, key, signal }, delay)
+        else if (finds) this.#queue.addOld(cluster.id, name, { cluster, controller, key, signal })
+        else this.#queue.add(cluster.id, name, { cluster, controller, key, signal })
       },
       now: () => this.#clock.now(),
       steady: () => this.#clock.steady(),
@@ -186,7 +190,10 @@ export class ControllerEngine {
   }
 
   async #one(taken: Taken<Item>): Promise<void> {
-    const { controller, key } = taken.item
+    const { cluster, controller, key } = taken.item
+    const retries = this.#quotaRetries.get(cluster)
+    const quotaChanges = retries?.changes ?? 0
+    retries?.delete(taken.key)
     const start = this.#clock.steady()
     let failed = false
     this.#options.onTurn?.(taken.flow)
@@ -199,12 +206,21 @@ export class ControllerEngine {
         if (error instanceof StatusError && error.code === 413)
           this.#queue.addAfter(taken.flow, taken.key, taken.item, TOO_LARGE_RETRY_MS)
         else this.#queue.retry(taken.flow, taken.key, taken.item)
+        if (isQuotaRejection(error)) this.#awaitQuota(taken, quotaChanges)
         this.#report(taken, error)
       }
     } finally {
       taken.done()
       this.#options.metrics?.worked(taken.flow, controller.name, taken.waited, this.#clock.steady() - start, failed)
     }
+  }
+
+  #awaitQuota({ flow, key, item }: Taken<Item>, seenChanges: number): void {
+    const { cluster, signal } = item
+    if (signal.aborted) return
+    const retries = this.#quotaRetries.get(cluster) ?? new QuotaRetries(cluster.client, signal)
+    this.#quotaRetries.set(cluster, retries)
+    retries.add(key, seenChanges, (delayMs) => this.#queue.addAfter(flow, key, item, delayMs))
   }
 
   /** Conflicts are expected and logged at debug level. Other errors are logged once per key and interval. */

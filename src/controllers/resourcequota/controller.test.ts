@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { systemClock } from '../../client/clock.ts'
 import { resources } from '../../client/resources.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
@@ -161,4 +162,60 @@ test('device claims are charged per class and release their usage when deleted',
   )
   await cluster.client.delete(workloads.resourceclaims, 'two', { namespace: 'default' })
   await usedIs(cluster, { [name]: '2' })
+})
+
+test('a quota whose status exceeds the size of an object gets a Warning event', async () => {
+  await using cluster = await host()
+  const domain = `${'a'.repeat(60)}.`.repeat(3)
+  const names = Array.from({ length: 8000 }, (_, i) => [`requests.${domain}example/r${i}`, '1'])
+  await cluster.create(workloads.resourcequotas, quota(Object.fromEntries(names)))
+  const query = { fieldSelector: 'involvedObject.name=q,type=Warning' }
+  const event = await cluster.until(
+    'the event',
+    async () => (await cluster.client.list(resources.events, query)).items[0],
+  )
+  assert.match(event['message'], /status cannot be written.*split spec.hard/)
+})
+
+test('a rollout at a full pod quota does not wait for the backoff of its ReplicaSet', async () => {
+  // Time passes only through short timers, so a long backoff never ends, on a machine of any speed.
+  let steadyMs = 0
+  const clock = {
+    ...systemClock,
+    steady: () => steadyMs,
+    after(delayMs, run) {
+      const dueMs = steadyMs + delayMs
+      if (delayMs > 5000) return () => undefined
+      return systemClock.after(delayMs, () => {
+        steadyMs = Math.max(steadyMs, dueMs)
+        run()
+      })
+    },
+  }
+  await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }), clock)
+  await cluster.create(workloads.resourcequotas, quota({ pods: '6' }))
+  await usedIs(cluster, { pods: '0' })
+  const labels = { app: 'web' }
+  for (const image of ['a', 'b']) {
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image }] } }
+    const body = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'web' },
+      spec: { replicas: 6, selector: { matchLabels: labels }, template },
+    }
+    await cluster.client.patch(
+      resources.deployments,
+      'web',
+      { type: 'apply', body },
+      { namespace: 'default', fieldManager: 'test' },
+    )
+    await cluster.until(`all pods run ${image}`, async () => {
+      const { items } = await cluster.client.list(resources.pods)
+      return (
+        items.filter(({ spec, status }) => spec.containers[0].image === image && status.phase === 'Running').length ===
+        6
+      )
+    })
+  }
 })

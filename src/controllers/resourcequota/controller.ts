@@ -12,11 +12,13 @@ import { scopesOf } from '../../machinery/quota/scopes.ts'
 import { countedBy, evaluatorFor, type Evaluator } from '../../machinery/quota/usage.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'
 import { addQuantities, quantityOf, type Quantity } from '../../machinery/quantity.ts'
+import { StatusError } from '../../machinery/status.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { discover } from '../discovery.ts'
 import { keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
+import { createRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 
 /** Milliseconds between periodic recomputations, which catch usage that changes without a write. */
@@ -28,6 +30,8 @@ const RESYNC = 5 * 60_000
 const UNSETTLED = 10_000
 /** Milliseconds for which new objects are batched into one reconcile. */
 const GATHER = 50
+/** A retry alone does not change these responses. */
+const REJECTION_CODES: readonly number[] = [400, 403, 413, 422]
 
 interface Quota extends KubeObject {
   spec?: { hard?: Record<string, string> }
@@ -45,6 +49,7 @@ const SPECIAL: readonly Resource[] = [
 export function resourceQuotaController(context: ControllerContext): Controller {
   const { client } = context
   const quotas = client.informer<Quota>(workloads.resourcequotas)
+  const recorder = createRecorder(context, 'resourcequota-controller', { apiVersion: 'v1', kind: 'ResourceQuota' })
   const counted = new Map<string, Informer>()
   /** When the status of a quota was last written, by key. */
   const settling = new Map<string, number>()
@@ -78,7 +83,20 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       if (sameValue(status, quota.status)) return
       settling.set(key, context.steady())
       const where = { namespace, subresource: 'status' }
-      await ignoreNotFound(client.update(workloads.resourcequotas, { ...quota, status }, where))
+      await ignoreNotFound(client.update(workloads.resourcequotas, { ...quota, status }, where)).catch(
+        (error: unknown) => {
+          if (error instanceof StatusError && REJECTION_CODES.includes(error.code)) {
+            const fix = error.code === 413 ? '; split spec.hard into several quotas' : ''
+            recorder.event(
+              quota,
+              'Warning',
+              'FailedUpdateStatus',
+              `spec.hard is enforced only as the status shows it, and the status cannot be written: ${error.message}${fix}`,
+            )
+          }
+          throw error
+        },
+      )
     },
   }
 
