@@ -66,6 +66,8 @@ suite('warnings about pods', () => {
     await eventually('the quota is named', async () =>
       /^ReplicaSet web-\S+ cannot create 1 pod: .*exceeded quota/.test((await holds()).join()),
     )
+    await isolate('full', { quota: { pods: 1 } })
+    await eventually('the current quota is quoted', async () => (await holds()).join().endsWith('limited: pods=1'))
     await scale(2)
     await eventually('no blocker is left', async () => (await holds()).length === 0)
   })

@@ -9,6 +9,7 @@ import { workloads } from '../../controllers/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import { CliError } from '../errors.ts'
+import { refreshQuotaMessage } from './quota.ts'
 
 const { deployments, replicasets } = resources
 const { statefulsets, daemonsets, jobs, cronjobs, replicationcontrollers } = workloads
@@ -54,7 +55,8 @@ export async function selectPod(
   const warnings = items
     .filter(({ involvedObject }) => owners.has(involvedObject.uid))
     .toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
-  const blockers = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
+  const causes = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
+  const blockers = await Promise.all(causes.map((cause) => refreshQuotaMessage(tenant, namespace, cause)))
   const pod = found.find((one) => !isHealthy(one)) ?? found[0]
   if (pod !== undefined) return { name: pod.metadata.name!, count: found.length, blockers }
   const why = blockers[0] ?? (warnings.at(-1)?.['message'] as string | undefined)
@@ -68,9 +70,11 @@ function explainMissingPods(owner: KubeObject, pods: readonly KubeObject[], warn
   const missing = countWanted(owner) - active.length
   if (missing <= 0) return []
   const conditions = (owner['status']?.conditions ?? []) as readonly KubeObject[]
-  const cause =
-    conditions.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True') ??
-    warnings.findLast(({ involvedObject, reason }) => involvedObject.uid === uid && reason === 'FailedCreate')
+  const first = conditions.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
+  const latest = warnings.findLast(
+    ({ involvedObject, reason }) => involvedObject.uid === uid && reason === 'FailedCreate',
+  )
+  const cause = first === undefined || latest?.['lastTimestamp'] >= first['lastTransitionTime'] ? latest : first
   if (cause === undefined) return []
   return [`${owner.kind!} ${name!} cannot create ${missing} ${missing === 1 ? 'pod' : 'pods'}: ${cause['message']}`]
 }
