@@ -69,19 +69,24 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
   const [engine, placement, nodeView] = ['engine', 'placement', 'node-view'].map((flag) => readString(input, flag))
   const className = readString(input, 'class')
   const ttl = readTtl(input)
+  const spec = applySetFlags(input, fromFiles)
+  return {
+    ...addInitFiles(spec, readStrings(input, 'init')),
+    ...(className !== undefined && { className }),
+    ...(engine && { engine }),
+    ...(placement && { placement }),
+    ...(nodeView && { nodeView }),
+    ...(weight && { weight }),
+    ...(ttl && { ttl }),
+    ...readSleepFlags(input, spec['sleep']),
+  }
+}
+
+/** Returns a spec with the changes of `--set`. @throws CliError */
+export function applySetFlags(input: Input, spec: object): Values {
   try {
     // Nested keys are joined first, so that both spellings of a quota name override the file's value.
-    const spec = mergeSources({ files: [quoteQuantities(fromFiles)], set: readStrings(input, 'set') })
-    return {
-      ...addInitFiles(spec, readStrings(input, 'init')),
-      ...(className !== undefined && { className }),
-      ...(engine && { engine }),
-      ...(placement && { placement }),
-      ...(nodeView && { nodeView }),
-      ...(weight && { weight }),
-      ...(ttl && { ttl }),
-      ...readSleepFlags(input, spec['sleep']),
-    }
+    return quoteQuantities(mergeSources({ files: [quoteQuantities(spec as Values)], set: readStrings(input, 'set') }))
   } catch (error) {
     if (!(error instanceof SetError)) throw error
     const hint = String.raw`Write KEY=VALUE. A dot within a key needs a backslash: --set 'isolation.quota.services\.nodeports=0'.`

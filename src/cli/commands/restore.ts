@@ -9,6 +9,7 @@ import {
 } from '../../operations/backup/location.ts'
 import { restoreBackup, selectBackups } from '../../operations/backup/restore.ts'
 import { spoolBackup } from '../../operations/backup/spool.ts'
+import { applySetFlags } from '../cluster-manifest.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { locationOptions, readLocationSettings } from '../flags/backup-location.ts'
@@ -29,6 +30,14 @@ export const command: Command = {
       description: 'provision empty volumes for claims whose volumes are missing on the host',
       default: 'only for copies',
     },
+    set: {
+      type: 'string',
+      value: 'KEY=VALUE,…',
+      description:
+        'change the saved spec of a virtual cluster that the restore creates, such as isolation.quota.pods=50',
+      multiple: true,
+    },
+    'skip-oversized': { type: 'boolean', description: 'leave out objects beyond the limits on size and nesting' },
     identity: {
       type: 'string',
       value: 'FILE',
@@ -63,6 +72,8 @@ export const command: Command = {
       as: readString(input, 'as'),
       namespace: readString(input, 'namespace'),
       newVolumes: input.options['new-volumes'] === true,
+      changeSpec: input.options['set'] === undefined ? undefined : (saved: object) => applySetFlags(input, saved),
+      skipOversized: input.options['skip-oversized'] === true,
       timeoutSeconds: readSeconds(input, 'timeout') ?? 120,
     }
     const wanted = await selectBackups(spool.path, file, names, options.as)

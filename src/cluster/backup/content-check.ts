@@ -38,6 +38,8 @@ export function checkObjectSize(subject: string, json: Buffer): void {
   if (isTooDeep(json)) fail(`exceeds the limit of ${MAX_DEPTH} levels of nesting`)
 }
 
+export const isOversized = (json: Buffer): boolean => exceedsJsonSize(json, MAX_OBJECT_BYTES) || isTooDeep(json)
+
 function isTooDeep(json: Buffer): boolean {
   if (json.length <= 2 * MAX_OBJECT_DEPTH) return false
   for (let i = 0, depth = 0; i < json.length; i++) {

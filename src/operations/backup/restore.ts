@@ -11,6 +11,7 @@ import { printExpiryNotice } from '../expiry.ts'
 import { recreateOnHost } from '../new-cluster.ts'
 import { waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
+import { printInitNotes } from './init-notes.ts'
 import { readSummaries, type Summary } from './summary.ts'
 
 export interface SelectedBackup extends Summary {
@@ -54,36 +55,51 @@ export interface RestoreSettings {
   readonly newVolumes?: boolean | undefined
   /** The caller's name of `newVolumes`. @default '--new-volumes' */
   readonly newVolumesOption?: string
+  /** Changes the saved spec, from which the restore creates the VirtualCluster. */
+  readonly changeSpec?: ((saved: object) => object) | undefined
+  /** Leaves out the objects of `oversizedKeys`. @default false */
+  readonly skipOversized?: boolean
   readonly timeoutSeconds: number
 }
 
 /** Returns the VirtualCluster once it has the data. @throws CliError */
 export async function restoreBackup(
   host: Host,
-  { head, index, objects, claims, strayKeys, file, alone }: SelectedBackup,
+  { head, index, objects, claims, strayKeys, oversizedKeys, file, alone }: SelectedBackup,
   settings: RestoreSettings,
 ): Promise<VirtualCluster> {
   const from = head.virtualCluster
   const { as: name = from.name, namespace = from.namespace, newVolumes = false, timeoutSeconds } = settings
   const copy = name !== from.name || namespace !== from.namespace
   const own = createTicket('restore')
+  const skipped = new Set(settings.skipOversized === true ? oversizedKeys : [])
   let target: Target | undefined
   try {
-    target = await prepare(host, { name, namespace, copy, head, own, timeoutSeconds })
+    target = await prepare(host, { name, namespace, copy, head, own, changeSpec: settings.changeSpec, timeoutSeconds })
     await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds)
-    const bytes = alone ? createReadStream(file) : compressBackup(readBackupLines(file, index))
+    const bytes =
+      alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
     await server.put(bytes, newVolumes)
   } catch (error) {
     await target?.undo().catch(() => undefined)
+    if (oversizedKeys.length > skipped.size)
+      host.notify('note: "tenantry restore --skip-oversized" leaves out the objects that are too large')
+    if (target?.created === true && /spec\.(isolation|storeLimit)/.test(String(error)))
+      host.notify(
+        'note: "tenantry restore --set KEY=VALUE" changes the saved spec, as in --set isolation.quota.pods=50',
+      )
     throw toCliError(error, `cannot restore virtual cluster "${name}"`)
   }
   const now = await waitUntilRestored(host, namespace, name, own, timeoutSeconds)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
-  host.notify(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects - strayKeys.length} objects`) // prettier-ignore
+  host.notify(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects - skipped.union(new Set(strayKeys)).size} objects`) // prettier-ignore
   for (const key of strayKeys)
     host.notify(
       `warning: ${key} was not restored, because its apiVersion or kind is not that of the built-in resource; create it again if you need it`,
     )
+  for (const key of skipped)
+    host.notify(`warning: ${key} was not restored, because it exceeds the limit on the size or nesting of an object`)
+  await printInitNotes(host, now, target.created)
   printExpiryNotice(host, now)
   if (target.created && !copy && claims > 0 && !newVolumes)
     host.notify(
@@ -100,7 +116,7 @@ interface Target {
   undo(): Promise<unknown>
 }
 
-interface RestoreRequest {
+interface RestoreRequest extends Pick<RestoreSettings, 'changeSpec'> {
   readonly name: string
   readonly namespace: string
   readonly copy: boolean
@@ -134,11 +150,24 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
       exitCodes.failed,
       'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.',
     )
+  if (request.changeSpec !== undefined)
+    throw new CliError(
+      `--set does not change virtual cluster "${name}", which already exists`,
+      exitCodes.failed,
+      `Change it with "${host.again(`create ${name} --upgrade`)} --set …", and restore without --set.`,
+    )
   return { object: existing, created: false, undo: () => cancelTransfer(host, existing, own) }
 }
 
 /** A copy drops the labels and annotations, so that tools of the original ignore it. */
-function buildVirtualCluster({ name, namespace, copy, head, own }: RestoreRequest): VirtualCluster {
+function buildVirtualCluster({
+  name,
+  namespace,
+  copy,
+  head,
+  own,
+  changeSpec = (saved) => saved,
+}: RestoreRequest): VirtualCluster {
   const { labels, annotations } = head.virtualCluster
   // The backup replaces the source of a fork.
   const { from: _from, ...spec } = head.virtualCluster.spec as VirtualCluster['spec']
@@ -151,20 +180,22 @@ function buildVirtualCluster({ name, namespace, copy, head, own }: RestoreReques
       ...(!copy && labels && { labels }),
       annotations: { ...(!copy && annotations), ...own.annotations },
     },
-    spec: copy ? (selectFields(spec, 'restoreAsCopy', true) as typeof spec) : spec,
+    spec: changeSpec(
+      copy ? (selectFields(spec, 'restoreAsCopy', true) as typeof spec) : spec,
+    ) as VirtualCluster['spec'],
   }
 }
 
 /** Yields the lines of the backup at one position in a file. */
-async function* readBackupLines(file: string, wanted: number): AsyncGenerator<Buffer> {
+async function* readBackupLines(file: string, wanted: number, skipped: ReadonlySet<string>): AsyncGenerator<Buffer> {
   let index = -1
   for await (const part of readBackup(createReadStream(file))) {
     if ('head' in part) index++
     if (index > wanted) return
-    if (index < wanted) continue
+    if (index < wanted || ('item' in part && skipped.has(part.item.key))) continue
     if ('head' in part) yield Buffer.from(formatHeader(part.head))
     else if ('item' in part) yield formatItem(part.item.key, part.item.object === null ? undefined : part.item.bytes)
-    else yield Buffer.from(formatTrailer(part.end))
+    else yield Buffer.from(formatTrailer(part.end - skipped.size))
   }
 }
 

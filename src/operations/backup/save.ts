@@ -5,6 +5,7 @@ import { CliError, toCliError } from '../errors.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket } from './client.ts'
+import { FitCheck } from './fit.ts'
 import { writeChunk } from './output-file.ts'
 import { readSummaries, type Summary } from './summary.ts'
 
@@ -24,10 +25,20 @@ export async function saveBackup(
   const own = createTicket('backup')
   try {
     await using server = await connectToBackupServer(host, object, own, timeoutSeconds)
-    const { objects, bytes } = await copy(await server.get(), out, progress)
+    const fit = new FitCheck(object)
+    const { objects, bytes, oversizedKeys } = await copy(await server.get(), out, progress, fit)
     host.notify(
       `virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`,
     )
+    const problem = fit.finish()
+    if (problem !== undefined)
+      host.notify(
+        `warning: the backup of "${name!}" does not fit its own settings: ${problem}. Restore it with other settings, as with "tenantry restore --set"`,
+      )
+    for (const key of oversizedKeys)
+      host.notify(
+        `warning: ${key} exceeds the limit on the size or nesting of an object; only "tenantry restore --skip-oversized" restores this backup, without that object`,
+      )
   } finally {
     await cancelTransfer(host, object, own).catch(() => undefined)
   }
@@ -38,9 +49,10 @@ async function copy(
   file: AsyncIterable<Buffer>,
   out: Writable,
   progress: Progress,
+  fit: FitCheck,
 ): Promise<Summary & { readonly bytes: number }> {
   const verifier = new PassThrough()
-  const summary = readSummaries(verifier)
+  const summary = readSummaries(verifier, (item) => fit.add(item))
   summary.catch(() => verifier.destroy())
   let bytes = 0
   try {
