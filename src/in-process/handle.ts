@@ -6,7 +6,7 @@ import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
 import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
-import { hasInitFailed, isUsable } from '../manager/api/readiness.ts'
+import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readiness.ts'
 import { KUBECONFIG_KEY, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
 import { maySleep } from '../manager/sleep/timing.ts'
@@ -44,8 +44,12 @@ export async function openOnHost(
 }
 
 /** Resolves when the manager has applied this version of the object. @throws Error with the reason if the cluster fails */
-export async function openHandle(host: HostCluster, { metadata }: VirtualCluster): Promise<TestVirtualCluster> {
-  const object = await waitUntilUsable(host.client, metadata)
+export async function openHandle(
+  host: HostCluster,
+  { metadata }: VirtualCluster,
+  isUpgrade = false,
+): Promise<TestVirtualCluster> {
+  const object = await waitUntilUsable(host.client, metadata, isUpgrade)
   const remove = (): Promise<void> => deleteAndWait(host.client, metadata)
   const { phase, endpoint, kubeconfigSecret } = object.status!
   if (phase === 'Paused')
@@ -82,7 +86,7 @@ export async function deleteAndWait(client: Client, metadata: ObjectMeta): Promi
   await watchUntil(client, metadata, (object) => (object === undefined ? true : undefined))
 }
 
-async function waitUntilUsable(client: Client, metadata: ObjectMeta): Promise<VirtualCluster> {
+async function waitUntilUsable(client: Client, metadata: ObjectMeta, isUpgrade: boolean): Promise<VirtualCluster> {
   let isConfirmed = false
   const select = (object: VirtualCluster | undefined, isDeleted: boolean): VirtualCluster | undefined => {
     if (isDeleted) throw new Error(`virtual cluster "${metadata.name!}" was deleted before it became ready`)
@@ -91,6 +95,9 @@ async function waitUntilUsable(client: Client, metadata: ObjectMeta): Promise<Vi
       throw new Error(
         `virtual cluster "${metadata.name!}" failed: ${object.status?.conditions?.find((c) => c.type === 'Ready')?.message ?? ''}`,
       )
+    const init = isUpgrade ? findUnappliedInit(object) : undefined
+    if (init?.reason === 'Initializing') return undefined
+    if (init?.reason === 'InitFailed') throw new Error(`virtual cluster "${metadata.name!}" failed: ${init.message}`)
     return isUsable(object) || (!isConfirmed && isSourceUnconfirmed(object)) ? object : undefined
   }
   const settled = await watchUntil(client, metadata, select)

@@ -41,7 +41,7 @@ export function createVirtualCluster(options: CreateVirtualClusterOptions): Prom
       throw error
     }
     // As with the commands, a cluster that fails stays for inspection unless it is a fork.
-    const cluster = await openHandle(host, object).catch(options.from === undefined ? undefined : discard)
+    const cluster = await openHandle(host, object, !isNew).catch(options.from === undefined ? undefined : discard)
     if (definitions.length > 0)
       await installDefinitions(parseKubeconfig(cluster.kubeconfig), definitions, log).catch(discard)
     return cluster

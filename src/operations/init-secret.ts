@@ -10,6 +10,7 @@ import type { KubeObject } from '../machinery/object.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import { formatInitSecretName, INIT_SECRET_SUFFIX_BYTES, listInitSecretNames } from '../manager/api/init-secret.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { CliError, exitCodes } from './errors.ts'
 import { separateSecrets, warnIfExposed } from './init-secret-content.ts'
 import type { Host } from './virtual-clusters.ts'
 
@@ -58,6 +59,23 @@ export async function planInitSecret(
   }
 }
 
+/** An upgrade must not disclose content that a Secret has protected so far. @throws CliError */
+export function checkStaysConfidential({ spec, metadata }: VirtualCluster, { denial }: InitSecretPlan): void {
+  const [name] = listInitSecretNames(spec.init)
+  if (denial === undefined || name === undefined) return
+  throw new CliError(
+    `virtual cluster "${metadata.name!}" keeps the confidential content of spec.init in Secret "${name}", and the host rejects its replacement: ${denial}`,
+    exitCodes.failed,
+    'Nothing was changed. Upgrade as a user who may create, get and delete Secrets in the namespace, or change other fields with --set alone.',
+  )
+}
+
+/** Names the Secrets that an upgrade has left behind because the user may not read them. */
+export function reportUnreadSecrets(host: Host, names: readonly string[], { spec }: VirtualCluster): void {
+  for (const name of new Set(names).difference(new Set(listInitSecretNames(spec.init))))
+    host.notify(`warning: the unused Secret "${name}" stays until its owner is deleted, because you may not get it`)
+}
+
 /** Reports where the content is, once the host has accepted the VirtualCluster. */
 export function reportInitSecret(host: Host, { object, secret, denial }: InitSecretPlan, dryRun = false): void {
   if (secret !== undefined)
@@ -86,17 +104,22 @@ export async function createInitSecret({ client }: Host, secret: KubeObject, own
 }
 
 /** Returns the Secrets that a VirtualCluster refers to and owns. A restored copy refers to that of its original. */
-export async function readInitSecrets({ client }: Host, { metadata, spec }: VirtualCluster): Promise<KubeObject[]> {
+export async function readInitSecrets(
+  { client }: Host,
+  { metadata, spec }: VirtualCluster,
+): Promise<{ owned: KubeObject[]; forbidden: string[] }> {
+  const forbidden: string[] = []
   const owned: KubeObject[] = []
   for (const name of listInitSecretNames(spec.init)) {
     try {
       const secret = await client.get(resources.secrets, name, { namespace: metadata.namespace! })
       if (secret.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) === true) owned.push(secret)
     } catch (error) {
-      if (!isReason(error, 'NotFound') && !isReason(error, 'Forbidden')) throw error
+      if (isReason(error, 'Forbidden')) forbidden.push(name)
+      else if (!isReason(error, 'NotFound')) throw error
     }
   }
-  return owned
+  return { owned, forbidden }
 }
 
 /** Deletes those of `secrets` that the VirtualCluster does not refer to. */

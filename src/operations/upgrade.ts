@@ -3,7 +3,15 @@ import { ignoreNotFound } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { createInitSecret, planInitSecret, pruneInitSecrets, readInitSecrets, reportInitSecret } from './init-secret.ts'
+import {
+  checkStaysConfidential,
+  createInitSecret,
+  planInitSecret,
+  pruneInitSecrets,
+  readInitSecrets,
+  reportInitSecret,
+  reportUnreadSecrets,
+} from './init-secret.ts'
 import { createOnHost } from './new-cluster.ts'
 import { createUnknownFieldsError, findUnknownFields } from './unknown-fields.ts'
 import { buildUpgradePatch, recordKeys, type UpgradePatch } from './upgrade-patch.ts'
@@ -82,9 +90,12 @@ async function patchCluster(
   const { name = '', namespace = '' } = wanted.metadata
   const send = ({ body }: UpgradePatch, isDryRun: boolean): Promise<VirtualCluster> =>
     host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace, dryRun: isDryRun })
-  const secrets = await readInitSecrets(host, existing)
+  const { owned: secrets, forbidden } = await readInitSecrets(host, existing)
   const validate = (one: VirtualCluster): Promise<unknown> => send(buildUpgradePatch(existing, one, prunes), true)
   const plan = await planInitSecret(host, wanted, validate, secrets)
+  // The denial may have another cause than the Secret, which the dry run then reports.
+  if (plan.denial !== undefined) await validate(wanted)
+  checkStaysConfidential(existing, plan)
   const added = dryRun ? undefined : plan.secret
   if (added !== undefined) await createInitSecret(host, added, existing)
   const patch = buildUpgradePatch(existing, plan.object, prunes)
@@ -98,5 +109,6 @@ async function patchCluster(
     host.notify(`removing what an earlier "tenantry create" has set: ${patch.removed.join(', ')}`)
   reportInitSecret(host, plan, dryRun)
   if (!dryRun) await pruneInitSecrets(host, secrets, object)
+  reportUnreadSecrets(host, forbidden, object)
   return object
 }

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createOnHost } from '../../src/operations/new-cluster.ts'
+import { restoreBackup, selectBackups } from '../../src/operations/backup/restore.ts'
+import { upgradeOnHost } from '../../src/operations/upgrade.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import * as library from '../../src/index.ts'
@@ -128,6 +130,78 @@ test('createOnHost warns a user who may not create or get Secrets, and keeps the
     assert.equal((await listSecrets(name)).length, Number(isAllowed))
     assert.match(user.lines.join(), isAllowed ? /is stored in Secret/ : /^warning: .*get or list VirtualClusters/)
   }
+})
+
+test('upgradeOnHost does not move content out of its Secret for a user without access to Secrets', async () => {
+  const name = 'editor'
+  const rules = [{ apiGroups: ['tenantry.dev'], resources: ['virtualclusters'], verbs: ['get', 'patch'] }]
+  const binding = { roleRef: { kind: 'Role', name }, subjects: [{ kind: 'ServiceAccount', name, ...at }] }
+  await host.client.create(resources.serviceaccounts, { metadata: { name } }, at)
+  await host.client.create(resources.roles, { metadata: { name }, rules }, at)
+  await host.client.create(resources.rolebindings, { metadata: { name }, ...binding }, at)
+  await createVirtualCluster({ host, name, init, paused: true })
+  const user = connect(await asAccount(host.client, host.kubeconfig, at.namespace, name))
+  const upgrade = (spec) => upgradeOnHost(user, buildCluster(name, spec), { dryRun: false })
+  await assert.rejects(upgrade({ init }), /keeps the confidential content of spec.init in Secret "editor-init-/)
+  assert.doesNotMatch(JSON.stringify(await upgrade({ nodeView: 'needed' })), /hunter2/)
+  await upgrade({ init: { manifests: [] } })
+  assert.match(user.lines.join(), /unused Secret "editor-init-\w+" stays/)
+})
+
+test('an upgrade keeps a stored Secret for the same content, and deletes it with the content', async () => {
+  // What `tenantry create` has stored. Never adapt it to a change.
+  const name = 'stored-init-0a1b2c3d4e'
+  const data = { 'manifest-0': btoa(init.manifests[0].inline), 'values-0': 'cGluOiAxMjM0' }
+  const chart = { name: 'db', archive: 'H4sI' }
+  const stored = {
+    manifests: [{ secretKeyRef: { name, key: 'manifest-0' } }],
+    charts: [{ ...chart, valuesFrom: { secretKeyRef: { name, key: 'values-0' } } }],
+  }
+  const { apiVersion, kind, metadata } = await host.client.create(
+    virtualclusters,
+    buildCluster('stored', { init: stored, paused: true }),
+    at,
+  )
+  const ownerReferences = [{ apiVersion, kind, name: 'stored', uid: metadata.uid }]
+  await host.client.create(secrets, { metadata: { name, ownerReferences }, immutable: true, data }, at)
+  const upgrade = (content) => createVirtualCluster({ host, name: 'stored', init: content, upgrade: true })
+  assert.deepEqual((await upgrade({ ...init, charts: [{ ...chart, values: 'pin: 1234' }] })).object.spec.init, stored)
+  await upgrade({ manifests: [], charts: [] })
+  assert.deepEqual(await listSecrets('stored'), [])
+})
+
+test('an upgrade fails if its initial content fails, in the library and in the command', async () => {
+  await createVirtualCluster({ host, name: 'f' })
+  const format = (kind) => `{apiVersion: v1, kind: ${kind}, metadata: {name: a}}`
+  const bad = { manifests: [{ inline: format('Widget') }] }
+  await assert.rejects(createVirtualCluster({ host, name: 'f', init: bad, upgrade: true }), /has no kind Widget/)
+  using cli = new Tenantry()
+  const [file, kubeconfig] = [join(directory, 'bad.yaml'), join(directory, 'kubeconfig')]
+  writeFileSync(file, format('Gadget'))
+  writeFileSync(kubeconfig, host.kubeconfig)
+  const { code, stderr } = await cli.run(`create f --upgrade --init ${file} --kubeconfig ${kubeconfig}`)
+  assert.match(stderr, /failed: .*has no kind Gadget/)
+  assert.equal(code, 1)
+})
+
+test('restoreBackup names newer initial content, and a Secret that was deleted with its cluster', async () => {
+  const file = join(directory, 'g.backup')
+  await library.backupVirtualCluster(await createVirtualCluster({ host, name: 'g', init }), file)
+  const [backup] = await selectBackups(file, file, [])
+  const restore = async () => {
+    const user = { ...connect(host.kubeconfig), connection: parseKubeconfig(host.kubeconfig) }
+    await restoreBackup(user, backup, { timeoutSeconds: 120 })
+    return user.lines.join()
+  }
+  const cluster = await createVirtualCluster({
+    host,
+    name: 'g',
+    init: { manifests: [manifest('mail')] },
+    upgrade: true,
+  })
+  assert.match(await restore(), /changed since the backup are applied/)
+  await cluster[Symbol.asyncDispose]()
+  assert.match(await restore(), /Secret "g-init-\w+".*--upgrade/)
 })
 
 test('convert and a client dry run warn of the content that they print', async () => {

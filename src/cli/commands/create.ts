@@ -1,7 +1,7 @@
 import { isReason } from '../../machinery/status.ts'
 import { confirmSource, isSourceUnconfirmed } from '../../manager/api/class-source.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
-import { hasInitFailed, isUsable } from '../../manager/api/readiness.ts'
+import { findUnappliedInit, hasInitFailed, isUsable } from '../../manager/api/readiness.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
@@ -182,6 +182,14 @@ export const command: Command = {
     if (upgrade === undefined && hasAdoptedState(running))
       printMessage(`warning: virtual cluster "${name}" continues with the data of an earlier one of this name`)
     printExpiryNotice(host, running)
+    if (
+      upgrade?.isChanged === true &&
+      object.spec.init !== undefined &&
+      (running.status!.phase !== 'Running' || findUnappliedInit(running))
+    )
+      printMessage(
+        `note: a change of spec.init is not applied while virtual cluster "${name}" is paused, asleep or quarantined`,
+      )
     if (running.status!.phase === 'Paused') {
       printMessage(`virtual cluster "${name}" is paused; resume it with "${host.again(`resume ${name}`)}"`)
       print(readString(input, 'output'), summarizeCluster(running), () => `${name}\n`)
@@ -239,10 +247,16 @@ export async function waitUntilRunning(host: Host, which: WaitTarget, isConfirme
     done(now) {
       if ((now?.status?.observedGeneration ?? 0) < (generation ?? 0)) return undefined
       const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
+      const init = findUnappliedInit(now)
+      if (init?.reason === 'Initializing') return undefined
       // The manager retries every other failure.
-      if ((now?.status?.phase === 'Failed' && ready?.reason === 'Invalid') || hasInitFailed(now))
+      if (
+        (now?.status?.phase === 'Failed' && ready?.reason === 'Invalid') ||
+        hasInitFailed(now) ||
+        init?.reason === 'InitFailed'
+      )
         throw new CliError(
-          `virtual cluster "${name}" failed: ${ready!.message}`,
+          `virtual cluster "${name}" failed: ${(init ?? ready)!.message}`,
           exitCodes.failed,
           generation === undefined
             ? `To remove it, run "${host.again(`delete ${name}`)}".`

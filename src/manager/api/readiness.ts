@@ -14,3 +14,9 @@ export const isUsable = (object: VirtualCluster | undefined): boolean =>
 
 /** Whether `spec.init` keeps a cluster from becoming Ready. The message of the condition Ready has the cause. */
 export const hasInitFailed = (object: VirtualCluster | undefined): boolean => findReady(object)?.reason === 'InitFailed'
+
+/** Returns the condition Initialized of a running cluster that has not applied a change of `spec.init`, and stays Ready. */
+export const findUnappliedInit = (object: VirtualCluster | undefined): Condition | undefined =>
+  isReady(object)
+    ? object!.status!.conditions!.find(({ type, status }) => type === 'Initialized' && status === 'False')
+    : undefined

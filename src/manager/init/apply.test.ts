@@ -2,10 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '../../client/clock.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
+import { formatAdminKubeconfig } from '../../cluster/pki/kubeconfig.ts'
 import { createCluster, resources } from '../../index.ts'
 import { ensureInit } from '../controller/steps/init.ts'
 import { applyContent } from './apply.ts'
-import { resolveContent } from './content.ts'
+import { digestForStatus, resolveContent } from './content.ts'
 import { installWithJob } from './helm-job.ts'
 import { openWire } from './wire.ts'
 
@@ -50,6 +51,41 @@ const STORED_STATUS = {
   init: { digest: '8d25edba54da25bf599a39241ca06da9' },
   conditions: [{ type: 'Initialized', status: 'True' }],
 }
+
+const buildPlane = (key) => ({
+  kubeconfig: formatAdminKubeconfig({ name: 'a', server: 'https://a.example', ca: 'ca', certificate: 'admin', key }),
+})
+
+test('digestForStatus depends on the admin key if content comes from a Secret', async () => {
+  const digest = async (init, key) => digestForStatus(await resolveContent(init, read), buildPlane(key))
+  assert.equal(await digest(INIT, 'first'), '62dd2d0aa10d4c6db68c6d9e394adc21', 'the stored form')
+  for (const init of [INIT, { charts: [{ name: 'db', valuesFrom: INIT.manifests[2] }] }])
+    assert.notEqual(await digest(init, 'first'), await digest(init, 'second'))
+})
+
+test('applyContent rejects the change of a chart whose values are missing', async (t) => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  const apply = async (version, readText) =>
+    applyContent(
+      buildTarget(t, cluster),
+      await resolveContent({ charts: [{ ...INIT.charts[0], version }] }, readText),
+      async () => {},
+    )
+  const readNothing = async () => new Error('not found')
+  await apply('1.2.3', read)
+  const { data } = await cluster.client.get(resources.configmaps, 'tenantry-init', { namespace: 'kube-system' })
+  assert.equal(data['spec.chart.default.web'], 'f80df1cb2e697713173d30d84f388942', 'the stored form')
+  await apply('1.2.3', readNothing)
+  await assert.rejects(apply('2.0.0', readNothing), /charts\[0\] has changed.*not found/)
+})
+
+test('applyContent keeps the characters that YAML allows only as escapes', async (t) => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  const inline = String.raw`{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: "\x7f\x85\x9f \u2028"}}`
+  await applyContent(buildTarget(t, cluster), await resolveContent({ manifests: [{ inline }] }, read))
+  const { data } = await cluster.client.get(resources.configmaps, 'a', { namespace: 'default' })
+  assert.equal(data.a, '\x7f\x85\x9f \u2028')
+})
 
 test('applyContent applies only the entries that a stored record lacks', async (t) => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
@@ -126,7 +162,7 @@ test('ensureInit starts no work for the content that a stored status describes',
   }
   async function getReason(init) {
     const current = { object: { spec: { init }, status: STORED_STATUS }, state: { id: 'a', state: 'kept' } }
-    return (await ensureInit(context, current, {}, {}, false)).conditions[0][2]
+    return (await ensureInit(context, current, {}, buildPlane('first'), false)).conditions[0][2]
   }
   assert.equal(await getReason(INIT), 'Applied')
   assert.equal(await getReason({ ...INIT, charts: [] }), 'Initializing')

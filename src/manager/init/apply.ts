@@ -4,8 +4,9 @@
  */
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
 import type { StringMap } from '../../machinery/object.ts'
-import { InitError, type InitContent, type ManifestEntry } from './content.ts'
+import { digestChartSpec, InitError, type InitContent, type ManifestEntry } from './content.ts'
 import { encodeManifests } from './encode.ts'
 import { deleteAbandonedJob } from './helm-job.ts'
 import type { HelmTarget, InstallChart } from './helm.ts'
@@ -14,6 +15,8 @@ import { createMask } from './secret-values.ts'
 import type { EncodedObject } from './tasks.ts'
 
 const RECORD = { name: 'tenantry-init', namespace: 'kube-system' }
+/** A chart has a second key in the record, which shows a change of the chart while its values are missing. */
+const toSpecKey = (key: string): string => `spec.${key}`
 
 /** Objects whose kind or namespace is missing are applied after the charts, which may supply it. @throws InitError */
 export async function applyContent(target: HelmTarget, content: InitContent, install: InstallChart): Promise<void> {
@@ -22,7 +25,7 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
   const query = { namespace: RECORD.namespace, fieldManager: FIELD_MANAGER, signal }
   const before = ((await ignoreNotFound(client.get(resources.configmaps, RECORD.name, query)))?.['data'] ??
     {}) as StringMap
-  const keys = new Set([...manifests, ...charts, ...missing].map(({ key }) => key))
+  const keys = new Set([...manifests, ...charts, ...missing].flatMap(({ key }) => [key, toSpecKey(key)]))
   const data = Object.fromEntries(Object.entries(before).filter(([key]) => keys.has(key)))
   // A manifest that has only moved, as into another Secret, is not applied again.
   const moved = new Set(Object.entries(before).flatMap(([key, digest]) => (keys.has(key) ? [] : digest)))
@@ -37,7 +40,13 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
   if (!charts.some(isDue)) await deleteAbandonedJob(target)
   const lacking = missing.find(({ key }) => data[key] === undefined)
   if (lacking !== undefined) throw new InitError(`${lacking.field}: ${lacking.problem}`)
-  if (Object.keys(before).some((key) => !keys.has(key))) await save()
+  const changed = missing.find(({ key, digest }) => (data[toSpecKey(key)] ?? digest) !== digest)
+  if (changed !== undefined)
+    throw new InitError(
+      `${changed.field} has changed, and cannot be applied without its source: ${changed.problem}; create the source, or pass the values to "tenantry create --upgrade" again`,
+    )
+  for (const chart of charts) if (!isDue(chart)) data[toSpecKey(chart.key)] = digestChartSpec(chart.spec)
+  if (!equalJson(before, data)) await save()
 
   const postponed: [ManifestEntry, EncodedObject[]][] = []
   for (const [entry, objects] of await encodeManifests(target, manifests.filter(isDue))) {
@@ -53,6 +62,7 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
     await install({ ...target, onWait }, chart, helmImage).catch((error: unknown) => {
       throw new InitError(`${subject}: ${mask((error as Error).message)}`)
     })
+    data[toSpecKey(chart.key)] = digestChartSpec(chart.spec)
     await save(chart)
   }
   for (const [entry, objects] of postponed) {

@@ -1,5 +1,6 @@
 /** Validates `spec.init`, and resolves it into entries that are applied one by one. */
-import { createHash } from 'node:crypto'
+import { createHash, createHmac } from 'node:crypto'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { goDuration } from '../../machinery/duration.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { DEFAULT_CHART_TIMEOUT, DEFAULT_HELM_IMAGE, type InitChart, type InitSpec } from '../api/init.ts'
@@ -31,7 +32,7 @@ export interface ChartEntry extends Entry {
   readonly credentials: { readonly username: string; readonly password: string } | undefined
 }
 
-/** An entry whose ConfigMap or Secret is missing. That is no failure if the entry has been applied. */
+/** An entry whose ConfigMap or Secret is missing. That is no failure if the entry has been applied, and has not changed. */
 interface MissingEntry extends Entry {
   readonly problem: string
 }
@@ -119,7 +120,7 @@ export async function resolveContent(init: InitSpec, read: ReadText): Promise<In
     ])
     const problem = texts.find((text) => text instanceof Error)?.message
     if (problem !== undefined) {
-      content.missing.push({ ...entry, digest: '', problem })
+      content.missing.push({ ...entry, digest: digestChartSpec(spec), problem })
       continue
     }
     const [referenced, username, password] = texts as (string | undefined)[]
@@ -137,9 +138,27 @@ export async function resolveContent(init: InitSpec, read: ReadText): Promise<In
   return content
 }
 
+/** Covers what is known of a chart without its ConfigMaps and Secrets. */
+export const digestChartSpec = ({ chart, repo, version, archive, values }: InitChart): string =>
+  computeDigest([chart, repo, version, archive, values])
+
 /** Changes whenever an entry is added, removed or changed. */
 export const digestContent = ({ manifests, charts, missing }: InitContent): string =>
   computeDigest([...manifests, ...charts, ...missing].map(({ key, digest }) => [key, digest]))
+
+/**
+ * Returns `status.init.digest`. A reader of the status could test guessed passwords against a plain hash, so content from
+ * a Secret is keyed with the admin key, whose holders can read that content anyway. After a change of the key, the record
+ * in the cluster shows that nothing is due.
+ */
+export function digestForStatus(content: InitContent, plane: { readonly kubeconfig: string }): string {
+  const digest = digestContent(content)
+  const hasSecret =
+    content.manifests.some(({ isSecret }) => isSecret) ||
+    content.charts.some(({ spec }) => spec.valuesFrom?.secretKeyRef !== undefined)
+  if (!hasSecret) return digest
+  return createHmac('sha256', parseKubeconfig(plane.kubeconfig).clientKey!).update(digest).digest('hex').slice(0, 32)
+}
 
 /** Covers the settings and the credentials too. Large texts count by their digests. */
 export const fingerprintContent = ({ manifests, charts, missing, helmImage }: InitContent): string =>

@@ -1,6 +1,7 @@
 /** Parses the YAML of `spec.init`. These functions run in a job, and their results need no parsing. */
 import { decodeUserFile } from '../../machinery/codec/user-file.ts'
 import { isObject } from '../../machinery/json-value.ts'
+import { escapeJsonForYaml } from '../../machinery/codec/yaml/write.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { InitError, type ManifestEntry } from './content.ts'
 import { CRD_KIND, describeObject, MAX_MASKED_LENGTH, type EncodedObject } from './tasks.ts'
@@ -32,7 +33,8 @@ export function* parseManifest(
       kind,
       name: metadata.name!,
       namespace: metadata.namespace ?? '',
-      json: Buffer.from(JSON.stringify(object)),
+      // The body of a server-side apply is read as YAML.
+      json: Buffer.from(escapeJsonForYaml(JSON.stringify(object))),
     }
     if (encoded.json.length > maxBodyBytes)
       throw new InitError(

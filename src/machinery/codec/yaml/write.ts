@@ -69,13 +69,15 @@ function keyOf(key: string): string {
   return PLAIN_KEY.test(key) && !WORDS.test(key) ? key : scalar(key)
 }
 
+/** JSON is YAML, except for some characters that YAML rejects or takes for line breaks. */
+export function escapeJsonForYaml(json: string): string {
+  return replaceCharacters(
+    json,
+    /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
+    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
 function scalar(value: unknown): string {
-  // JSON's strings are YAML's, but for some characters that YAML wants escaped.
-  if (typeof value === 'string')
-    return replaceCharacters(
-      JSON.stringify(value),
-      /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
-      (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
-    )
-  return JSON.stringify(value) ?? 'null'
+  return typeof value === 'string' ? escapeJsonForYaml(JSON.stringify(value)) : (JSON.stringify(value) ?? 'null')
 }

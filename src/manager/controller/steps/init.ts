@@ -4,7 +4,7 @@ import { listInitSecretNames } from '../../api/init-secret.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
-import { digestContent } from '../../init/content.ts'
+import { digestContent, digestForStatus } from '../../init/content.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { APPLIED, type InitProgress } from '../initializer.ts'
 import type { ApiAddresses, Publication } from './expose.ts'
@@ -52,9 +52,11 @@ export async function ensureInit(
     return hold('Quarantined', 'spec.init is neither read nor applied; see the condition Quarantined')
   const content = await initializer.resolve(state.id, object, object.spec.init)
   if (content instanceof Error) return hold('InitFailed', content.message)
-  const digest = digestContent(content)
+  const digest = digestForStatus(content, plane)
+  // Earlier releases stored the digest without a key.
   const isUpToDate =
-    applied?.digest === digest && conditions.some(({ type, status }) => type === 'Initialized' && status === 'True')
+    [digest, digestContent(content)].includes(applied?.digest ?? '') &&
+    conditions.some(({ type, status }) => type === 'Initialized' && status === 'True')
   const connect = () => {
     const connection = parseKubeconfig(plane.kubeconfig)
     const server = new URL(connection.server)

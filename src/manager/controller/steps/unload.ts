@@ -1,7 +1,7 @@
 /** Reconcile step: stops an idle dedicated control plane. The cluster stays Running, and a connection starts it again. */
 import { isQuarantined, isSyncStopped } from '../../api/quarantine.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
-import { digestContent } from '../../init/content.ts'
+import { digestForStatus } from '../../init/content.ts'
 import { maySleep } from '../../sleep/timing.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
@@ -27,7 +27,8 @@ export async function unloadIfIdle(
   if (object.spec.init === undefined || isQuarantined(context.statusWriter.getLatest(object))) return
   // A change of what `spec.init` refers to must start the control plane, so the watches begin again.
   const content = await context.initializer.resolve(id, object, object.spec.init)
-  if (content instanceof Error || digestContent(content) !== current.init?.status?.digest) context.requeue(object, 0)
+  if (content instanceof Error || digestForStatus(content, plane) !== current.init?.status?.digest)
+    context.requeue(object, 0)
 }
 
 function mayUnload({ statusWriter }: ReconcileContext, { object, init }: Reconciliation): boolean {
