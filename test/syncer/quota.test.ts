@@ -7,6 +7,8 @@ import { eventually } from '../support/eventually.ts'
 import { claimOf, storageClassOf, VolumeUser } from '../support/volumes.ts'
 
 const { pods, services, persistentvolumeclaims: claims } = resources
+/** What host pods have stored in `tenantry.dev/quota-usage`. Never adapt it to a change. */
+const STORED_USAGE = 'count/pods=1,pods=1,cpu=750m,requests.cpu=750m'
 let chain: Chain
 let syncer, tenant, client
 
@@ -161,7 +163,7 @@ test('the syncer charges a pod with its recorded usage, and not with what the ho
   }
   await patchOnHost({ spec: sized('1') }, { subresource: 'resize' })
   await chain.run('second', sized('250m'))
-  await patchOnHost({ metadata: { annotations: { 'tenantry.dev/quota-usage': 'pods=1,requests.cpu=750m' } } })
+  await patchOnHost({ metadata: { annotations: { 'tenantry.dev/quota-usage': STORED_USAGE } } })
   await client.create(pods, podOf('third', sized('250m')), at)
   await waitForHeldBack(1)
   await clear(pods)

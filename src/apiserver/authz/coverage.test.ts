@@ -64,3 +64,17 @@ test('a deliberately expensive role is rejected without being computed', () => {
   const held = [{ verbs: ['v0'], apiGroups: ['v0'], resources: ['v0'] }]
   assert.ok(leastTime(500, () => assert.ok(missing(held, wanted, 10_000).length > 0)) < 500)
 })
+
+test('missingPermissions bounds the size of its result, and charges long rules by their length', () => {
+  const count = (held, wanted, limit?) => {
+    for (const steps = missingPermissions(held, [wanted], limit); ;) {
+      const { done, value } = steps.next()
+      if (done) return value.length
+    }
+  }
+  const resources = Array.from({ length: 320 }, (_, i) => `r${i}`)
+  const long = { apiGroups: ['g'], resources, verbs: ['get'] }
+  assert.equal(count([], { ...long, apiGroups: ['g'.repeat(1 << 18)] }), 4)
+  assert.equal(count([long], long), 0)
+  assert.equal(count([long], long, 1000), 1, 'an unchecked permission counts as missing')
+})

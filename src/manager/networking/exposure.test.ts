@@ -31,6 +31,11 @@ suite('expose', () => {
       return cached.metadata.resourceVersion === now.metadata.resourceVersion
     })
 
+  test('expose reports an annotation that the host cannot decode as an ExposeError', async () => {
+    const loadBalancer = { annotations: { 'example.com/note': 'a\x7f' } }
+    await assert.rejects(exposeCluster('control', { loadBalancer }), ExposeError)
+  })
+
   test('expose uses the address of a load balancer as the endpoint once it is assigned', async () => {
     const requested = { loadBalancer: { class: 'example.com/lb', annotations: { 'example.com/size': 'small' }, sourceRanges: ['192.0.2.0/24'] } } // prettier-ignore
     const first = await exposeCluster('lb', requested)
