@@ -66,12 +66,7 @@ test('a deliberately expensive role is rejected without being computed', () => {
 })
 
 test('missingPermissions bounds the size of its result, and charges long rules by their length', () => {
-  const count = (held, wanted, limit?) => {
-    for (const steps = missingPermissions(held, [wanted], limit); ;) {
-      const { done, value } = steps.next()
-      if (done) return value.length
-    }
-  }
+  const count = (held, wanted, limit?) => missing(held, [wanted], limit).length
   const resources = Array.from({ length: 320 }, (_, i) => `r${i}`)
   const long = { apiGroups: ['g'], resources, verbs: ['get'] }
   assert.equal(count([], { ...long, apiGroups: ['g'.repeat(1 << 18)] }), 4)

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
+import { HttpsClient } from '../../client/https.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { createCluster, resources, type HostCluster, type KubeObject } from '../../index.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { expose, ExposeError, type Expose } from './exposure.ts'
@@ -31,9 +33,13 @@ suite('expose', () => {
       return cached.metadata.resourceVersion === now.metadata.resourceVersion
     })
 
-  test('expose reports an annotation that the host cannot decode as an ExposeError', async () => {
+  test('expose reports an annotation that the host cannot decode as an ExposeError', async (t) => {
     const loadBalancer = { annotations: { 'example.com/note': 'a\x7f' } }
-    await assert.rejects(exposeCluster('control', { loadBalancer }), ExposeError)
+    // The client in this process passes objects without encoding them.
+    const client = new HttpsClient(parseKubeconfig(host.kubeconfig))
+    t.after(() => client.close())
+    const owner = { ...at, name: 'control', uid: 'uid-of-control' }
+    await assert.rejects(expose(client, owner, await services.ensure(owner, 'api'), { loadBalancer }), ExposeError)
   })
 
   test('expose uses the address of a load balancer as the endpoint once it is assigned', async () => {
