@@ -7,6 +7,7 @@ import { resources } from '../../src/index.ts'
 import { IDLE_MS } from '../../src/manager/memory/unloader.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost, type RunningManager } from '../support/managers.ts'
+import { findChildByTitle } from '../support/process-title.ts'
 import { openResponse, readConnection, send } from '../support/sleep.ts'
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
@@ -19,15 +20,17 @@ suite('unloading a dedicated control plane', () => {
   let uid: string
   let admin: Connection
   const getPlane = () => manager.manager.controlPlane(uid)
+  const findProcess = () => findChildByTitle(`tenantry cluster ${at.namespace}/own`)
   const readWork = async () => JSON.parse(await getPlane()!.client.raw('GET', '/tenantry/work'))
   const leave = async () => {
-    const { endpoint } = await eventually('the control plane runs', getPlane)
+    await eventually('the control plane runs', getPlane)
+    assert.notEqual(findProcess(), undefined)
     await eventually('the control plane has stopped', async () => {
       await manager.manager.settled(at.namespace, 'own')
       return getPlane() === undefined || (clock.jump(IDLE_MS), false)
     })
     await manager.manager.settled(at.namespace, 'own')
-    return endpoint
+    await eventually('the process has exited', () => findProcess() === undefined)
   }
 
   before(async () => {
@@ -67,8 +70,7 @@ suite('unloading a dedicated control plane', () => {
     assert.equal((await send(admin, path, { metadata: { name: 'report' }, spec })).code, 201)
     const backup = { schedule: '0 * * * *', storage: { type: 'volume' } }
     await host.client.patch(resources.virtualclusters, 'own', { type: 'merge', body: { spec: { backup } } }, at)
-    const { host: address, port } = await leave()
-    await assert.rejects(send({ ...admin, server: `https://${address}:${port}` }, '/livez'), { code: 'ECONNREFUSED' })
+    await leave()
     // The clock of the process has not jumped, so the Job is due five hours after the stop.
     const stoppedAt = clock.now()
     clock.jump(4 * HOUR_MS)
