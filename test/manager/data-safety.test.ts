@@ -213,6 +213,11 @@ test('a lost VirtualCluster is adopted with a warning, and orphans deletes its h
     (await host.client.list(resources.events, at)).items.some(({ reason }) => reason === 'StateAdopted'),
   )
   await lose()
+  await run('backup source', { output: host.path('source') })
+  await assert.rejects(run(`restore ${host.path('source')}`, { as: 'a' }), /data of an earlier one/)
+  assert.equal((await host.get('a')).metadata.deletionTimestamp, undefined)
+  await running(await connect('a'), 2)
+  await lose()
   await run(`orphans ${id}`, { delete: true })
   assert.deepEqual((await host.client.list(resources.pods)).items, [])
 })

@@ -1,10 +1,11 @@
 /** Features that involve more than one replica. test/node/replicas.test.ts has exec, port-forward and network isolation. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, get } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { after, before, describe, it } from 'node:test'
+import { gunzipSync } from 'node:zlib'
 import { systemClock } from '../../src/client/clock.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -20,6 +21,7 @@ import { PostgresServer, query, skipWithoutPostgres } from '../support/postgres.
 import { closedPort } from '../support/processes.ts'
 import { ReplicaSet } from '../support/replicas.ts'
 import { end } from '../support/tenantry.ts'
+import { migrateToPostgres } from '../../src/manager/backup/store-migration.ts'
 
 const inDefault = { namespace: 'default' }
 /** The first replica starts alone, so it keeps shard 0. It leaves in the last tests. */
@@ -87,7 +89,6 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     await run(`restore ${file} --as ${copy} --timeout 600`)
     await (await set.connect(copy, LEAVING)).get(resources.configmaps, 'saved', inDefault)
 
-    // A paused cluster restores its backup when it resumes, and by then the file is on a replica that is gone.
     const setPaused = (paused: boolean) =>
       set.host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { paused } } }, at)
     await tenant.delete(resources.configmaps, 'saved', inDefault)
@@ -96,16 +97,7 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     await run(`restore ${file} --timeout 600`)
     const countUploads = async () =>
       (await query(set.url, "SELECT FROM tenantry.ranges WHERE id LIKE 'upload/%'")).length
-    await eventually("only the paused cluster's backup is stored", async () => (await countUploads()) === 1)
-    const chunks = await query(
-      set.url,
-      "SELECT key_id FROM tenantry.entries WHERE convert_from(key, 'UTF8') LIKE '%/uploads/%'",
-    )
-    assert.deepEqual(
-      chunks.map(({ key_id }) => key_id !== null),
-      [true],
-      'the backup is stored as a confidential value',
-    )
+    await eventually('the uploads are removed', async () => (await countUploads()) === 0)
 
     // A comment in the gzip header is ignored by every reader.
     const bytes = readFileSync(file)
@@ -116,7 +108,7 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     )
     const padded = await set.cli.run(`restore ${file}.padded --timeout 600 --kubeconfig ${set.host.path('kubeconfig')}`)
     assert.match(padded.stderr, /much larger than its objects/)
-    afterMove.set('restore the backup that was uploaded to another replica', async () => {
+    afterMove.set('resume a cluster that another replica has restored', async () => {
       await setPaused(false)
       await set.host.phase(name, 'Running')
       await eventually('the backup is restored', () => tenant.get(resources.configmaps, 'saved', inDefault))
@@ -286,6 +278,59 @@ describe('features with two replicas', { skip: skipWithoutPostgres() }, () => {
     afterMove.set('accept the tunnel of a node again', () =>
       check().finally(() => (stop.abort(), closed[Symbol.dispose]())),
     )
+  })
+
+  it('list and delete the orphans of both replicas', async () => {
+    const orphans = async (words: string) => {
+      const { code, stdout, stderr } = await set.cli.run(`orphans ${words} --kubeconfig ${set.host.path('kubeconfig')}`)
+      assert.equal(code, 0, stderr)
+      return stdout
+    }
+    const ids: string[] = []
+    for (const replica of [LEAVING, STAYING]) {
+      const { name } = await createTenant(replica, 'lost')
+      const lose = { type: 'merge', body: { metadata: { finalizers: null } } } as const
+      // A reconciliation may add the finalizer again.
+      await eventually(`${name} is lost`, async () => {
+        const { uid, resourceVersion } = (await set.host.client.patch(resources.virtualclusters, name, lose, at))
+          .metadata
+        await set.host.client.delete(resources.virtualclusters, name, { ...at, preconditions: { resourceVersion } })
+        return ids.push(uid)
+      })
+    }
+    await eventually('both are listed', async () => JSON.parse(await orphans('-o json')).length === 2)
+    await orphans(`--delete ${ids.join(' ')}`)
+    assert.deepEqual(await query(set.url, `SELECT id FROM tenantry.ranges WHERE id ~ '${ids.join('|')}'`), [])
+  })
+
+  it('restore an upload of which only the database has a copy, and name the database in their advice', async () => {
+    await using moved = await ReplicaSet.create(server)
+    const { host, cli, url } = moved
+    const succeed = async (words: string) => {
+      const { code, stderr } = await cli.run(`${words} --kubeconfig ${host.path('kubeconfig')}`)
+      assert.equal(code, 0, stderr)
+    }
+    const { uid } = (await host.create('a')).metadata
+    {
+      await using single = await host.manager('sqlite')
+      await host.phase('a', 'Running')
+      const { admin } = single.manager.controlPlane(uid)
+      await admin.create(resources.configmaps, { metadata: { name: 'saved' } }, inDefault)
+      await succeed(`backup a -o ${host.path('backup')}`)
+      await admin.delete(resources.configmaps, 'saved', inDefault)
+      await succeed('pause a')
+    }
+    cpSync(host.path('backup'), host.path(`sqlite/incoming/${uid}.same`))
+    await migrateToPostgres({ dataDir: host.path('sqlite'), database: { url }, report: () => undefined })
+    await moved.start(4)
+    await eventually(
+      'the restore',
+      async () => (await query(url, "SELECT FROM tenantry.ranges WHERE id LIKE 'upload/%'")).length === 0,
+    )
+    await succeed(`backup a -o ${host.path('restored')}`)
+    assert.match(gunzipSync(readFileSync(host.path('restored'))).toString(), /default\/saved/)
+    await host.create('lost', { metadata: { annotations: { 'tenantry.dev/state': 'unknown' } } })
+    assert.match(JSON.stringify((await host.phase('lost', 'Waiting')).status), /PostgreSQL database.*tenantry restore/)
   })
 
   it('run the Cluster API provider on one replica', async () => {

@@ -9,10 +9,14 @@ import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virt
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
 import { recreateOnHost } from '../new-cluster.ts'
-import { waitFor, type Host } from '../virtual-clusters.ts'
+import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
 import { readSummaries, type Summary } from './summary.ts'
+import { hasAdoptedState } from '../orphans.ts'
+
+const NEVER_REPLACES_HINT =
+  'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.'
 
 export interface SelectedBackup extends Summary {
   /** The position of the backup in the file. */
@@ -77,6 +81,12 @@ export async function restoreBackup(
   try {
     target = await prepare(host, { name, namespace, copy, head, own, changeSpec: settings.changeSpec, timeoutSeconds })
     await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds)
+    if (copy && hasAdoptedState(await getVirtualCluster(host, namespace, name)))
+      throw new CliError(
+        `virtual cluster "${name}" continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
+        exitCodes.failed,
+        NEVER_REPLACES_HINT,
+      )
     const bytes =
       alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
     await server.put(bytes, newVolumes)
@@ -140,7 +150,11 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
     return {
       object,
       created: true,
-      undo: () => host.client.delete(resources.virtualclusters, name, { ...where, preconditions }),
+      // A deletion would also delete the data of a lost VirtualCluster that the new object has adopted.
+      undo: async () =>
+        hasAdoptedState(await find())
+          ? cancelTransfer(host, object, own)
+          : host.client.delete(resources.virtualclusters, name, { ...where, preconditions }),
     }
   }
   // A copy may reuse only an object that an earlier attempt left waiting for its data.
@@ -148,7 +162,7 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
     throw new CliError(
       `virtual cluster "${name}" already exists in namespace "${namespace}"`,
       exitCodes.failed,
-      'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.',
+      NEVER_REPLACES_HINT,
     )
   if (request.changeSpec !== undefined)
     throw new CliError(
