@@ -990,6 +990,10 @@ spec:
                   type: integer
                   format: int32
                   description: The number of running pods that the current isolation settings would reject.
+                heldBackObjects:
+                  type: integer
+                  format: int32
+                  description: The number of objects that the quota or the limits keep off the host.
                 waitMilliseconds:
                   type: integer
                   format: int64

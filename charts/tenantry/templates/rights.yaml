@@ -730,6 +730,15 @@ rules:
     verbs:
       - get
       - patch
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - tenantry-manager
+    verbs:
+      - list
+      - watch
 {{- end }}
 {{- end }}
 {{- range .Values.namespaces }}
@@ -799,6 +808,15 @@ rules:
     verbs:
       - get
       - patch
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - tenantry-manager
+    verbs:
+      - list
+      - watch
 {{- end }}
 {{- if and (and .Values.rbac.create .Values.rights.install) (not .Values.namespaces) }}
 ---
