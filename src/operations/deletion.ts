@@ -1,7 +1,8 @@
 /** Deletes virtual clusters and their kubeconfig contexts. */
-import { findBlock } from '../cli/commands/delete.ts'
 import { kubeconfigPaths } from '../client/kubeconfig.ts'
 import { resources } from '../client/resources.ts'
+import { isDeletionConfirmed, type DeletionBlock } from '../manager/api/deletion.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { removeContextsOf } from './connect/contexts.ts'
 import { CliError, toCliError } from './errors.ts'
 import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
@@ -42,4 +43,11 @@ export async function deleteOne(host: Host, { namespace, name, seconds, wait, dr
   })
   if (outcome !== true) throw new CliError(`virtual cluster "${name}" was not deleted: ${outcome.message}`)
   host.notify(`virtual cluster "${name}" deleted (${Math.round(performance.now() - started)} ms)`)
+}
+
+/** Ignores a block that a user has lifted, and that the manager has yet to remove from the status. */
+function findBlock({ metadata, spec, status }: VirtualCluster): DeletionBlock | undefined {
+  const block = status?.deletionBlocked
+  const isLifted = block?.reason === 'Protected' ? spec.deletionProtection === false : isDeletionConfirmed(metadata)
+  return isLifted ? undefined : block
 }

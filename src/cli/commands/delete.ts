@@ -1,5 +1,3 @@
-import { isDeletionConfirmed, type DeletionBlock } from '../../manager/api/deletion.ts'
-import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { listNames, deleteOne } from '../../operations/deletion.ts'
 import { runForEach } from '../batch.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
@@ -77,11 +75,4 @@ export const command: Command = {
     ).finally(cancelNotice)
     return exitCodes.ok
   },
-}
-
-/** Ignores a block that a user has lifted, and that the manager has yet to remove from the status. */
-export function findBlock({ metadata, spec, status }: VirtualCluster): DeletionBlock | undefined {
-  const block = status?.deletionBlocked
-  const isLifted = block?.reason === 'Protected' ? spec.deletionProtection === false : isDeletionConfirmed(metadata)
-  return isLifted ? undefined : block
 }
