@@ -4,6 +4,7 @@ export CI=true
 node bin/run.js scripts/installed.ts
 export PATH="$PWD/node_modules/.bin:$PATH"
 node scripts/kubernetes.ts
+node scripts/promtool.ts
 packed=$(mktemp -d)
 export packed
 trap 'rm -rf "$packed"' EXIT

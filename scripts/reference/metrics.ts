@@ -23,6 +23,8 @@ import {
 import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
 import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
+import { InstallationMonitor } from '../../src/manager/state/monitor.ts'
+import { registerHealthMetrics } from '../../src/serving/health-metrics.ts'
 
 export interface Metric {
   readonly name: string
@@ -52,6 +54,9 @@ export function ofProcess(): readonly Metric[] {
   registerJobMetrics(registry)
   registerQuarantineMetrics(registry, () => [])
   registerBackupMetrics(registry, () => [])
+  void new InstallationMonitor(registry, false)
+  const check = { name: '', problem: () => undefined }
+  registerHealthMetrics(registry, { host: check, store: check, dataDir: '', steady: () => 0 })
   waitMetrics(registry)
   registerQueueMetrics(registry, () => 0)
   registerProcessMetrics(registry)

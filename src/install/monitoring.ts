@@ -1,52 +1,7 @@
-/** The optional alert rules for the Prometheus Operator, and the dashboard for Grafana's sidecar. */
-import { SHARD_COUNT } from '../manager/replicas/shards.ts'
+/** The optional dashboard for Grafana's sidecar. */
 import { MANAGER_SERVICE_NAME } from '../manager/networking/installation.ts'
-import { given, namespace, option, text, when, type Members, type Value } from './template.ts'
+import { given, namespace, when } from './template.ts'
 import { metadata, NAME } from './workload.ts'
-
-/** Stands for the label matchers of this installation's managers in a query. */
-const OWN = '{OWN}'
-
-/** The ServiceMonitor's job has the name of the Service. */
-function toQuery(query: string, after: readonly (string | Value)[] = []): Value {
-  const matchers = [`{job="${MANAGER_SERVICE_NAME}",namespace="`, namespace, '"}']
-  return text(...query.split(OWN).flatMap((part, i) => (i === 0 ? [part] : [...matchers, part])), ...after)
-}
-
-const alert = (
-  name: string,
-  severity: 'critical' | 'warning',
-  pending: string,
-  expr: Value,
-  summary: string,
-): Members => ({
-  alert: `Tenantry${name}`,
-  expr,
-  for: pending,
-  labels: { severity },
-  annotations: { summary },
-})
-
-// prettier-ignore
-const ALERTS: readonly Members[] = [
-  alert('ManagerDown', 'critical', '2m', toQuery(`absent(up${OWN} == 1)`), 'No manager is running, so no virtual cluster has an API server.'),
-  alert('ReplicaMissing', 'warning', '10m', toQuery(`max(tenantry_replicas${OWN}) < `, [option('replicas')]), 'Fewer replicas are running than are configured. Check for a lost node.'),
-  alert('ShardsUnassigned', 'critical', '2m', toQuery(`sum(tenantry_replica_shards${OWN}) < ${SHARD_COUNT}`), 'Some virtual clusters are served by no replica.'),
-  alert('DatabaseUnreachable', 'critical', '1m', toQuery(`tenantry_replica_reaches_database${OWN} == 0`), 'A replica cannot write to PostgreSQL, so writes to its virtual clusters fail.'),
-  alert('HostUnreachable', 'warning', '5m', toQuery(`tenantry_replica_reaches_host${OWN} == 0`), 'A replica cannot reach the API server of the host, so it syncs nothing.'),
-  alert('MemoryBudgetHigh', 'warning', '15m', toQuery(`tenantry_memory_budget_used_bytes${OWN} / tenantry_memory_budget_bytes${OWN} > 0.8`), 'Virtual clusters use over 80 % of the memory budget. Raise the memory limit or add replicas.'),
-  alert('VirtualClustersWaiting', 'critical', '5m', toQuery(`tenantry_memory_waiting_virtual_clusters${OWN} > 0`), 'Virtual clusters do not fit into memory and are not served.'),
-  alert('VirtualClusterQuarantined', 'warning', '1m', toQuery(`tenantry_quarantined${OWN} > 0`), 'A virtual cluster has crashed or stalled the manager twice. See its condition Quarantined.'),
-  alert('BackupFailing', 'warning', '30m', toQuery(`tenantry_backup_failing${OWN} > 0`), 'The scheduled backups of a virtual cluster fail. See its condition BackedUp.'),
-  alert('StoreAlmostFull', 'warning', '15m', toQuery(`tenantry_store_used_bytes${OWN} / tenantry_store_limit_bytes${OWN} > 0.9`), 'A virtual cluster uses over 90 % of its store limit.'),
-]
-
-export const prometheusRule = when(given('prometheusRule.enabled'), {
-  apiVersion: 'monitoring.coreos.com/v1',
-  kind: 'PrometheusRule',
-  metadata: metadata(NAME, { namespace }),
-  spec: { groups: [{ name: NAME, rules: ALERTS }] },
-})
 
 const SELECTED = `{job="${MANAGER_SERVICE_NAME}",namespace="$namespace"}`
 

@@ -13,7 +13,8 @@ import { controlPlaneNetworkPolicy, controlPlaneTemplate } from './control-plane
 import { DNS_NAME, dnsAdmissionPolicy, dnsDisruptionBudget, dnsNetworkPolicy, dnsObjects } from './dns.ts'
 import { escalationPolicy } from './escalation-policy.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
-import { grafanaDashboard, prometheusRule } from './monitoring.ts'
+import { prometheusRule } from './alerts.ts'
+import { grafanaDashboard } from './monitoring.ts'
 import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-agent.ts'
 import {
   CLUSTER_API_PERMISSIONS,

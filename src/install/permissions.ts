@@ -9,6 +9,7 @@ import { POD_TEMPLATE_NAME } from '../manager/engines/remote/protocol.ts'
 import { FORK_POLICY_NAME } from '../manager/escalation/fork-policy.ts'
 import { BINDINGS, CLASS_POLICY_NAME, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
 import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
+import { STORE_LEASE_NAME } from '../manager/state/store-mark.ts'
 import { DNS_KEY_SECRET_NAME } from '../manager/networking/installation.ts'
 
 export interface Permission {
@@ -45,6 +46,7 @@ const LEASES = { group: 'coordination.k8s.io', resources: ['leases'] } as const
 export const LEASE_PERMISSIONS: readonly Permission[] = [
   { ...LEASES, verbs: ['create'], purpose: 'creates the Lease for leader election' },
   { ...LEASES, names: [MANAGER_LEASE_NAME], verbs: ['get', 'patch'], purpose: 'renews the Lease for leader election' },
+  { ...LEASES, names: [STORE_LEASE_NAME], verbs: ['get', 'patch'], purpose: 'notices that its store was restored' },
   {
     ...LEASES,
     names: [MANAGER_LEASE_NAME],

@@ -227,7 +227,8 @@ export class Manager {
   #startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter, history?: HostHistory): void {
     if (this.#stopping.signal.aborted) return
     const parts = { host: this.#host, leadership: this.#leadership, classes: this.#classes, virtualClusters }
-    this.#stopRunningSingletons = startSingletons({ ...this.#options, ...parts, uptime, history })
+    const entries = this.#coordinator.registry
+    this.#stopRunningSingletons = startSingletons({ ...this.#options, ...parts, entries, uptime, history })
   }
 
   async #stopSingletons(): Promise<void> {

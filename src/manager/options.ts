@@ -14,6 +14,7 @@ import type { MemoryBudget } from './memory/budget.ts'
 import type { Watchdog } from './quarantine/watchdog.ts'
 import type { Coordinator, CoordinatorCallbacks } from './replicas/coordinator.ts'
 import type { SleepingClustersOptions } from './sleep/sleeping-clusters.ts'
+import type { InstallationMonitor } from './state/monitor.ts'
 
 export interface ManagerOptions extends EscalationOptions {
   readonly host: Client
@@ -23,6 +24,7 @@ export interface ManagerOptions extends EscalationOptions {
   /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */
   readonly installation?: string
   createCoordinator(callbacks: CoordinatorCallbacks): Coordinator
+  readonly monitor?: InstallationMonitor
   readonly budget: MemoryBudget
   /** Bounds the connections and requests of sleeping clusters. */
   readonly fairShare: SleepingClustersOptions['fairShare']

@@ -43,6 +43,7 @@ import { Replica } from './replicas/replica.ts'
 import { SoleManager } from './replicas/sole.ts'
 import type { Database } from './state/database.ts'
 import { DEDICATED_DIRECTORY } from './state/dedicated-keyspaces.ts'
+import { InstallationMonitor } from './state/monitor.ts'
 import { getKeyspaceId } from './state/keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
 
@@ -243,6 +244,7 @@ export function createManager({
     budget,
     fairShare: runtime.fairShare,
     watchdog,
+    monitor: new InstallationMonitor(runtime.registry, ownsProcess),
     host,
     escalationPolicy,
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),

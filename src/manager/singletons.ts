@@ -11,13 +11,18 @@ import { Provider } from './cluster-api/provider.ts'
 import type { Leadership } from './leader-election/elector.ts'
 import { FencedClient } from './leader-election/fenced-client.ts'
 import type { ManagerOptions } from './options.ts'
+import type { RegistryEntries } from './state/registry-entries.ts'
 
-export interface SingletonOptions extends Pick<ManagerOptions, 'newQueue' | 'clock' | 'log' | 'pod'> {
+export interface SingletonOptions extends Pick<
+  ManagerOptions,
+  'newQueue' | 'clock' | 'log' | 'store' | 'monitor' | 'pod'
+> {
   /** Writes only while this process is the leader. */
   readonly host: Client
   readonly leadership: Leadership
   readonly uptime: UptimeCounter
   readonly history: HostHistory | undefined
+  readonly entries: RegistryEntries
   readonly classes: ClassCatalog
   readonly virtualClusters: Informer<VirtualCluster>
 }
@@ -47,5 +52,6 @@ export function startSingletons(options: SingletonOptions): () => Promise<void> 
     new ClaimGuard({ host, virtualClusters, identity, classes, pod, queue: options.newQueue(), log }),
   ]
   for (const controller of controllers) controller.start()
-  return async () => void (await Promise.all(controllers.map((controller) => controller.stop())))
+  const stopMonitor = options.monitor?.start({ ...options, namespace: leadership.namespace })
+  return async () => void (await Promise.all([stopMonitor?.(), ...controllers.map((controller) => controller.stop())]))
 }

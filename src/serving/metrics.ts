@@ -34,10 +34,12 @@ const ACCESS_REVIEWS: Resource = {
   namespaced: false,
 }
 
+type Render = () => string | Promise<string>
+
 /** Authorizes a request. Returns undefined to allow it, else the status code and body of the response. */
 type Guard = (token: string) => Promise<readonly [code: number, text: string] | undefined>
 
-export async function serveLocalMetrics(port: number, render: () => string): Promise<Server> {
+export async function serveLocalMetrics(port: number, render: Render): Promise<Server> {
   return listen(createServer(createHandler(render)), port, '127.0.0.1')
 }
 
@@ -47,7 +49,7 @@ export interface GuardedOptions {
   /** The only bearer token that is accepted. @default the host reviews each token */
   readonly token?: string
   readonly clock: Pick<Clock, 'now' | 'steady'>
-  render(): string
+  readonly render: Render
 }
 
 export async function serveGuardedMetrics({ port, host, token, clock, render }: GuardedOptions): Promise<Server> {
@@ -74,7 +76,7 @@ async function listen(server: Server, port: number, address: string): Promise<Se
   return server.unref()
 }
 
-function createHandler(render: () => string, guard?: Guard): RequestListener {
+function createHandler(render: Render, guard?: Guard): RequestListener {
   return (request, response) => {
     const end = (code: number, text: string): void => {
       response.writeHead(code, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' })
@@ -83,7 +85,8 @@ function createHandler(render: () => string, guard?: Guard): RequestListener {
     if (request.method !== 'GET' || request.url !== PATH) return end(404, `metrics are at ${PATH}\n`)
     const [, token = ''] = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
     Promise.resolve(guard?.(token)).then(
-      (rejection) => (rejection === undefined ? end(200, render()) : end(rejection[0], `${rejection[1]}\n`)),
+      async (rejection) =>
+        rejection === undefined ? end(200, await render()) : end(rejection[0], `${rejection[1]}\n`),
       () => end(503, 'the host cluster could not review the token'),
     )
   }

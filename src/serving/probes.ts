@@ -60,7 +60,7 @@ function end(response: ServerResponse, code: number, text: string): void {
 }
 
 /** Caches the results of checks and shares them between requests. */
-class ResultCache {
+export class ResultCache {
   readonly #steady: () => number
   readonly #known = new Map<Check, { readonly at: number; readonly result: Promise<string | undefined> }>()
   readonly #running = new Set<Check>()

@@ -90,9 +90,11 @@ test(
     await using host = await createCluster({ nodes: 1 })
     const kubeconfig = join(cli.home, 'host')
     writeFileSync(kubeconfig, host.kubeconfig)
-    const port = await freePort()
+    const [port, metricsPort] = [await freePort(), await freePort()]
     const start = () =>
-      cli.start(`manager --kubeconfig ${kubeconfig} --data-dir ${volume.path}/data --probe-port ${port}`)
+      cli.start(
+        `manager --kubeconfig ${kubeconfig} --data-dir ${volume.path}/data --probe-port ${port} --metrics-port ${metricsPort}`,
+      )
     const probe = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).status
     const at = { namespace: 'default' }
     await using clients = new AsyncDisposableStack()
@@ -121,6 +123,9 @@ test(
           code === 503 && message.includes('store is full') && !status.details?.retryAfterSeconds,
       )
       assert.deepEqual([await probe('/livez'), await probe('/readyz')], [200, 503])
+      const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+      assert.match(metrics, /^tenantry_host_reachable 1$.*^tenantry_store_writable 0$/ms)
+      assert.match(metrics, /^tenantry_virtual_cluster_status\{.*phase="Running".*\} 1$/m)
 
       await end(child, 'SIGKILL')
       volume.fill()

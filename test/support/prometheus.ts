@@ -1,6 +1,6 @@
 /** A real Prometheus, which scripts/prometheus.ts fetches. */
 import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { cacheDir, LATER, skipWithout } from './kubernetes.ts'
 import { layer } from './node/archive.ts'
 import { shellLayer, type Recipe } from './node/images.ts'
@@ -11,6 +11,13 @@ export const PROMETHEUS = join(cacheDir(), 'programs', `prometheus-${PROMETHEUS_
 export const skipWithoutPrometheus = (): string | false =>
   LATER ??
   skipWithout(existsSync(PROMETHEUS) ? PROMETHEUS : undefined, 'Prometheus', 'run "node scripts/prometheus.ts"')
+
+export const CACHED_PROMTOOL = join(cacheDir(), 'programs', 'promtool')
+
+export const findPromtool = (): string | undefined =>
+  [CACHED_PROMTOOL, ...process.env['PATH']!.split(delimiter).map((dir) => join(dir, 'promtool'))].find((file) =>
+    existsSync(file),
+  )
 
 export const PROMETHEUS_IMAGE = 'registry.example/prometheus:test'
 

@@ -30,13 +30,19 @@ spec:
             severity: critical
           annotations:
             summary: No manager is running, so no virtual cluster has an API server.
+            {{- if .Values.database.existingSecret }}
+            description: 'Read the log of the manager''s pod. Start the database, or correct url, ca.crt or encryptionKeys in its Secret: the log has the id of a missing key.'
+            {{- else }}
+            description: Read the log and the events of the manager's pod. The pod needs its data volume, which a lost node may still hold.
+            {{- end }}
         - alert: TenantryReplicaMissing
           expr: {{ printf "max(tenantry_replicas{job=\"tenantry-manager\",namespace=\"%v\"}) < %v" .Release.Namespace .Values.replicas | toJson }}
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: Fewer replicas are running than are configured. Check for a lost node.
+            summary: Fewer replicas are running than are configured.
+            description: Check for a lost node.
         - alert: TenantryShardsUnassigned
           expr: {{ printf "sum(tenantry_replica_shards{job=\"tenantry-manager\",namespace=\"%v\"}) < 64" .Release.Namespace | toJson }}
           for: 2m
@@ -44,6 +50,7 @@ spec:
             severity: critical
           annotations:
             summary: Some virtual clusters are served by no replica.
+            description: Read the logs of the replicas.
         - alert: TenantryDatabaseUnreachable
           expr: {{ printf "tenantry_replica_reaches_database{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace | toJson }}
           for: 1m
@@ -51,20 +58,111 @@ spec:
             severity: critical
           annotations:
             summary: A replica cannot write to PostgreSQL, so writes to its virtual clusters fail.
+            description: The log names the cause. After a change of the password or the CA, update the Secret of the database. The manager needs no restart.
         - alert: TenantryHostUnreachable
-          expr: {{ printf "tenantry_replica_reaches_host{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace | toJson }}
+          expr: {{ printf "tenantry_host_reachable{job=\"tenantry-manager\",namespace=\"%v\"} == 0 or tenantry_replica_reaches_host{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace .Release.Namespace | toJson }}
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: A replica cannot reach the API server of the host, so it syncs nothing.
+            summary: A manager cannot reach the API server of the host, so it syncs nothing.
+            description: Repair the host or the network. Do not restart the manager, which still serves the virtual clusters.
+        - alert: TenantryStoreNotWritable
+          expr: {{ printf "tenantry_store_writable{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: The manager's volume is full or failing, so writes to all virtual clusters fail.
+            description: The log names the cause. Enlarge a full volume, or delete a virtual cluster. The manager needs no restart.
+        - alert: TenantryVolumeAlmostFull
+          expr: {{ printf "tenantry_data_volume_available_bytes{job=\"tenantry-manager\",namespace=\"%v\"} / tenantry_data_volume_size_bytes{job=\"tenantry-manager\",namespace=\"%v\"} < 0.15" .Release.Namespace .Release.Namespace | toJson }}
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: Less than 15 % of the manager's volume is free. Backups and restores need that space.
+            {{- if .Values.database.existingSecret }}
+            description: The volume is an emptyDir, and the database is not affected. Free space on the node, or set audit.existingClaim.
+            {{- else }}
+            description: Enlarge the claim of the data volume, remove audit logs, or delete a virtual cluster.
+            {{- end }}
+        - alert: TenantryStateLost
+          expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",reason=~\"StateLost|StateOutdated\"})" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: The stored data of a virtual cluster is missing or outdated, so the cluster is not served.
+            {{- if .Values.database.existingSecret }}
+            description: Check the URL of the database, restore the database to a later time, or run "tenantry restore" with a backup.
+            {{- else }}
+            description: Start the manager with the right volume or a newer snapshot, or run "tenantry restore" with a backup.
+            {{- end }}
+        - alert: TenantryVirtualClusterNotServed
+          expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",phase=~\"Failed|Waiting|Pending\",reason!~\"StateLost|StateOutdated|InsufficientMemory|Snapshotting\"})" .Release.Namespace | toJson }}
+          for: 10m
+          labels:
+            severity: critical
+          annotations:
+            summary: A virtual cluster has failed or cannot start.
+            description: '"tenantry status NAME" shows the cause and the fix.'
+        - alert: TenantryVirtualClusterStuck
+          expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",phase=~\"Pausing|Terminating\"})" .Release.Namespace | toJson }}
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: A virtual cluster does not finish pausing or terminating.
+            description: Run "tenantry status NAME", and check the host pods for finalizers and lost nodes.
+        - alert: TenantryDeletionBlocked
+          expr: {{ printf "tenantry_blocked_deletions{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: A VirtualCluster was deleted, perhaps by accident, and the manager keeps its data.
+            description: Follow status.deletionBlocked.message of the VirtualCluster.
+        - alert: TenantryStoreRestored
+          expr: {{ printf "time() - tenantry_store_restore_timestamp_seconds{job=\"tenantry-manager\",namespace=\"%v\"} < 86400" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: The store was replaced with an earlier copy, so running virtual clusters may have lost writes.
+            {{- if .Values.database.existingSecret }}
+            description: The log has the period that the database lacks. Restore the database to a later time, or run "tenantry restore" with newer backups, and notify the tenants.
+            {{- else }}
+            description: The log has the period that the volume lacks. Use a newer snapshot, or run "tenantry restore" with newer backups, and notify the tenants.
+            {{- end }}
+        - alert: TenantryHostRestored
+          expr: {{ printf "time() - tenantry_host_restore_timestamp_seconds{job=\"tenantry-manager\",namespace=\"%v\"} < 86400" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: The host was restored from a snapshot, so VirtualClusters may be missing or have earlier specs.
+            description: Apply the lost changes again, and review the suspended times to live.
+        - alert: TenantryOrphanedData
+          expr: {{ printf "max by (namespace) (tenantry_orphaned_states{job=\"tenantry-manager\",namespace=\"%v\"}) > 0" .Release.Namespace | toJson }}
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: The store has data without a VirtualCluster.
+            description: Run "tenantry orphans". Recreate the VirtualCluster, or delete the data with --delete.
         - alert: TenantryMemoryBudgetHigh
           expr: {{ printf "tenantry_memory_budget_used_bytes{job=\"tenantry-manager\",namespace=\"%v\"} / tenantry_memory_budget_bytes{job=\"tenantry-manager\",namespace=\"%v\"} > 0.8" .Release.Namespace .Release.Namespace | toJson }}
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: Virtual clusters use over 80 % of the memory budget. Raise the memory limit or add replicas.
+            summary: Virtual clusters use over 80 % of the memory budget.
+            {{- if .Values.database.existingSecret }}
+            description: Raise the manager's memory limit, or add replicas.
+            {{- else }}
+            description: Raise the manager's memory limit.
+            {{- end }}
         - alert: TenantryVirtualClustersWaiting
           expr: {{ printf "tenantry_memory_waiting_virtual_clusters{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 5m
@@ -72,20 +170,35 @@ spec:
             severity: critical
           annotations:
             summary: Virtual clusters do not fit into memory and are not served.
+            {{- if .Values.database.existingSecret }}
+            description: Raise the manager's memory limit, or add replicas.
+            {{- else }}
+            description: Raise the manager's memory limit.
+            {{- end }}
         - alert: TenantryVirtualClusterQuarantined
           expr: {{ printf "tenantry_quarantined{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 1m
           labels:
             severity: warning
           annotations:
-            summary: A virtual cluster has crashed or stalled the manager twice. See its condition Quarantined.
+            summary: A virtual cluster has crashed or stalled the manager twice.
+            description: See its condition Quarantined.
         - alert: TenantryBackupFailing
           expr: {{ printf "tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 30m
           labels:
             severity: warning
           annotations:
-            summary: The scheduled backups of a virtual cluster fail. See its condition BackedUp.
+            summary: The scheduled backups of a virtual cluster fail or are overdue.
+            description: See its condition BackedUp.
+        - alert: TenantryBackupTurnedOff
+          expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",phase!=\"Terminating\"}) and on (virtual_cluster) max_over_time(tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"}[86400s]) unless on (virtual_cluster) tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"}" .Release.Namespace .Release.Namespace .Release.Namespace | toJson }}
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: A virtual cluster has lost its backup schedule.
+            description: Unless that was intended, set spec.backup again, in the VirtualCluster or in its class.
         - alert: TenantryStoreAlmostFull
           expr: {{ printf "tenantry_store_used_bytes{job=\"tenantry-manager\",namespace=\"%v\"} / tenantry_store_limit_bytes{job=\"tenantry-manager\",namespace=\"%v\"} > 0.9" .Release.Namespace .Release.Namespace | toJson }}
           for: 15m
@@ -93,6 +206,7 @@ spec:
             severity: warning
           annotations:
             summary: A virtual cluster uses over 90 % of its store limit.
+            description: Raise spec.storeLimit, or have the tenant delete objects.
 {{- end }}
 {{- if .Values.grafanaDashboard.enabled }}
 ---

@@ -735,6 +735,15 @@ rules:
     resources:
       - leases
     resourceNames:
+      - tenantry-store
+    verbs:
+      - get
+      - patch
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
       - tenantry-manager
     verbs:
       - list
@@ -805,6 +814,15 @@ rules:
       - leases
     resourceNames:
       - tenantry-manager
+    verbs:
+      - get
+      - patch
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - tenantry-store
     verbs:
       - get
       - patch

@@ -18,6 +18,7 @@ import { defaultDataDir, makeDataDir } from '../../operations/paths.ts'
 import { databaseOptions, takeStoreSettings } from '../flags/database.ts'
 import { dnsOptions, readDnsPortRange } from '../flags/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
+import { registerHealthMetrics } from '../../serving/health-metrics.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../../serving/metrics.ts'
 import {
   readOwnPod,
@@ -262,7 +263,13 @@ async function serve({ input, settings, pod, health, log, ended }: ServeOptions)
     escalationPolicy: input.options['no-escalation-policy'] !== true,
     ...resolveAddresses(readString(input, 'address'), readString(input, 'advertise-address')?.split(',') ?? pod?.ips),
   })
-  const render = (): string => runtime.registry.render()
+  const updateHealth = registerHealthMetrics(runtime.registry, {
+    host: createHostCheck(host),
+    store: database === undefined ? createStoreCheck(() => opened, 'readiness') : undefined,
+    dataDir,
+    steady: systemClock.steady,
+  })
+  const render = (): Promise<string> => updateHealth().then(() => runtime.registry.render())
   const metrics: Server[] = []
   let reason: string | undefined
   const waiting = new AbortController()

@@ -18,6 +18,7 @@ import type { RegistryEntries } from '../../state/registry-entries.ts'
 const CONFIG_MAP_NAME = 'tenantry-history'
 const COUNTER_KEY = 'tenantry.internal/host-counter//'
 const DOUBTFUL_KEY = 'tenantry.internal/doubtful-expiries//'
+const RESTORED_KEY = 'tenantry.internal/host-restored//'
 const RETRY_DELAY_MS = 10_000
 /** A manager that stops waits for the last change to be recorded, also if the host does not respond. */
 const REQUEST_TIMEOUT_MS = 5000
@@ -36,6 +37,8 @@ const formatExpiry = ({ spec, metadata }: VirtualCluster): string =>
   `${spec.ttl ?? ''} ${metadata.annotations?.[KEEP_UNTIL_ANNOTATION] ?? ''}`
 
 export class HostHistory {
+  /** Milliseconds since the epoch, or 0 for never. */
+  restoreNoticedAt = 0
   readonly #options: HostHistoryOptions
   readonly #runs = new Coalesced(() => this.#run())
   #counter = 0
@@ -49,6 +52,7 @@ export class HostHistory {
     this.#options = options
     options.entries.follow((key, value) => {
       if (key === COUNTER_KEY) this.#counter = Number(value ?? 0)
+      if (key === RESTORED_KEY) this.restoreNoticedAt = Number(value ?? 0)
       if (key === DOUBTFUL_KEY) this.#doubtful = parseJson(value ?? '{}') as Record<string, string>
     })
   }
@@ -109,6 +113,7 @@ export class HostHistory {
     await entries.write([
       [DOUBTFUL_KEY, JSON.stringify(Object.fromEntries(expiring.map((one) => [one.metadata.uid!, formatExpiry(one)])))],
       [COUNTER_KEY, String(onHost)],
+      [RESTORED_KEY, String(this.#options.clock.now())],
     ])
     log.warn(
       `the host was restored to an earlier state, or has lost the ConfigMap ${namespace}/${CONFIG_MAP_NAME}: VirtualClusters may be missing or have earlier specs, and their expiry is suspended; see docs/operations/disaster-recovery.md`,
