@@ -9,7 +9,7 @@ import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
 import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readiness.ts'
 import { KUBECONFIG_KEY, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
-import { maySleep } from '../manager/sleep/timing.ts'
+import { maySleep } from '../manager/lifecycle/sleep-timing.ts'
 import { createCluster, type HostCluster, type TestCluster } from './host.ts'
 import { createPausedHandle } from './paused.ts'
 

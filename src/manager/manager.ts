@@ -19,12 +19,11 @@ import { installCrd, getInstallationNamespace } from './api/install-crd.ts'
 import { preparePolicy, reconcilePolicy } from './escalation/host.ts'
 import { FencedClient } from './leader-election/fenced-client.ts'
 import { ControlPlaneServices } from './networking/host-services.ts'
-import { KubeconfigExports } from './controller/kubeconfig-exports.ts'
-import { watchKubeconfigs } from './controller/kubeconfig-secret.ts'
+import { KubeconfigExports } from './runtime/kubeconfigs/exports.ts'
+import { watchKubeconfigs } from './runtime/kubeconfigs/secret.ts'
 import { DnsReplication } from './networking/dns-replication.ts'
 import { DnsServers } from './networking/dns-servers.ts'
 import { readHostDomains } from './networking/resolv-conf.ts'
-import { DedicatedUnloader } from './memory/dedicated-unloader.ts'
 import { Trials } from './quarantine/trials.ts'
 import { Reconciler } from './controller/reconciler.ts'
 import { needsReconcile, ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
@@ -37,14 +36,12 @@ import {
 } from './controller/startup.ts'
 import { claimDataFormat } from './state/data-format.ts'
 import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
-import { ConfigReferences } from './controller/config-references.ts'
-import { ReferencedObjects } from './controller/referenced-objects.ts'
+import { ReferencedObjects } from './runtime/settings/referenced-objects.ts'
 import type { Leadership } from './leader-election/elector.ts'
 import type { Coordinator } from './replicas/coordinator.ts'
 import { Replica } from './replicas/replica.ts'
 import { RestoreMarkers } from './replicas/restore-markers.ts'
-import { ShardWorkload } from './controller/replica-workload.ts'
-import { SleepingClusters } from './sleep/sleeping-clusters.ts'
+import { ShardWorkload } from './controller/workload.ts'
 import { WAKE_ANNOTATION } from './api/sleep.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
 import { createBackupScheduler } from './controller/scheduled-backups.ts'
@@ -52,9 +49,8 @@ import { SharedUploads } from './backup/shared-uploads.ts'
 import { CopyAdmission } from './backup/copy-admission.ts'
 import { measureFreeBytes } from './backup/free-space.ts'
 import { Transfers } from './backup/transfers.ts'
-import { StatusWriter } from './controller/status-writer.ts'
+import { StatusWriter } from './runtime/status-writer.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
-import { SyncLatencies } from './controller/sync-latency.ts'
 import {
   LOST_STATE_ANNOTATION,
   MANAGER_ANNOTATION,
@@ -62,13 +58,18 @@ import {
   TRANSFER_ANNOTATION,
   type VirtualCluster,
 } from './api/virtual-cluster.ts'
-import { getUid, toStateId, type ObjectUid, type StateId } from './api/ids.ts'
+import { getUid } from './api/ids.ts'
 import { readHostId } from './state/host-id.ts'
 import { serveOrphanRequests } from './state/orphan-requests.ts'
 import { explainOutdated } from './state/outdated.ts'
+import { installWithJob } from './init/helm-job.ts'
+import { createLocalInstaller } from './init/helm-local.ts'
+import type { InstallChart } from './init/helm.ts'
+import { Standby } from './ports/standby.ts'
+import { RESTART_DELAY_MS } from './runtime/cluster-runtime.ts'
+import { Runtimes } from './runtime/runtimes.ts'
+import { ValidSpecs } from './state/valid-specs.ts'
 
-/** The delay before a control plane that has exited is restarted. */
-const RESTART_DELAY_MS = 1000
 /** Events are delayed so that they do not compete with the writes that a user is waiting for. */
 const EVENT_DELAY_MS = 100
 /** How long a stopping manager tries to remove its addresses from the EndpointSlices. */
@@ -83,14 +84,10 @@ export class Manager {
   readonly #host: Client
   readonly #queue: ReconcileQueue
   #reconciler: Reconciler | undefined
-  readonly #referenced: ReferencedObjects
-  readonly #references: ConfigReferences
   readonly #services: ControlPlaneServices
   readonly #dns: DnsServers
   readonly #replication: DnsReplication | undefined
   readonly #transfers: Transfers
-  readonly #sleeping: SleepingClusters
-  readonly #unloader: DedicatedUnloader | undefined
   readonly #classes: ClassCatalog
   #stopRunningSingletons: (() => Promise<void>) | undefined
   readonly syncer: Syncer
@@ -101,7 +98,7 @@ export class Manager {
   states: StateRegistry | undefined
   #informer: Informer<VirtualCluster> | undefined
   readonly #unsubscribe: (() => void)[] = []
-  readonly #latencies = new SyncLatencies()
+  readonly #runtimes = new Runtimes()
   readonly #stopping = new AbortController()
 
   constructor(options: ManagerOptions) {
@@ -128,24 +125,22 @@ export class Manager {
       rules: { clusterDomain: readHostDomains().cluster[0] ?? 'cluster.local', ...options.rules },
       ...(options.waitForSeat !== undefined && { waitForSeat: options.waitForSeat }),
       onWait: (direction, tenant, milliseconds) => {
-        if (direction === 'down') this.#latencies.add(tenant.uid, milliseconds)
+        if (direction === 'down') this.#runtimes.findById(tenant.uid)?.running?.syncing?.latency.add(milliseconds)
         options.onWait?.(direction, tenant, milliseconds)
       },
-      onRemove: (tenant) => {
-        this.#latencies.forget(tenant.uid)
-        options.onRemove?.(tenant)
-      },
-      onUnsyncedDeletion: (uid) => {
-        this.#reconciler?.tracker.running.get(toStateId(uid))?.plane.markOutdated?.()
-        this.#unloader?.markOutdated(toStateId(uid))
+      onRemove: (tenant) => options.onRemove?.(tenant),
+      onUnsyncedDeletion: (id) => {
+        const runtime = this.#runtimes.findById(id)
+        runtime?.plane?.markOutdated?.()
+        runtime?.load()
       },
       onHostAddresses: () => {
         for (const owner of this.#dns.listOwnersWithServers()) this.enqueue(owner)
       },
-      onSharedServices: (id) => this.#enqueueByStateId(toStateId(id)),
+      onSharedServices: (id) => this.#runtimes.findById(id)?.enqueue(),
       onOverheads: () => {
         for (const object of this.#informer?.list() ?? [])
-          if (object.status?.isolation?.quota !== undefined) this.#enqueueByUid(getUid(object))
+          if (object.status?.isolation?.quota !== undefined) this.enqueue(toOwner(object))
       },
     })
     this.#classes = new ClassCatalog({
@@ -157,10 +152,6 @@ export class Manager {
         for (const object of this.#informer?.list() ?? []) if (selects(object)) this.enqueue(toOwner(object))
       },
     })
-    this.#referenced = new ReferencedObjects(this.#host, options.budget.charges)
-    this.#references = new ConfigReferences(this.#referenced, 'spec.authenticationFrom', (uid) =>
-      this.#enqueueByUid(uid),
-    )
     this.#services = new ControlPlaneServices(this.#host, options.advertised, {
       pod: options.pod,
       installation: options.dnsPodsNamespace,
@@ -178,18 +169,6 @@ export class Manager {
       now,
       ...(options.address !== undefined && { address: options.address }),
     })
-    this.#sleeping = new SleepingClusters({
-      ...options,
-      ports: coordinator.ports,
-      address: options.address ?? '127.0.0.1',
-      enqueue: (owner) => this.enqueue(owner),
-    })
-    if (options.unloadsDedicated === true)
-      this.#unloader = new DedicatedUnloader({
-        clock: options.clock,
-        isSyncIdle: (id) => this.syncer.isIdle(id),
-        enqueue: (owner) => this.enqueue(owner),
-      })
     const isStoreOnVolume = !options.volatile && options.installation === undefined
     this.copies = new CopyAdmission({
       store: options.store,
@@ -212,10 +191,10 @@ export class Manager {
       ...(options.pod !== undefined && { pod: options.pod }),
       now,
       log: options.log,
-      engine: options.engine,
+      storage: options.storage,
       copies: this.copies,
-      plane: (id) => this.#reconciler?.tracker.running.get(id)?.plane,
-      enqueue: (object) => this.#enqueueByUid(getUid(object)),
+      plane: (id) => this.#runtimes.findById(id)?.plane,
+      enqueue: (object) => this.enqueue(toOwner(object)),
     })
   }
 
@@ -241,7 +220,7 @@ export class Manager {
     const { dnsPodsNamespace: namespace, clock, log } = this.#options
     const [first, ...others] = this.#services.endpoints
     if (namespace === undefined || first === undefined) return undefined
-    const onServersChange = (id: string): void => this.#enqueueByStateId(toStateId(id))
+    const onServersChange = (id: string): void => this.#runtimes.findById(id)?.enqueue()
     return new DnsReplication({
       host: this.#host,
       namespace,
@@ -257,7 +236,7 @@ export class Manager {
    * @throws LeaseHeldError if a manager with a different data directory holds the Lease
    */
   async start(): Promise<void> {
-    const { engine, store, place, host, log } = this.#options
+    const { engines, storage, store, place, host, log } = this.#options
     await retryTransient(() => installCrd(host, log, () => preparePolicy(this.#options)))
     await this.#options.watchdog?.start(this.#leadership.leaseDurationMs)
     const data = this.#options.installation ?? (await store.open(REGISTRY_KEYSPACE)).identity.seed
@@ -271,7 +250,11 @@ export class Manager {
     claimDataFormat(coordinator.registry, log)
     await retryTransient(() => reconcilePolicy(this.#options))
     await this.#replication?.start(() => this.#dns.listOwners().forEach((owner) => this.enqueue(owner)))
-    await Promise.all([this.syncer.start(), this.#classes.start(), engine.start(this.#host)])
+    await Promise.all([
+      this.syncer.start(),
+      this.#classes.start(),
+      ...Object.values(engines).map((engine) => engine.open(this.#host)),
+    ])
     const informer = this.#host.informer<VirtualCluster>(resources.virtualclusters)
     this.#informer = informer
     await Promise.all([informer.ready(), this.#services.ready()])
@@ -284,7 +267,7 @@ export class Manager {
         : undefined
     const states = await StateRegistry.open({
       entries,
-      listStoredIds: () => engine.listStoredIds(),
+      listStoredIds: () => storage.listStoredIds(),
       virtualClusters: informer,
       onHost,
       hostId: await readHostId(host, namespace),
@@ -298,7 +281,6 @@ export class Manager {
       host: this.#host,
       ownership,
       virtualClusters: informer,
-      replica: coordinator.name,
       now: () => this.#options.clock.now(),
     })
     const reconciler = this.#createReconciler(states, ownership, statusWriter)
@@ -337,8 +319,7 @@ export class Manager {
       transfers: this.#transfers,
       backupDir: this.#options.backupDir,
       egress: this.#options.egress,
-      tracker: reconciler.tracker,
-      unloader: this.#unloader,
+      runtimes: this.#runtimes,
       states,
       statusWriter,
       identity: this.#leadership.namespace,
@@ -354,7 +335,7 @@ export class Manager {
       backups.observe(event)
       if (isReplaying) return
       const own = {
-        [STATE_ANNOTATION]: reconciler.tracker.getStateId(getUid(event.object)),
+        [STATE_ANNOTATION]: this.#runtimes.findByUid(getUid(event.object))?.id,
         [MANAGER_ANNOTATION]: this.#leadership.namespace,
         [LOST_STATE_ANNOTATION]: undefined,
         [TRANSFER_ANNOTATION]: undefined,
@@ -379,21 +360,13 @@ export class Manager {
     this.#unsubscribe.push(startAuditLogCleanup({ ...this.#options, virtualClusters: informer }))
     const leaseDurationMs = this.#leadership.leaseDurationMs
     this.#queue.start(this.#options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
-    const usage = { virtualClusters: informer, tracker: reconciler.tracker, statusWriter, latencies: this.#latencies }
-    this.#unsubscribe.push(
-      startUsageUpdates({
-        ...usage,
-        enqueue: (one) => this.enqueue(toOwner(one)),
-        syncer: this.syncer,
-        clock: this.#options.clock,
-        log,
-      }),
-    )
+    const usage = { virtualClusters: informer, runtimes: this.#runtimes, statusWriter, syncer: this.syncer }
+    this.#unsubscribe.push(startUsageUpdates({ ...usage, clock: this.#options.clock, log }))
     await coordinator.activate(
       new ShardWorkload({
         virtualClusters: informer,
         queue: this.#queue,
-        tracker: reconciler.tracker,
+        runtimes: this.#runtimes,
         states,
         services: this.#services,
         transfers: this.#transfers,
@@ -406,7 +379,8 @@ export class Manager {
   }
 
   #createReconciler(states: StateRegistry, ownership: ClusterOwnership, statusWriter: StatusWriter): Reconciler {
-    const { engine, log, clock, volatile } = this.#options
+    const { engines, storage, unloader, budget, egress, fairShare, log, clock, volatile } = this.#options
+    let installLocally: InstallChart | undefined
     const now = () => clock.now()
     const host = this.#host
     const recorder = createEventRecorder(host, {
@@ -417,26 +391,26 @@ export class Manager {
     return new Reconciler({
       clock,
       log,
-      egress: this.#options.egress,
+      egress,
       services: this.#services,
-      ...(this.#options.isolation !== undefined && { isolation: this.#options.isolation }),
+      isolation: this.#options.isolation,
+      address: this.#options.address ?? '127.0.0.1',
       dns: this.#dns,
-      referenced: this.#referenced,
-      references: this.#references,
+      referenced: new ReferencedObjects(host, budget.charges),
       kubeconfigs: new KubeconfigExports({ host, signal: this.#stopping.signal, enqueue: (one) => this.enqueue(one) }),
       classes: this.#classes,
       trials: this.trials,
       copies: this.copies,
       store: this.#options.store,
       storePlace: this.#options.installation === undefined ? 'data directory' : 'database',
-      budget: this.#options.budget,
-      sleeping: this.#sleeping,
-      unloader: this.#unloader,
-      allowDemand: (owner) => this.#queue.allowDemand(owner),
-      steady: () => clock.steady(),
+      budget,
+      unloader,
+      runtimes: this.#runtimes,
       host,
-      engine,
+      engines,
+      storage,
       states,
+      specs: new ValidSpecs(this.#coordinator.registry),
       ownership,
       statusWriter,
       transfers: this.#transfers,
@@ -445,6 +419,16 @@ export class Manager {
       now,
       signal: this.#stopping.signal,
       coordinator: this.#coordinator,
+      // Helm runs in a Job if pods can reach the API servers, and on this machine otherwise.
+      installChart: this.#services.reachable
+        ? installWithJob
+        : (...all) => (installLocally ??= createLocalInstaller(budget.memoryLimitBytes, egress))(...all),
+      createStandby(id, settings, onWake) {
+        const onError = (error: unknown): void =>
+          log.error('a connection failed', { cluster: id, error: String(error) })
+        return new Standby({ id, fairShare, clock, onWake, onError }, settings)
+      },
+      enqueue: (owner, delayMs) => (delayMs === undefined ? this.enqueue(owner) : this.#queue.addAfter(owner, delayMs)),
       requeue: (object, delayMs) => this.#queue.addAfter(toOwner(object), delayMs),
       event: (object, type, reason, message) =>
         void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
@@ -461,7 +445,6 @@ export class Manager {
     await this.#coordinator.leave(this.#services.reachable)
     await this.#options.watchdog?.stop()
     for (const stop of this.#unsubscribe) stop()
-    this.#references.close()
     this.#classes.close()
     this.#options.budget.close()
     this.#queue.close()
@@ -471,15 +454,16 @@ export class Manager {
     await Promise.all([this.#transfers.close(), this.backups?.stop()])
     await this.#stopSingletons()
     await this.#queue.drained()
-    this.#unloader?.close()
     await this.syncer.stop()
     // Another pod may get this pod's addresses. A process outside a pod keeps those of its machine.
     if (this.#options.pod !== undefined && this.#leadership.isLeader)
       await this.#services.withdrawEndpoints(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
+    await Promise.all([
+      ...Object.values(this.#options.engines).map((engine) => engine.close()),
+      this.#runtimes.closeAll(),
+    ])
     await this.#dns.closeAll()
     this.#replication?.stop()
-    await this.#options.engine.close()
-    this.#sleeping.close()
     await this.#coordinator.close()
   }
 
@@ -490,29 +474,14 @@ export class Manager {
     for (const { metadata } of items) {
       const manager = metadata.annotations?.[MANAGER_ANNOTATION]
       if (manager !== undefined && manager !== this.#leadership.namespace)
-        await this.#reconciler.tracker.release(metadata.namespace!, metadata.name!)
+        await this.#reconciler.release(`${metadata.namespace!}/${metadata.name!}`)
     }
   }
 
   /** The running control plane of a virtual cluster, by the uid of its object. */
   controlPlane(uid: string): ControlPlane | undefined {
-    return this.#reconciler?.getControlPlane(uid as ObjectUid)
-  }
-
-  /** Reconciles a virtual cluster whose certificates, and therefore its kubeconfig, were renewed. `state` is its state id. */
-  renewed(state: string): void {
-    this.#enqueueByStateId(toStateId(state))
-  }
-
-  /** Stops syncing a control plane that leaves memory. Its next load starts the sync again. */
-  suspend(state: StateId): void {
-    this.syncer.remove(state)
-    this.#dns.suspend(state)
-  }
-
-  #enqueueByStateId(state: StateId): void {
-    const object = this.#findByStateId(state)
-    if (object !== undefined) this.enqueue(toOwner(object))
+    // A state is named after its first VirtualCluster.
+    return (this.#runtimes.findByUid(uid) ?? this.#runtimes.findById(uid))?.plane
   }
 
   /** Reconciles a virtual cluster again. */
@@ -520,20 +489,13 @@ export class Manager {
     this.#queue.add(owner)
   }
 
-  #findByStateId(state: StateId): VirtualCluster | undefined {
-    return this.#informer?.list().find((vc) => this.#reconciler?.tracker.getStateId(getUid(vc)) === state)
-  }
-
-  /** Restarts a control plane that has exited unexpectedly, after a delay. `state` is its state id. */
-  revisit(state: string): void {
-    const object = this.#findByStateId(toStateId(state))
-    if (object === undefined) return
-    this.#reconciler!.tracker.detach(toStateId(state))
-    this.#queue.addAfter(toOwner(object), RESTART_DELAY_MS)
-  }
-
-  #enqueueByUid(uid: ObjectUid): void {
-    const object = this.#informer?.list().find((vc) => vc.metadata.uid === uid)
-    if (object !== undefined) this.enqueue(toOwner(object))
+  /** For the library: reconciles a cluster as if its control plane had exited, but keeps the clients of that valid. */
+  revisit(stateId: string): void {
+    const runtime = this.#runtimes.findById(stateId)
+    if (runtime?.state === 'Serving' && runtime.running !== undefined) {
+      runtime.running.isOpen = false
+      runtime.enter('Starting')
+    }
+    runtime?.enqueue(RESTART_DELAY_MS)
   }
 }

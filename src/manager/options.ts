@@ -6,19 +6,22 @@ import type { FairQueue } from '../client/queue.ts'
 import type { Log } from '../controllers/contract.ts'
 import type { Store } from '../store/contract.ts'
 import type { SyncerOptions } from '../syncer/syncer.ts'
-import type { EngineSwitch } from './engines/switch.ts'
 import type { EscalationOptions } from './escalation/host.ts'
 import type { PortRange } from './networking/dns-ports.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 import type { Watchdog } from './quarantine/watchdog.ts'
 import type { Coordinator, CoordinatorCallbacks } from './replicas/coordinator.ts'
-import type { SleepingClustersOptions } from './sleep/sleeping-clusters.ts'
 import type { InstallationMonitor } from './state/monitor.ts'
+import type { Engines } from './engines/engine.ts'
+import type { StoredStates } from './engines/stored-states.ts'
+import type { Unloader } from './memory/unloader.ts'
+import type { StandbyOptions } from './ports/standby.ts'
 
 export interface ManagerOptions extends EscalationOptions {
   readonly host: Client
-  readonly engine: EngineSwitch
+  readonly engines: Engines
+  readonly storage: StoredStates
   /** Holds the state registry. */
   readonly store: Store
   /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */
@@ -27,7 +30,7 @@ export interface ManagerOptions extends EscalationOptions {
   readonly monitor?: InstallationMonitor
   readonly budget: MemoryBudget
   /** Bounds the connections and requests of sleeping clusters. */
-  readonly fairShare: SleepingClustersOptions['fairShare']
+  readonly fairShare: StandbyOptions['fairShare']
   /** Blames virtual clusters for crashes and stalls of this process. @default none */
   readonly watchdog?: Watchdog | undefined
   /** Directory of uploaded backups that are waiting to be restored. */
@@ -36,8 +39,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly pod?: { readonly namespace: string; readonly name: string }
   /** Whether states are kept only in memory and are lost when this process exits. */
   readonly volatile: boolean
-  /** Whether idle dedicated control planes stop until they are needed. @default false */
-  readonly unloadsDedicated?: boolean
+  /** Stops idle dedicated control planes until they are needed. Without it they keep running. */
+  readonly unloader: Unloader | undefined
   /** Whether dedicated control planes run in pods. @default false */
   readonly hasControlPlanePods?: boolean
   /** Directory of the audit logs of virtual clusters. */

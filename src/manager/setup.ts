@@ -23,7 +23,6 @@ import { PackedEngine } from './engines/packed/engine.ts'
 import type { EngineOptions } from './engines/options.ts'
 import { RemoteEngine } from './engines/remote/engine.ts'
 import { StoredStates } from './engines/stored-states.ts'
-import { EngineSwitch } from './engines/switch.ts'
 import { createHostConnections } from './pod-proxy/connections.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
 import { HostKubelets } from './pod-proxy/kubelet/kubelets.ts'
@@ -255,14 +254,8 @@ export function createManager({
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),
     ...(isolation !== undefined && { isolation }),
-    engine: new EngineSwitch({
-      engines,
-      states,
-      log,
-      onRenewal: (stateId) => manager.renewed(stateId),
-      onUnload: (stateId) => manager.suspend(stateId),
-      onExit: (stateId) => manager.revisit(stateId),
-    }),
+    engines,
+    storage: states,
     store: runtime.store,
     ...(typeof store !== 'string' && { installation: store.installation }),
     createCoordinator(callbacks) {
@@ -276,7 +269,7 @@ export function createManager({
     volatile: store === 'memory',
     tracksHostHistory: store !== 'memory' && embedded === undefined,
     hasControlPlanePods: controlPlanePodsNamespace !== undefined,
-    unloadsDedicated: store !== 'memory' && !keepsDedicated,
+    unloader: keepsDedicated ? undefined : unloading?.unloader,
     backupDir,
     auditDir,
     ...(place !== undefined && { place }),

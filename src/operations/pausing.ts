@@ -1,6 +1,8 @@
 /** Pauses or resumes virtual clusters and waits for the result. */
 import { resources } from '../client/resources.ts'
-import { isAsleep, WAKE_ANNOTATION } from '../manager/api/sleep.ts'
+import { isAsleep, isServingPreviousSpec, readStop } from '../manager/api/lifecycle.ts'
+import { isSyncStopped } from '../manager/api/quarantine.ts'
+import { WAKE_ANNOTATION } from '../manager/api/sleep.ts'
 import type { Phase, VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, toCliError } from './errors.ts'
 import { checkManagerLease } from './manager-liveness.ts'
@@ -19,6 +21,7 @@ interface Change {
 }
 
 export async function setOnePaused(host: Host, { namespace, name, paused, phase, timeout }: Change): Promise<void> {
+  let result: VirtualCluster
   try {
     const before = await getVirtualCluster(host, namespace, name)
     const { uid } = before.metadata
@@ -32,7 +35,7 @@ export async function setOnePaused(host: Host, { namespace, name, paused, phase,
     )
     const managerWarning = await checkManagerLease(host.client)
     if (managerWarning !== undefined) host.notify(managerWarning)
-    await waitFor(host, {
+    result = await waitFor(host, {
       namespace,
       name,
       seconds: timeout,
@@ -41,16 +44,24 @@ export async function setOnePaused(host: Host, { namespace, name, paused, phase,
         // The status may still describe the previous generation.
         if ((now?.status?.observedGeneration ?? 0) < metadata.generation!) return undefined
         const ready = now!.status!.conditions?.find(({ type }) => type === 'Ready')
+        if (paused ? readStop(now!.status)?.drained === true : isServingPreviousSpec(now!)) return now
         if (ready?.reason === 'Invalid') throw new CliError(`virtual cluster "${name}": ${ready.message}`)
-        return now!.status!.phase === phase ? true : undefined
+        return now!.status!.phase === phase ? now : undefined
       },
     })
   } catch (error) {
     throw toCliError(error, `cannot ${paused ? 'pause' : 'resume'} virtual cluster "${name}"`)
   }
-  host.notify(
-    paused
-      ? `virtual cluster "${name}" is paused; resume it with "${host.again(`resume ${name}`)}"`
-      : `virtual cluster "${name}" is running; its pods are starting again`,
-  )
+  const isUnsynced = isSyncStopped(result.status?.quarantine)
+  const subject = `virtual cluster "${name}"`
+  if (paused) host.notify(`${subject} is paused; resume it with "${host.again(`resume ${name}`)}"`)
+  else host.notify(isUnsynced ? `${subject} is running` : `${subject} is running; its pods are starting again`)
+  if (isUnsynced)
+    host.notify(
+      `warning: ${subject} is quarantined, so its pods do not start until the host administrator lifts the quarantine`,
+    )
+  for (const { type, reason, message } of result.status?.conditions ?? []) {
+    const hasCaveat = paused && type === 'Ready' && (reason !== 'Paused' || message.includes('still terminating'))
+    if (hasCaveat || type === 'SpecValid') host.notify(`warning: ${subject}: ${message}`)
+  }
 }

@@ -4,7 +4,7 @@ import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { DEFAULT_INSTALLATION_NAMESPACE } from '../manager/api/deletion.ts'
-import { isAsleep } from '../manager/api/sleep.ts'
+import { acceptsRequests } from '../manager/api/lifecycle.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
 
@@ -69,7 +69,7 @@ export async function readAdminKubeconfig(
   object: VirtualCluster,
 ): Promise<string> {
   const { name, namespace } = object.metadata
-  if (object.status === undefined || (object.status.phase !== 'Running' && !isAsleep(object))) {
+  if (object.status === undefined || !acceptsRequests(object)) {
     throw new CliError(
       `virtual cluster "${name!}" is ${object.status?.phase ?? 'Pending'}, not Running`,
       exitCodes.failed,

@@ -4,6 +4,7 @@ import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { SYNCER_EVENT_REASONS } from '../syncer/work/warning-events.ts'
+import { isServingPreviousSpec } from '../manager/api/lifecycle.ts'
 
 /** Opens a client of a virtual cluster. The caller disposes of `cleanup` after closing it. @throws Error if it is unreachable */
 export type OpenTenant = (cluster: VirtualCluster, cleanup: AsyncDisposableStack) => Promise<Client>
@@ -41,7 +42,10 @@ export class TenantWatch {
 
   /** Stays connected only while the cluster is Running, so that no retry wakes a sleeping one. */
   follow(cluster: VirtualCluster | undefined): void {
-    const uid = cluster?.status?.phase === 'Running' ? cluster.metadata.uid : undefined
+    const uid =
+      cluster && (cluster.status?.phase === 'Running' || isServingPreviousSpec(cluster))
+        ? cluster.metadata.uid
+        : undefined
     const before = this.#connection
     if (uid === before?.uid) return
     if (before !== undefined) this.#opened.then(() => before.cleanup.disposeAsync()).catch(() => undefined)

@@ -1,7 +1,7 @@
 /** The options of `tenantry create` that set `spec.sleep`. */
 import { InvalidSpecError } from '../../manager/api/errors.ts'
 import type { SleepSpec } from '../../manager/api/sleep.ts'
-import { validateSleep } from '../../manager/sleep/timing.ts'
+import { validateSleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { readString, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 

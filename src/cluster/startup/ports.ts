@@ -21,3 +21,5 @@ export function* candidatePorts(
   if (before !== 0) yield before
   for (let i = 0; i < attempts; i++) yield FIRST + Math.floor(random() * COUNT)
 }
+
+export const isCandidatePort = (port: number): boolean => port >= FIRST && port < FIRST + COUNT

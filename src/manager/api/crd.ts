@@ -17,6 +17,7 @@ import { QUARANTINE_SCHEMA } from './quarantine.ts'
 import { BACKUP_SCHEMA, BACKUP_STATUS_SCHEMA } from './backup.ts'
 import { EXPIRY_SCHEMA, TTL_SCHEMA } from './ttl.ts'
 import { MAX_NAME_LENGTH, type VirtualClusterSpec } from './virtual-cluster.ts'
+import { LIFECYCLE_SCHEMA } from './lifecycle.ts'
 
 /** The schema of `status.conditions`, shared by all Tenantry CRDs. */
 export const conditionsSchema = {
@@ -234,6 +235,7 @@ export const virtualClusterCrd: KubeObject = {
                   },
                   endpoint: { type: 'string', description: 'The URL of the API server.' },
                   nextSleep: NEXT_SLEEP_SCHEMA,
+                  lifecycle: LIFECYCLE_SCHEMA,
                   version: { type: 'string', description: 'The Kubernetes version of the API server.' },
                   isolation: {
                     type: 'object',

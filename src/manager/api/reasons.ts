@@ -8,7 +8,7 @@ export const REASONS = {
     Paused: '`spec.paused` is set. The pods and the API server are stopped.',
     Sleeping:
       'The pods and the control plane are stopped because of `spec.sleep`. The next API request wakes the cluster.',
-    Invalid: 'A spec field or annotation is invalid. The message names it.',
+    Invalid: 'A spec field or annotation is invalid. The message names it. See the condition SpecValid.',
     Error: 'The reconciliation failed and will be retried. The message gives the cause.',
     StateLost: "The virtual cluster's state is missing from the manager's store.",
     StateOutdated: 'The stored state is older than a revision that was observed before.',
@@ -33,6 +33,11 @@ export const REASONS = {
     Paused: 'Syncing is stopped because `spec.paused` is set.',
     Sleeping: 'Syncing is stopped because of `spec.sleep`.',
     Quarantined: 'Syncing is stopped because it crashed or stalled the manager.',
+    NotRunning: 'Nothing is synced because the control plane does not run. See the condition Ready.',
+  },
+  SpecValid: {
+    PreviousInForce: 'The message names an invalid field. The last valid spec stays in force.',
+    Invalid: 'The message names an invalid field. No earlier spec can be used, so the virtual cluster does not start.',
   },
   Exposed: {
     Reachable: 'The API server is exposed at `status.endpoint`.',
@@ -132,6 +137,7 @@ export const EVENT_REASONS = {
   StateAdopted: 'A new VirtualCluster continues with the data of an earlier one of the same name.',
   'StateLost, StateOutdated, StateOrphaned, Restoring, InsufficientMemory':
     'The virtual cluster is waiting. See the condition Ready.',
+  DecisionIgnored: 'The annotation `tenantry.dev/lost-state` was removed, because no incident had been reported.',
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',

@@ -19,16 +19,6 @@ export interface NextSleep {
 /** Any value wakes a sleeping virtual cluster. The manager removes the annotation once the cluster runs. */
 export const WAKE_ANNOTATION = 'tenantry.dev/wake'
 
-/** Whether the cluster sleeps or is going to sleep. An error that the manager retries does not wake it. */
-export function isAsleep({ status }: { readonly status?: SleepStatus }): boolean {
-  const getReason = (wanted: string) => status?.conditions?.find(({ type }) => type === wanted)?.reason
-  return getReason('Synced') === 'Sleeping' && ['Sleeping', 'Pausing', 'Error'].includes(getReason('Ready') ?? '')
-}
-
-interface SleepStatus {
-  readonly conditions?: readonly { readonly type: string; readonly reason: string }[]
-}
-
 export const SLEEP_SCHEMA = {
   type: 'object',
   description:

@@ -13,6 +13,7 @@ import type { KubeconfigSecretSpec } from './kubeconfig-secrets.ts'
 import type { QuarantineStatus } from './quarantine.ts'
 import type { ExpiryStatus } from './ttl.ts'
 import type { NextSleep, SleepSpec } from './sleep.ts'
+import type { LifecycleStatus } from './lifecycle.ts'
 
 export interface VirtualClusterSpec {
   /** The VirtualClusterClass that supplies what this spec does not set, or '' for none. @default the default class */
@@ -139,6 +140,7 @@ export interface Condition {
   readonly type:
     | 'Ready'
     | 'Synced'
+    | 'SpecValid'
     | 'Exposed'
     | 'Limited'
     | 'Renewed'
@@ -205,6 +207,7 @@ export interface VirtualClusterStatus {
   readonly withdrawnRules?: WithdrawnRules
   readonly dns?: DnsStatus
   readonly backup?: BackupStatus
+  readonly lifecycle?: LifecycleStatus
   readonly nextSleep?: NextSleep
   readonly init?: InitStatus
   /** The exits of a manager for which this cluster is blamed. Removing the field lifts a quarantine. */
@@ -223,12 +226,11 @@ export const FINALIZER = 'tenantry.dev/virtual-cluster'
 /** The id of the virtual cluster's state, by which a recreated VirtualCluster finds its data. */
 export const STATE_ANNOTATION = 'tenantry.dev/state'
 
-/** The administrator's decision about a lost or outdated state. The manager removes the annotation once it is applied. */
+/**
+ * `discard` continues with the data that is present after a loss, and deletes all other synced objects from the host. The
+ * manager removes the annotation once it is applied, or at once if the status reports no such incident.
+ */
 export const LOST_STATE_ANNOTATION = 'tenantry.dev/lost-state'
-
-/** `discard`: continue with the data that is present, and delete all other synced objects from the host. */
-export const RECOVERY_DECISIONS = ['discard'] as const
-export type RecoveryDecision = (typeof RECOVERY_DECISIONS)[number]
 
 /** The namespace of the owning manager's Lease. Without this annotation, any manager may claim the VirtualCluster. */
 export const MANAGER_ANNOTATION = 'tenantry.dev/manager'

@@ -46,7 +46,7 @@ export interface TransfersOptions extends BackupServerOptions {
   /** The directory for uploaded backups. */
   readonly dir: string
   now(): number
-  readonly engine: Pick<StoredStates, 'backup' | 'scanBackup'>
+  readonly storage: Pick<StoredStates, 'backup' | 'scanBackup'>
   readonly trials: Trials
   getStates(): StateRegistry
   /** See state/outdated.ts. */
@@ -210,7 +210,7 @@ export class Transfers {
     this.#begin(object, id, 'backup')
     await this.#requireCurrentData(object, id)
     const place = this.#pendingRestores.createUploadPath()
-    const scanned = await this.#options.engine.scanBackup(id, this.#describe(object, id))
+    const scanned = await this.#options.storage.scanBackup(id, this.#describe(object, id))
     const file = scanned ?? (await this.#download(object, { id, state: 'kept' }))
     // A stream holds a snapshot until it is destroyed, even if nothing has read from it.
     const bytes = file instanceof Readable ? file : Readable.from(file)
@@ -280,7 +280,7 @@ export class Transfers {
     await this.#requireCurrentData(object, id)
     const about = this.#describe(object, id)
     try {
-      return this.#options.plane(id)?.backup(about) ?? (await this.#options.engine.backup(id, about))
+      return this.#options.plane(id)?.backup(about) ?? (await this.#options.storage.backup(id, about))
     } catch (error) {
       throw error instanceof RecoveryRequiredError ? new TransferError(507, error.message) : error
     }

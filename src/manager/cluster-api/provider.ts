@@ -8,7 +8,7 @@ import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { watchKubeconfigs } from '../controller/kubeconfig-secret.ts'
+import { watchKubeconfigs } from '../runtime/kubeconfigs/secret.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import {
   CLUSTER_API,

@@ -2,7 +2,7 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import { KUBECONFIG_SECRET_TYPE } from '../controller/kubeconfig-secret.ts'
+import { KUBECONFIG_SECRET_TYPE } from '../runtime/kubeconfigs/secret.ts'
 import { CLUSTER_NAME_LABEL } from '../api/virtual-cluster.ts'
 import { kinds, SECRET_KEY, SECRET_TYPE, type ControlPlane } from './contract.ts'
 

@@ -54,16 +54,11 @@ export class ReconcileQueue {
 
   /** Adds an existing cluster after a start or a takeover. Other work goes first, until a client connects to it. */
   addExisting(owner: Owner): void {
-    this.allowDemand(owner)
+    this.#onDemand.add(toFlow(owner))
     this.#options.queue.addOld(toFlow(owner), KEY, owner)
   }
 
-  /** Lets {@link demand} request the cluster's next reconciliation. */
-  allowDemand(owner: Owner): void {
-    this.#onDemand.add(toFlow(owner))
-  }
-
-  /** A connection waits for the cluster. Anybody can connect, so this has an effect only once per {@link allowDemand}. */
+  /** A connection waits for the cluster. Anybody can connect, so this has an effect only once per {@link addExisting}. */
   demand(owner: Owner): void {
     if (this.#onDemand.delete(toFlow(owner))) this.add(owner)
   }
@@ -123,7 +118,7 @@ export class ReconcileQueue {
     const { flow, key, item } = taken
     try {
       if (object === undefined) {
-        const gone = await reconciler.tracker.release(item.namespace, item.name)
+        const gone = await reconciler.release(flow)
         if (gone !== undefined)
           log.warn(
             `virtual cluster ${flow} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,

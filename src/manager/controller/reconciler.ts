@@ -1,171 +1,75 @@
-/** The VirtualCluster reconciler. It decides which of the steps in steps/ run, and in which order. */
+/** The VirtualCluster reconciler. It takes a cluster into this manager's hands, and pass.ts brings it into its state. */
 import { withServer } from '../../cluster/pki/kubeconfig.ts'
 import { isReason } from '../../machinery/status.ts'
-import { InvalidSpecError } from '../api/errors.ts'
-import { getUid, toStateId, type ObjectUid } from '../api/ids.ts'
-import { FINALIZER, MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
-import type { ControlPlane } from '../engines/engine.ts'
-import { ExposureMonitor, type ExposureMonitorOptions } from '../networking/exposure-monitor.ts'
-import type { IdentifiedState } from '../state/identify.ts'
+import { getEngineName } from '../api/engine-name.ts'
+import { getUid, toStateId, type StateId } from '../api/ids.ts'
+import { dropExpiredStrikes, getQuarantineLevel } from '../api/quarantine.ts'
 import {
-  describeAdoption,
-  explainOrphaned,
-  getRecoveryDecision,
-  isLost,
-  RecoveryRequiredError,
-} from '../state/recovery.ts'
+  FINALIZER,
+  LOST_STATE_ANNOTATION,
+  MANAGER_ANNOTATION,
+  STATE_ANNOTATION,
+  type VirtualCluster,
+} from '../api/virtual-cluster.ts'
+import { plan } from '../lifecycle/plan.ts'
+import { deleteState } from '../runtime/actions/purge.ts'
+import { release } from '../runtime/actions/release.ts'
+import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
+import { attributeSteps, type Subject } from '../runtime/context.ts'
+import { OwnershipLostError } from '../runtime/status-writer.ts'
+import { describeAdoption, isLost } from '../state/recovery.ts'
 import { keyOf, type Tombstone } from '../state/registry.ts'
-import type { ReconcileContext, Reconciliation } from './context.ts'
+import { assignDefaultClass, chooseClass, findRestoreTarget, type ClassAssignment } from './classes/choice.ts'
+import type { ControllerContext } from './context.ts'
 import { reviewDeletion } from './deletion/review.ts'
-import { Initializer, type InitializerOptions } from './initializer.ts'
-import { OwnershipLostError } from './status-writer.ts'
-import { assignDefaultClass, chooseClass, requireClassIfNew, runWithClass, stopIfClassOutdated } from './steps/class.ts'
-import { ensureControlPlane, prewarmControlPlane } from './steps/control-plane.ts'
-import { findRestoreTarget, requireRoomForCopy } from './steps/copy.ts'
-import { exposeApiServer, publishEndpoint } from './steps/expose.ts'
-import { deleteState, finalize } from './steps/finalize.ts'
-import { cloneVolumes, ensureFork } from './steps/fork.ts'
-import { ensureInit } from './steps/init.ts'
-import { exportKubeconfigs } from './steps/kubeconfig-secrets.ts'
-import { completePause, pause } from './steps/pause.ts'
-import { PodPendingError, reportPodPending } from './steps/place.ts'
-import { applyQuarantine } from './steps/quarantine.ts'
-import { recoverState, reportRestore } from './steps/recover.ts'
-import { keepAsleep, sleepIfDue } from './steps/sleep.ts'
-import { reportFailure, reportRunning, reportWaiting } from './steps/status.ts'
-import { checkServiceRange } from './steps/service-range.ts'
-import { ensureSync } from './steps/sync.ts'
-import { unloadIfIdle } from './steps/unload.ts'
-import { resolveSettings, validateSpec } from './steps/validate.ts'
-import { ClusterTracker } from './tracker.ts'
-
-export type ReconcilerOptions = Omit<ReconcileContext, 'tracker' | 'exposures' | 'initializer'> &
-  InitializerOptions &
-  Pick<ExposureMonitorOptions, 'clock' | 'egress' | 'signal'>
+import { chooseSettings, type SettingsChoice } from './desired.ts'
+import { observeRecords } from './observe.ts'
+import { describeDesired, Pass, UNREAD } from './pass.ts'
 
 /** `requeue-after-lease`: the VirtualCluster is not this manager's, and ownership may change once a Lease has expired. */
 export type ReconcileResult = 'done' | 'requeue-after-lease'
 
 export class Reconciler {
-  readonly tracker: ClusterTracker
-  readonly #context: ReconcileContext
+  readonly #context: ControllerContext
 
-  constructor(options: ReconcilerOptions) {
-    const exposures = new ExposureMonitor(options)
-    const initializer = new Initializer(options)
-    this.tracker = new ClusterTracker({ ...options, initializer, exposures })
-    this.#context = {
-      ...options,
-      exposures,
-      initializer,
-      tracker: this.tracker,
-    }
+  constructor(context: ControllerContext) {
+    this.#context = context
   }
 
-  /** Rejects if the reconciliation should be retried with backoff. @param signal ends the wait for a deletion */
-  async reconcile(object: VirtualCluster, signal: AbortSignal): Promise<ReconcileResult> {
-    const { namespace, name, deletionTimestamp, finalizers } = object.metadata
+  /** Rejects if the reconciliation should be retried with backoff. @param signal ends a start, or the wait for a deletion */
+  async reconcile(cached: VirtualCluster, signal: AbortSignal): Promise<ReconcileResult> {
+    const context = this.#context
+    const { runtimes, ownership, states } = context
+    const object = await this.#readCurrent(cached)
+    const { deletionTimestamp, finalizers } = object.metadata
     if (deletionTimestamp !== undefined && !finalizers?.includes(FINALIZER)) return 'done'
-    if ((await this.#context.ownership.getOwner(object)) === 'other') {
-      await this.tracker.release(namespace!, name!)
-      return 'requeue-after-lease'
-    }
-    this.#context.trials.beginStep(this.tracker.getStateId(getUid(object)))
-    if (deletionTimestamp === undefined || (await reviewDeletion(this.#context, object)) === 'keep')
-      return this.#reconcileLive(object)
-    await finalize(this.#context, object, signal)
+    const known = runtimes.findByKey(keyOf(object))
+    const isHolder = (await ownership.getOwner(object)) !== 'other'
+    context.trials.beginStep(known?.id)
+    const isDeleted = isHolder && deletionTimestamp !== undefined && (await reviewDeletion(context, object)) === 'purge'
+    // The first two rows of the plan need neither the settings nor the store.
+    const first = plan(
+      { ...describeDesired(object, UNREAD), isDeleted },
+      { ...observeRecords(context, { object, runtime: known }), isHolder },
+    )
+    if (first.state === 'Leaving') await release(context, known!)
+    if (first.state === 'Leaving' || first.state === 'Foreign') return 'requeue-after-lease'
+
+    const state = states.identify(object)
+    const runtime = await runtimes.acquire(context, object, state.id)
+    const pass = new Pass(context, { object, owner: runtime.owner, state, runtime, wantedClass: undefined }, signal)
+    if (first.state !== 'Deleting') return this.#reconcileLive(pass, await assignDefaultClass(context, object), signal)
+    const named = toStateId(object.metadata.annotations?.[STATE_ANNOTATION] ?? state.id)
+    await context.statusWriter.ensureMetadata(object, named, true)
+    await pass.carryOut(first)
     return 'done'
   }
 
-  async #reconcileLive(cached: VirtualCluster): Promise<ReconcileResult> {
-    const context = this.#context
-    const assigned = await assignDefaultClass(context, cached)
-    let { object } = assigned
-    try {
-      const state = context.states.identify(object)
-      const step = this.#attributeSteps(state)
-      const choice = await step(chooseClass(context, assigned, state))
-      object = choice.object
-      this.tracker.track(object, state.id)
-      context.syncer.unfence(state.id)
-      context.unloader?.forgetUnloaded(state.id)
-      // A cluster with a lost state is not claimed: the manager that has the state may return.
-      const claim = !isLost(object, state) || getRecoveryDecision(object) !== undefined
-      const adoption = describeAdoption(object, state)
-      object = await context.statusWriter.ensureMetadata(object, state.id, claim)
-      if (adoption !== undefined) context.event(object, 'Warning', 'StateAdopted', adoption)
-      await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
-      const orphaned = context.transfers.isRestoreRequested(object) ? undefined : explainOrphaned(state)
-      if (orphaned !== undefined) throw new RecoveryRequiredError('StateOrphaned', orphaned)
-      await step(applyQuarantine(context, object, state))
-      if (!(await step(ensureFork(context, object, state, choice)))) return 'done'
-      requireClassIfNew(context, choice, state)
-      if (choice.object.spec.paused === true) await pause(context, object, state.id)
-      else if (await step(keepAsleep(context, object, state))) return 'done'
-      else if (await step(completePause(context, object, state.id))) {
-        await step(reportRestore(context, object, state.id))
-        await runWithClass(context, object, choice, (effective) => this.#ensureRunning(effective, state))
-      }
-      return 'done'
-    } catch (error) {
-      // Another writer has changed the object, and the retry reads the new version.
-      if (isReason(error, 'Conflict') || error instanceof OwnershipLostError) throw error
-      if (error instanceof PodPendingError) return reportPodPending(context, object, error).then(() => 'done')
-      if ((this.tracker.findPlane(keyOf(object)) ?? this.tracker.findSleepingEndpoint(keyOf(object))) === undefined)
-        context.coordinator.ports.refuse(keyOf(object))
-      if (error instanceof RecoveryRequiredError) {
-        await reportWaiting(context, object, error)
-        // The manager that has the state may return and disappear again.
-        return object.metadata.annotations?.[MANAGER_ANNOTATION] === context.ownership.identity
-          ? 'done'
-          : 'requeue-after-lease'
-      }
-      if (error instanceof InvalidSpecError) {
-        const id = this.tracker.getStateId(getUid(object))
-        await reportFailure(context, object, await stopIfClassOutdated(context, object, id, error))
-        return 'done'
-      }
-      await reportFailure(context, object, error)
-      throw error
-    }
-  }
-
-  async #ensureRunning(object: VirtualCluster, state: IdentifiedState): Promise<void> {
-    const context = this.#context
-    const owner = { namespace: object.metadata.namespace!, name: object.metadata.name! }
-    const current: Reconciliation = { object, owner, state, running: this.tracker.running.get(state.id) }
-    const step = this.#attributeSteps(state)
-
-    validateSpec(context, current)
-    const backup = await step(recoverState(context, current))
-    const settings = await step(resolveSettings(context, current))
-    checkServiceRange(context, current, settings)
-    await step(requireRoomForCopy(context, current, backup))
-    if (backup === undefined) prewarmControlPlane(context, current)
-    const addresses = await step(exposeApiServer(context, current))
-    const controlPlane = await step(ensureControlPlane(context, current, settings, addresses, backup))
-    if (current.running === undefined) context.copies.release(state.id)
-    // The writes of the publication overlap with the sync step, which shortens the creation of a cluster.
-    const publication = publishEndpoint(context, current, addresses, controlPlane.plane)
-    await step(ensureSync(context, current, settings, addresses, controlPlane))
-    context.coordinator.ports.router.wake()
-    context.sleeping.handOver(state.id, controlPlane.plane)
-    current.init = await step(
-      ensureInit(context, current, { ...addresses, ...publication }, controlPlane.plane, backup !== undefined),
-    )
-    current.exportCondition = await step(exportKubeconfigs(context, current, controlPlane.plane, publication))
-    await step(reportRunning(context, current, settings, addresses, controlPlane.plane, publication))
-    await step(cloneVolumes(context, current, controlPlane.plane))
-    // The requests of Helm may be far apart, and a sleep would interrupt it.
-    if (!context.initializer.isBusy(state.id)) await step(sleepIfDue(context, current, controlPlane.plane))
-    await unloadIfIdle(context, current, controlPlane.plane)
-  }
-
-  /** Returns a function that awaits a step, and attributes the next one to the cluster, so that each can earn a strike. */
-  #attributeSteps({ id }: IdentifiedState): <T>(step: Promise<T>) => Promise<T> {
-    const begin = (): void => this.#context.trials.beginStep(id)
-    begin()
-    return (step) => step.finally(begin)
+  /** Stops serving a cluster and deletes nothing. Returns its state id if this manager held it. @param key `namespace/name` */
+  async release(key: string): Promise<StateId | undefined> {
+    const runtime = this.#context.runtimes.findByKey(key)
+    if (runtime !== undefined) await release(this.#context, runtime)
+    return runtime?.id
   }
 
   /** Finishes an interrupted deletion whose VirtualCluster no longer exists. */
@@ -173,15 +77,94 @@ export class Reconciler {
     return deleteState(this.#context, tombstone, signal)
   }
 
-  /** An untracked uid is tried as a state id, because a state is named after its first VirtualCluster. */
-  getControlPlane(uid: ObjectUid): ControlPlane | undefined {
-    return this.tracker.running.get(this.tracker.getStateId(uid) ?? toStateId(uid))?.plane
-  }
-
   /** Whether `text` is the cluster's current kubeconfig. True as long as the cluster has no kubeconfig to compare with. */
   isKubeconfigCurrent(object: VirtualCluster, text: string | undefined): boolean {
-    const plane = this.getControlPlane(getUid(object)) ?? this.tracker.findSleepingEndpoint(keyOf(object))
+    const runtime = this.#context.runtimes.findByUid(getUid(object))
+    const source = runtime?.plane ?? runtime?.standby
     const endpoint = object.status?.endpoint
-    return plane === undefined || endpoint === undefined || withServer(plane.kubeconfig, endpoint) === text
+    if (runtime?.state === 'Unloaded') return text !== undefined
+    return source === undefined || endpoint === undefined || withServer(source.kubeconfig, endpoint) === text
+  }
+
+  /** A start that misses the record of a stop would take the drained pods for lost, and delete them in the tenant. */
+  async #readCurrent(cached: VirtualCluster): Promise<VirtualCluster> {
+    const { runtimes, statusWriter } = this.#context
+    const runtime = runtimes.findByUid(getUid(cached))
+    // The informer may lack the last writes of the previous holder.
+    if (runtime === undefined && cached.status?.replica !== undefined) await statusWriter.refresh(cached)
+    else if (runtime?.isStatusUncertain === true)
+      await statusWriter.refresh(cached).then(
+        () => void (runtime.isStatusUncertain = false),
+        // A cluster must be able to wake while the host is away.
+        () => undefined,
+      )
+    return statusWriter.getLatest(cached)
+  }
+
+  async #reconcileLive(pass: Pass, assigned: ClassAssignment, signal: AbortSignal): Promise<ReconcileResult> {
+    const context = this.#context
+    const { runtime } = pass.subject
+    const step = attributeSteps(context, runtime)
+    try {
+      pass.subject = await step(this.#claim(pass.subject, assigned))
+      const isDelayed = await step(this.#followQuarantine(pass.subject.object, runtime))
+      pass.choice = await step(this.#readSettings(pass.subject, isDelayed))
+      await pass.run(isDelayed)
+    } catch (error) {
+      runtime.isStatusUncertain = true
+      // Another writer has changed the object, and the retry reads the new version.
+      const isRace = isReason(error, 'Conflict') || error instanceof OwnershipLostError
+      if (!isRace && !signal.aborted && !runtime.isClosed) await pass.reportFailure(error)
+      throw error
+    }
+    runtime.isReconciled = true
+    // The manager that has a lost state may return and disappear again.
+    const isClaimed = pass.subject.object.metadata.annotations?.[MANAGER_ANNOTATION] === context.ownership.identity
+    return isClaimed ? 'done' : 'requeue-after-lease'
+  }
+
+  /** Binds the VirtualCluster to its class, its state and this manager, and answers its request for a transfer. */
+  async #claim(subject: Subject, assigned: ClassAssignment): Promise<Subject> {
+    const context = this.#context
+    const { state } = subject
+    const { object: bound, wanted } = await chooseClass(context, assigned, state)
+    // A cluster with a lost state is not claimed: the manager that has the state may return.
+    const takes = !isLost(bound, state) || bound.metadata.annotations?.[LOST_STATE_ANNOTATION] !== undefined
+    const adoption = describeAdoption(bound, state)
+    const object = await context.statusWriter.ensureMetadata(bound, state.id, takes)
+    if (adoption !== undefined) context.event(object, 'Warning', 'StateAdopted', adoption)
+    await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
+    return { ...subject, object, wantedClass: wanted }
+  }
+
+  /** Removes the strikes and the suspicion that have expired. Returns whether the start of a suspect is delayed. */
+  async #followQuarantine(cached: VirtualCluster, runtime: ClusterRuntime): Promise<boolean> {
+    const { statusWriter, now } = this.#context
+    const object = statusWriter.getLatest(cached)
+    runtime.checkHeld()
+    const trial = runtime.trial.observe(object, getEngineName(object) === 'packed')
+    const { quarantine } = object.status ?? {}
+    if (quarantine !== undefined) {
+      const strikes = dropExpiredStrikes(quarantine, now())
+      const suspicion = trial && quarantine.suspicion
+      const remaining = (strikes ?? suspicion) && { ...(strikes && { strikes }), ...(suspicion && { suspicion }) }
+      await statusWriter.trimQuarantine(object, remaining)
+    }
+    if (trial !== undefined) runtime.enqueue(Math.ceil(trial.remainingMs))
+    return trial?.phase === 'waiting'
+  }
+
+  /** The spec may be what has ended a manager. A pause is the way to stop the pods, so it never depends on the spec. */
+  async #readSettings(subject: Subject, isDelayed: boolean): Promise<SettingsChoice> {
+    const { object, runtime } = subject
+    const level = getQuarantineLevel(object.status?.quarantine)
+    const isPaused = object.spec.paused === true
+    if (level !== 'none') runtime.stopInit()
+    if (isDelayed || level === 'stopped' || (level !== 'none' && isPaused)) {
+      runtime.stopReading()
+      return UNREAD
+    }
+    const choice = chooseSettings(this.#context, subject)
+    return isPaused ? choice.catch(() => UNREAD) : choice
   }
 }

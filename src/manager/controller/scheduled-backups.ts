@@ -6,16 +6,13 @@ import { getUid } from '../api/ids.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { BackupJobOptions, BackupResult } from '../backup/scheduled/job.ts'
 import { BackupScheduler } from '../backup/scheduled/scheduler.ts'
-import type { DedicatedUnloader } from '../memory/dedicated-unloader.ts'
-import { keyOf, type StateRegistry } from '../state/registry.ts'
+import { keyOf } from '../state/registry.ts'
 import type { RunIfHeld } from './queue.ts'
-import type { StatusWriter } from './status-writer.ts'
-import type { ClusterTracker } from './tracker.ts'
+import type { StatusWriter } from '../runtime/status-writer.ts'
+import type { Runtimes } from '../runtime/runtimes.ts'
 
 export interface ScheduledBackupsOptions extends Omit<BackupJobOptions, 'now'> {
-  readonly tracker: ClusterTracker
-  readonly unloader: DedicatedUnloader | undefined
-  readonly states: StateRegistry
+  readonly runtimes: Runtimes
   readonly statusWriter: StatusWriter
   /** The value of MANAGER_ANNOTATION on the virtual clusters of this manager. */
   readonly identity: string
@@ -26,18 +23,13 @@ export interface ScheduledBackupsOptions extends Omit<BackupJobOptions, 'now'> {
   readonly log: Log
 }
 
-/** In these phases the stored state is complete although no control plane runs. */
-const STOPPED_PHASES: ReadonlySet<string | undefined> = new Set(['Paused', 'Sleeping'])
-/** In these phases a cluster does not start by itself. */
-const STUCK_PHASES: ReadonlySet<string | undefined> = new Set(['Waiting', 'Failed'])
-
 export function createBackupScheduler(options: ScheduledBackupsOptions): BackupScheduler {
   const { identity, replica, statusWriter, clock, log } = options
   return new BackupScheduler({
     clock,
     log,
     isOwn: ({ metadata, status }) =>
-      metadata.annotations?.[MANAGER_ANNOTATION] === identity && (replica === undefined || status?.replica === replica),
+      metadata.annotations?.[MANAGER_ANNOTATION] === identity && status?.replica === replica,
     takeBackup: async (object, backup) =>
       options.runIfHeld(keyOf(object), (signal) =>
         takeBackup(options, object, backup, signal).catch((error: unknown) => {
@@ -56,16 +48,17 @@ async function takeBackup(
   backup: BackupSpec,
   signal: AbortSignal,
 ): Promise<BackupResult | undefined> {
-  const { tracker, states, transfers, statusWriter, clock } = options
+  const { runtimes, transfers, statusWriter, clock } = options
   const { runBackup } = await import('../backup/scheduled/job.ts')
   const object = statusWriter.getLatest(cached)
-  const stateId = tracker.getStateId(getUid(object))
-  if (stateId === undefined) return undefined
-  const phase = object.status?.phase
-  const isStopped = STOPPED_PHASES.has(phase) || options.unloader?.isUnloaded(stateId) === true
-  const isStored = isStopped && states.identify(object).state === 'kept'
-  if ((tracker.running.has(stateId) || isStored) && !transfers.hasUpload(stateId))
-    return runBackup({ ...options, now: () => clock.now() }, { object, stateId, backup, signal })
-  if (!STUCK_PHASES.has(phase) && !STOPPED_PHASES.has(phase)) return undefined
-  throw new Error(`the virtual cluster is ${phase!} and has no current state to save; see the condition Ready`)
+  const runtime = runtimes.findByUid(getUid(object))
+  // A start interrupts a backup that is read from the store.
+  if (runtime === undefined || runtime.state === 'Starting' || runtime.state === 'Restoring') return undefined
+  if (runtime.hasCurrentData && !transfers.hasUpload(runtime.id))
+    return runBackup({ ...options, now: () => clock.now() }, { object, stateId: runtime.id, backup, signal })
+  const isNeverStarted = runtime.state === 'Paused' && !transfers.hasUpload(runtime.id)
+  if (runtime.state !== 'Blocked' && !isNeverStarted) return undefined
+  throw new Error(
+    `the virtual cluster is ${object.status!.phase} and has no current state to save; see the condition Ready`,
+  )
 }

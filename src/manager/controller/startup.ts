@@ -6,10 +6,11 @@ import { labels } from '../../syncer/identity.ts'
 import { MANAGER_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import type { Coordinator } from '../replicas/coordinator.ts'
-import { findPublishedPort } from './steps/expose.ts'
+import { findPublishedPort } from '../runtime/actions/expose.ts'
 import { keyOf, type StateRegistry, type Tombstone } from '../state/registry.ts'
 import type { ReconcileQueue, RunIfHeld } from './queue.ts'
 import type { Reconciler } from './reconciler.ts'
+import { acceptsRequests } from '../api/lifecycle.ts'
 
 export interface StartupContext {
   readonly virtualClusters: Informer<VirtualCluster>
@@ -30,12 +31,10 @@ export async function reopenPort(
   services: ControlPlaneServices,
   { ports, leadership }: Coordinator,
 ): Promise<void> {
-  if (object.metadata.annotations?.[MANAGER_ANNOTATION] !== leadership.namespace || !isServed(object)) return
+  if (object.metadata.annotations?.[MANAGER_ANNOTATION] !== leadership.namespace || !acceptsRequests(object)) return
   // The reconciliation tries again, and reports a failure.
   await ports.reopen(keyOf(object), findPublishedPort(services, object)).catch(() => undefined)
 }
-
-const isServed = ({ status }: VirtualCluster): boolean => status?.phase === 'Running' || status?.phase === 'Sleeping'
 
 /** Deletes a state whose VirtualCluster no longer exists, and returns the name that it had. */
 export async function finishDeletion(
@@ -91,7 +90,7 @@ export function clearStaleEndpoints(
   return services.clearStaleEndpoints(({ namespace, name }) => {
     if (!isHeld(`${namespace}/${name}`)) return false
     const object = virtualClusters.get(namespace, name)
-    return object?.metadata.annotations?.[MANAGER_ANNOTATION] === leaseNamespace && !isServed(object)
+    return object?.metadata.annotations?.[MANAGER_ANNOTATION] === leaseNamespace && !acceptsRequests(object)
   }, stopping)
 }
 

@@ -3,14 +3,13 @@ import type { Client, Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { CLUSTER_QUOTA_NAME } from '../../apiserver/cluster-quota/contract.ts'
 import { workloads } from '../../controllers/resources.ts'
-import type { StatusWriter, UsageStatus } from './status-writer.ts'
+import type { StatusWriter, UsageStatus } from '../runtime/status-writer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { getUid, toStateId } from '../api/ids.ts'
 import { every, type Clock } from '../../client/clock.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
-import type { SyncLatencies } from './sync-latency.ts'
-import type { ClusterTracker } from './tracker.ts'
+import type { Runtimes } from '../runtime/runtimes.ts'
 
 const USAGE_INTERVAL_MS = 10_000
 /** A replacement is often held back only until the host has deleted its predecessor. */
@@ -18,14 +17,11 @@ const MIN_HELD_BACK_MS = 3000
 
 export interface UsageStatusOptions {
   readonly virtualClusters: Informer<VirtualCluster>
-  readonly tracker: ClusterTracker
+  readonly runtimes: Runtimes
   readonly syncer: Syncer
-  readonly latencies: SyncLatencies
   readonly statusWriter: StatusWriter
   readonly clock: Clock
   readonly log: Log
-  /** Reconciles the cluster, which derives the condition Synced from `status.heldBackObjects`. */
-  enqueue(object: VirtualCluster): void
 }
 
 /** Starts one timer for all virtual clusters. Returns a function that stops it. */
@@ -47,26 +43,27 @@ export function startUsageUpdates(options: UsageStatusOptions): () => void {
  * keep the decoded copies in memory.
  */
 async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
-  const { virtualClusters, tracker, syncer, latencies, statusWriter } = options
+  const { virtualClusters, runtimes, syncer, statusWriter } = options
   for (const { uid, namespace, name, client } of syncer.known()) {
     const id = toStateId(uid)
     const object = virtualClusters.get(namespace, name)
-    if (object === undefined || tracker.getStateId(getUid(object)) !== id) continue
+    const runtime = runtimes.findById(id)
+    const latency = runtime?.running?.syncing?.latency
+    if (object?.status === undefined || runtime?.uid !== getUid(object) || latency === undefined) continue
     const { status } = object
-    if (status?.phase !== 'Running') continue
     await new Promise(setImmediate)
     const outdatedPods = syncer.outdatedPods(id)
     const heldBackObjects = syncer.countHeldBack(id, MIN_HELD_BACK_MS)
     const used = status.isolation?.quota === undefined ? undefined : await readQuotaUsage(client)
-    const waitMilliseconds = latencies.getReportable(id, status.waitMilliseconds)
+    const waitMilliseconds = latency.take(status.waitMilliseconds)
     await statusWriter.updateUsage(object, {
       ...(used !== undefined && { used }),
       ...(outdatedPods > 0 && { outdatedPods }),
       ...(heldBackObjects > 0 && { heldBackObjects }),
       ...(waitMilliseconds !== undefined && { waitMilliseconds }),
     })
-    if (heldBackObjects !== (status.heldBackObjects ?? 0)) options.enqueue(object)
-    latencies.forget(id)
+    // The reconciler derives the condition Synced from this field.
+    if (heldBackObjects !== (status.heldBackObjects ?? 0)) runtime.enqueue()
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Decides when idle packed clusters leave memory, and loads them again before their work is due. It has one timer for all
- * clusters. A request loads a cluster by itself: see cluster/cluster.ts.
+ * Decides when idle clusters leave memory, and loads them again before their work is due. It has one timer for all
+ * clusters. A request loads a cluster by itself.
  *
  * Nothing is stored about an unloaded cluster. A new process opens each keyspace once and reads from it what is due.
  */
@@ -16,6 +16,10 @@ export interface Resident {
   /** When a client last used it, on the steady clock. */
   readonly usedAt: number
   readonly costBytes: number
+  /** It is loaded this long before its work is due. */
+  readonly leadMs: number
+  /** Starts updating the other members, for a cluster in another process. */
+  refresh?(): void
   /** Returns the milliseconds until it has work: 0 while it has pods, connections or work in progress. */
   computeWorkDelayMs(): number
   /** Frees its share of the budget at once. Never rejects. */
@@ -39,10 +43,8 @@ const PRESSURE_IDLE_MS = 2000
 const PRESSURE_SHARE = 1 / 2
 /** A cluster above this share of the budget takes long to load, and may not fit again, so it leaves only after IDLE_MS. */
 const SMALL_SHARE = 1 / 32
-/** A cluster is loaded this long before its work is due. */
-const LEAD_MS = 5000
-/** Work that is due sooner keeps a cluster in memory. */
-const MIN_ABSENCE_MS = 3 * LEAD_MS
+/** Work that is due within this many lead times keeps a cluster in memory. */
+const MIN_ABSENCE_LEADS = 3
 /** The wall clock may be set, so due times are compared at least this often. */
 const MAX_INTERVAL_MS = 60_000
 const BUSY_INTERVAL_MS = 500
@@ -124,10 +126,10 @@ export class Unloader {
 
   #unloadIfIdle(resident: Resident, notes: Notes): Promise<void> | undefined {
     const delayMs = notes.isLoading ? 0 : resident.computeWorkDelayMs()
-    if (delayMs < MIN_ABSENCE_MS) return undefined
+    if (delayMs < MIN_ABSENCE_LEADS * resident.leadMs) return undefined
     notes.dueAt = this.#options.clock.now() + delayMs
     const unloaded = resident.unload()
-    this.#schedule(resident.isCurrent ? delayMs - LEAD_MS : BUSY_INTERVAL_MS)
+    this.#schedule(resident.isCurrent ? delayMs - resident.leadMs : BUSY_INTERVAL_MS)
     return unloaded
   }
 
@@ -153,14 +155,15 @@ export class Unloader {
     for (const [resident, notes] of this.#residents) {
       if (notes.isLoading) continue
       if (resident.isLoaded) {
+        resident.refresh?.()
         if (this.#measureIdleMs(resident, notes) >= IDLE_MS) void this.#unloadIfIdle(resident, notes)
-      } else if (notes.dueAt - LEAD_MS <= now || (!resident.isCurrent && catchingUp++ < batch)) {
+      } else if (notes.dueAt - resident.leadMs <= now || (!resident.isCurrent && catchingUp++ < batch)) {
         notes.isLoading = true
         void resident.load().then(() => {
           notes.isLoading = false
           if (!resident.isLoaded) this.checkSoon()
         })
-      } else nextMs = Math.min(nextMs, resident.isCurrent ? notes.dueAt - LEAD_MS - now : 0)
+      } else nextMs = Math.min(nextMs, resident.isCurrent ? notes.dueAt - resident.leadMs - now : 0)
     }
     this.#schedule(nextMs)
   }

@@ -1,11 +1,10 @@
-/** Runs the background checks of exposed virtual clusters, and derives the condition `Exposed` from their results. */
+/** Runs the background checks of an exposed virtual cluster, and derives the condition `Exposed` from their results. */
 import { isIP } from 'node:net'
 import { createLookup, type Lookup } from '../../apiserver/dial/lookup.ts'
 import { createEgressPolicy, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
-import type { StateId } from '../api/ids.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseEndpoint } from './address.ts'
@@ -15,12 +14,8 @@ import type { Exposure } from './exposure.ts'
 
 export interface ExposureMonitorOptions {
   readonly clock: Clock
-  /** Stops all checks. */
-  readonly signal: AbortSignal
   /** Addresses that probes may connect to. @default see EgressOptions */
   readonly egress?: EgressOptions | undefined
-  /** @default the hosts file and the machine's DNS servers */
-  readonly lookup?: Lookup
   requeue(object: VirtualCluster, delayMs: number): void
   event(object: VirtualCluster, type: 'Warning', reason: string, message: string): void
 }
@@ -38,56 +33,55 @@ interface Checks {
   readonly publisher: EndpointPublisher | undefined
 }
 
-export class ExposureMonitor {
+let defaultLookup: Lookup | undefined
+
+export class ExposureMonitor implements Disposable {
   readonly #options: ExposureMonitorOptions
-  readonly #checks = new Map<StateId, Checks>()
-  #lookup: Lookup | undefined
+  #checks: Checks | undefined
+  #isDisposed = false
 
   constructor(options: ExposureMonitorOptions) {
     this.#options = options
-    this.#lookup = options.lookup
-    options.signal.addEventListener('abort', () => this.#checks.forEach((_, id) => this.forget(id)), { once: true })
   }
 
   /** Returns the addresses that were published for a cluster's endpoint name, which its certificate must cover. */
-  listAddresses(id: StateId): readonly string[] {
-    return this.#checks.get(id)?.publisher?.addresses ?? []
+  listAddresses(): readonly string[] {
+    return this.#checks?.publisher?.addresses ?? []
   }
 
   /** Starts or stops the checks of a running cluster. Returns its condition `Exposed`, if it has one. */
-  observe(
-    id: StateId,
-    object: VirtualCluster,
-    exposure: Exposure | undefined,
-    plane: Plane,
-  ): readonly ConditionUpdate[] {
-    if (exposure?.endpoint === undefined || this.#options.signal.aborted) {
-      this.forget(id)
+  observe(object: VirtualCluster, exposure: Exposure | undefined, plane: Plane): readonly ConditionUpdate[] {
+    if (exposure?.endpoint === undefined || this.#isDisposed) {
+      this.#stop()
       return exposure === undefined ? [] : [['Exposed', 'False', exposure.reason, exposure.message]]
     }
     const { endpoint } = exposure
     const key = JSON.stringify([endpoint, object.spec.expose])
-    let checks = this.#checks.get(id)
+    let checks = this.#checks
     if (checks?.key !== key) {
-      this.forget(id)
+      this.#stop()
       checks = { key, ...this.#start(object, endpoint, plane) }
-      this.#checks.set(id, checks)
+      this.#checks = checks
     }
     const limitation = describeSniLimitation(object.spec)
     const [status, reason, message] = deriveCondition(object, exposure, endpoint, checks.probe?.result ?? 'verified')
     return [['Exposed', status, reason, limitation === undefined ? message : `${message}; ${limitation}`]]
   }
 
-  forget(id: StateId): void {
-    const checks = this.#checks.get(id)
-    this.#checks.delete(id)
-    checks?.probe?.stop()
-    checks?.publisher?.stop()
+  [Symbol.dispose](): void {
+    this.#isDisposed = true
+    this.#stop()
+  }
+
+  #stop(): void {
+    this.#checks?.probe?.stop()
+    this.#checks?.publisher?.stop()
+    this.#checks = undefined
   }
 
   #start(object: VirtualCluster, endpoint: string, plane: Plane): Omit<Checks, 'key'> {
     const { clock } = this.#options
-    const lookup = (this.#lookup ??= createLookup())
+    const lookup = (defaultLookup ??= createLookup())
     const warn = (reason: string, message: string) => this.#options.event(object, 'Warning', reason, message)
     const common = { ...parseEndpoint(endpoint), clock, onChange: () => this.#options.requeue(object, 0) }
     const limitation = describeSniLimitation(object.spec)

@@ -2,7 +2,7 @@
  * Serves the endpoint of a sleeping cluster, with only its keys. A user's request wakes the cluster, waits, and is relayed to
  * the API server. Everything else is answered here, so that probes and clients that only watch leave the cluster asleep.
  */
-import type { IssuerDocuments } from '../../apiserver/authn/public-issuer.ts'
+import { IssuerDocuments } from '../../apiserver/authn/public-issuer.ts'
 import type { Exchange } from '../../apiserver/exchange.ts'
 import type { FairShare } from '../../apiserver/fairshare/fairshare.ts'
 import { isProbe } from '../../apiserver/http/activity.ts'
@@ -17,6 +17,8 @@ import { errors, StatusError } from '../../machinery/status.ts'
 import type { RouteTarget } from './router.ts'
 import { classifyCaller, type Trust } from './callers.ts'
 import { relay } from './relay.ts'
+import { loadIssuerKey } from '../../cluster/pki/identity.ts'
+import { formatAdminKubeconfig } from '../../cluster/pki/kubeconfig.ts'
 
 export interface StandbyOptions {
   /** The cluster's key in `fairShare`. */
@@ -25,6 +27,13 @@ export interface StandbyOptions {
   readonly clock: Clock
   onWake(): void
   onError(error: unknown): void
+}
+
+export interface StandbySettings extends Trust {
+  readonly name: string
+  readonly endpoint: RouteTarget['endpoint']
+  /** The URL of the cluster's own token issuer. */
+  readonly serviceAccountIssuer: string | undefined
 }
 
 /** The time limit of a request in the API server. */
@@ -36,33 +45,52 @@ const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf'
 export class Standby {
   readonly connections: ProxiedListener
   /** Tokens stay valid during a sleep, so outside verifiers still need the keys. */
-  documents: IssuerDocuments | undefined
+  #documents: IssuerDocuments | undefined
   readonly #options: StandbyOptions
   readonly #listener: Listener
   /** Aborted when the cluster is awake, or is no longer served here. */
   readonly #ended = new AbortController()
-  #trust: Trust
+  #settings: StandbySettings
+  #closeCause: string | undefined
   #endpoint: RouteTarget['endpoint'] | undefined
 
-  constructor(options: StandbyOptions, trust: Trust) {
+  constructor(options: StandbyOptions, settings: StandbySettings) {
     this.#options = options
-    this.#trust = trust
+    this.#settings = settings
     this.#listener = createUnboundListener({
-      credentials: getTlsCredentials(trust.identity, {}),
+      credentials: getTlsCredentials(settings.identity, {}),
       handler: (exchange) => this.#handle(exchange),
       admit: () => options.fairShare.admitConnection(options.id),
       onError: (error) => options.onError(error),
     })
     this.connections = new ProxiedListener(this.#listener, () => undefined)
+    this.configure(settings)
   }
 
-  get trust(): Trust {
-    return this.#trust
+  get identity(): Trust['identity'] {
+    return this.#settings.identity
   }
 
-  set trust(trust: Trust) {
-    if (trust.identity !== this.#trust.identity) this.#listener.setCredentials(getTlsCredentials(trust.identity, {}))
-    this.#trust = trust
+  get endpoint(): RouteTarget['endpoint'] {
+    return this.#settings.endpoint
+  }
+
+  get kubeconfig(): string {
+    const {
+      name,
+      identity,
+      endpoint: { host, port },
+    } = this.#settings
+    const server = `https://${host.includes(':') ? `[${host}]` : host}:${port}`
+    return formatAdminKubeconfig({ name, server, ca: identity.ca.certificate, ...identity.admin })
+  }
+
+  configure(settings: StandbySettings): void {
+    const { identity, serviceAccountIssuer: url } = settings
+    if (identity !== this.identity) this.#listener.setCredentials(getTlsCredentials(identity, {}))
+    this.#settings = settings
+    this.#documents =
+      url && identity.issuerKey ? new IssuerDocuments({ url, key: loadIssuerKey(identity.issuerKey) }) : undefined
   }
 
   /** Relays the waiting requests, moves the clients to new connections, and closes. */
@@ -73,9 +101,12 @@ export class Standby {
     await this.#listener.close()
   }
 
-  close(): Promise<void> {
+  /** @param cause the error for the waiting requests. @default they are told to try again */
+  async close(cause?: string): Promise<void> {
+    this.#closeCause = cause
     this.#ended.abort()
-    return this.#listener.close()
+    await this.connections.drain()
+    await this.#listener.close()
   }
 
   async #handle(exchange: Exchange): Promise<void> {
@@ -83,11 +114,11 @@ export class Standby {
     let release: (() => void) | undefined
     try {
       if (this.#endpoint === undefined) {
-        if (this.documents?.serve(exchange) === true) return
+        if (this.#documents?.serve(exchange) === true) return
         const query = new Query(exchange.query)
         const info = parseRequest(exchange.method, decodePath(exchange.path), query)
         if (isProbe(info)) return exchange.respond(200, { 'content-type': 'text/plain; charset=utf-8' }, 'ok')
-        const caller = classifyCaller(exchange, this.#trust, this.#options.clock.now())
+        const caller = classifyCaller(exchange, this.#settings, this.#options.clock.now())
         if (caller === 'unknown') throw errors.unauthorized()
         if (caller === 'pod')
           throw errors.serviceUnavailable('the virtual cluster is asleep, and its own pods do not wake it')
@@ -129,12 +160,13 @@ export class Standby {
   async #relay(exchange: Exchange): Promise<void> {
     if (exchange.signal.aborted) return
     if (this.#endpoint === undefined) {
+      if (this.#closeCause !== undefined) throw errors.serviceUnavailable(this.#closeCause)
       if (this.#ended.signal.aborted) return rejectMoved(exchange)
       throw errors.serviceUnavailable('the virtual cluster is still waking up; see the status of its VirtualCluster', 1)
     }
     // The pods have yet to start, so there is nothing to connect to.
     if (exchange.headers['upgrade'] !== undefined)
       throw errors.serviceUnavailable('the virtual cluster has just woken up; try again', 1)
-    await relay(exchange, this.#endpoint, this.#trust.identity, this.#options.clock.now())
+    await relay(exchange, this.#endpoint, this.#settings.identity, this.#options.clock.now())
   }
 }

@@ -1,6 +1,5 @@
 /** Follows the strikes and the suspicions of the virtual clusters that this manager holds. blame.ts explains the bisection. */
 import type { ObjectUid, StateId } from '../api/ids.ts'
-import { getUid } from '../api/ids.ts'
 import { getQuarantineLevel, type QuarantineLevel, type Suspicion } from '../api/quarantine.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { WatchedCluster } from './blame.ts'
@@ -37,52 +36,70 @@ export class Trials {
   /** The clusters that have strikes. */
   readonly blamed = new Map<ObjectUid, BlamedCluster>()
   readonly #options: TrialsOptions
-  /** When this process first saw each suspicion, on the monotonic clock. */
-  readonly #suspects = new Map<ObjectUid, { readonly time: string; readonly since: number }>()
 
   constructor(options: TrialsOptions) {
     this.#options = options
   }
 
-  /** Returns undefined if the cluster is no suspect, or no longer one. */
-  observe(object: VirtualCluster, id: StateId, isPacked: boolean): Trial | undefined {
-    const uid = getUid(object)
-    const [namespace, name] = [object.metadata.namespace!, object.metadata.name!]
-    const status = object.status?.quarantine
-    const level = getQuarantineLevel(status)
-    const strikes = Object.keys(status?.strikes ?? {}).length
-    if (strikes === 0) this.blamed.delete(uid)
-    else this.blamed.set(uid, { name: `${namespace}/${name}`, level, strikes })
-    // Nothing further can be done about such a cluster, and leaving it out bounds its strikes.
-    const isExempt = level === 'stopped'
-    const isUnsynced = level === 'unsynced'
-    const trial = this.#getTrial(uid, isExempt ? undefined : status?.suspicion)
-    this.#options.watchdog?.watch(
-      id,
-      isExempt ? undefined : { namespace, name, uid, isPacked, isUnsynced, trial: trial?.phase },
-    )
-    return trial
+  follow(uid: ObjectUid, id: StateId): TrialRecord {
+    return new TrialRecord(this.#options, this.blamed, uid, id)
   }
 
   /** Attributes the rest of the current callback to the reconciliation of a cluster. Each `await` of I/O ends that. */
   beginStep(id: StateId | undefined): void {
     if (id !== undefined) this.#options.watchdog?.beginStep(id)
   }
+}
 
-  forget(uid: ObjectUid, id: StateId | undefined): void {
-    this.blamed.delete(uid)
-    this.#suspects.delete(uid)
-    if (id !== undefined) this.#options.watchdog?.watch(id, undefined)
+/** What this process knows about the strikes and the suspicion of one cluster. */
+export class TrialRecord implements Disposable {
+  readonly #options: TrialsOptions
+  readonly #blamed: Trials['blamed']
+  readonly #uid: ObjectUid
+  readonly #id: StateId
+  /** `since` is when this process first saw the suspicion, on the monotonic clock. */
+  #suspicion: { readonly time: string; readonly since: number } | undefined
+
+  constructor(options: TrialsOptions, blamed: Trials['blamed'], uid: ObjectUid, id: StateId) {
+    this.#options = options
+    this.#blamed = blamed
+    this.#uid = uid
+    this.#id = id
   }
 
-  #getTrial(uid: ObjectUid, suspicion: Suspicion | undefined): Trial | undefined {
+  /** Returns undefined if the cluster is no suspect, or no longer one. */
+  observe(object: VirtualCluster, isPacked: boolean): Trial | undefined {
+    const uid = this.#uid
+    const [namespace, name] = [object.metadata.namespace!, object.metadata.name!]
+    const status = object.status?.quarantine
+    const level = getQuarantineLevel(status)
+    const strikes = Object.keys(status?.strikes ?? {}).length
+    if (strikes === 0) this.#blamed.delete(uid)
+    else this.#blamed.set(uid, { name: `${namespace}/${name}`, level, strikes })
+    // Nothing further can be done about such a cluster, and leaving it out bounds its strikes.
+    const isExempt = level === 'stopped'
+    const isUnsynced = level === 'unsynced'
+    const trial = this.#getTrial(isExempt ? undefined : status?.suspicion)
+    this.#options.watchdog?.watch(
+      this.#id,
+      isExempt ? undefined : { namespace, name, uid, isPacked, isUnsynced, trial: trial?.phase },
+    )
+    return trial
+  }
+
+  [Symbol.dispose](): void {
+    this.#blamed.delete(this.#uid)
+    this.#options.watchdog?.watch(this.#id, undefined)
+  }
+
+  #getTrial(suspicion: Suspicion | undefined): Trial | undefined {
     const { delayMs, now, steady } = this.#options
-    if (suspicion === undefined) return void this.#suspects.delete(uid)
-    if (this.#suspects.get(uid)?.time !== suspicion.time) {
+    if (suspicion === undefined) return (this.#suspicion = undefined)
+    if (this.#suspicion?.time !== suspicion.time) {
       if (now() - Date.parse(suspicion.time) > MAX_SUSPICION_AGE_MS) return undefined
-      this.#suspects.set(uid, { time: suspicion.time, since: steady() })
+      this.#suspicion = { time: suspicion.time, since: steady() }
     }
-    const startsInMs = this.#suspects.get(uid)!.since + (suspicion.delayed ? delayMs : 0) - steady()
+    const startsInMs = this.#suspicion.since + (suspicion.delayed ? delayMs : 0) - steady()
     if (startsInMs > 0) return { phase: 'waiting', remainingMs: startsInMs }
     const remainingMs = startsInMs + OBSERVATION_SHARE * delayMs
     return remainingMs > 0 ? { phase: suspicion.delayed ? 'started-late' : 'started', remainingMs } : undefined

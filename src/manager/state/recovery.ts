@@ -1,24 +1,10 @@
 /** A lost or outdated state needs a decision of the host administrator. Until then, nothing is changed on the host. */
 import type { IdentifiedState } from './identify.ts'
-import { InvalidSpecError } from '../api/errors.ts'
-import {
-  RECOVERY_DECISIONS,
-  LOST_STATE_ANNOTATION,
-  STATE_ANNOTATION,
-  type RecoveryDecision,
-  type VirtualCluster,
-} from '../api/virtual-cluster.ts'
+import { LOST_STATE_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 
-/** The virtual cluster cannot start yet. Its phase becomes Waiting, and nothing is changed on the host. */
+/** A start has found that the virtual cluster cannot run yet. Its phase becomes Waiting, and nothing is changed on the host. */
 export class RecoveryRequiredError extends Error {
-  readonly reason:
-    | 'StateLost'
-    | 'StateOutdated'
-    | 'StateOrphaned'
-    | 'Restoring'
-    | 'InsufficientMemory'
-    | 'Suspected'
-    | 'Quarantined'
+  readonly reason: 'StateOutdated' | 'InsufficientMemory'
 
   constructor(reason: RecoveryRequiredError['reason'], message: string) {
     super(message)
@@ -59,22 +45,16 @@ export function isLost(object: VirtualCluster, { state }: Pick<IdentifiedState, 
   return state === 'lost' && object.status?.state?.volatile !== true
 }
 
-/** A lost state is replaced with an empty one only if the administrator has decided so. @throws RecoveryRequiredError */
-export function requireState(object: VirtualCluster, { id, state, instead }: IdentifiedState, place: StorePlace): void {
-  if (getRecoveryDecision(object) !== undefined || !isLost(object, { state })) return
-  const other = instead === undefined ? '' : ` (a different state is stored under this name: to use it, set the annotation ${STATE_ANNOTATION} to ${instead})` // prettier-ignore
-  throw new RecoveryRequiredError(
-    'StateLost',
-    addRecoveryAdvice(`the virtual cluster's state ${id} is not in this manager's ${place}${other}`, place),
-  )
-}
-
-/** @throws InvalidSpecError */
-export function getRecoveryDecision({ metadata }: VirtualCluster): RecoveryDecision | undefined {
-  const text = metadata.annotations?.[LOST_STATE_ANNOTATION]
-  if (text === undefined) return undefined
-  const decision = RECOVERY_DECISIONS.find((each) => each === text)
-  if (decision === undefined)
-    throw new InvalidSpecError(`the annotation ${LOST_STATE_ANNOTATION} is ${JSON.stringify(text)}, it must be one of ${RECOVERY_DECISIONS.join(', ')}`) // prettier-ignore
-  return decision
+/** Returns the message of StateLost, if the state is lost. */
+export function explainLost(
+  object: VirtualCluster,
+  { id, state, instead }: IdentifiedState,
+  place: StorePlace,
+): string | undefined {
+  if (!isLost(object, { state })) return undefined
+  const other =
+    instead === undefined
+      ? ''
+      : ` (a different state is stored under this name: to use it, set the annotation ${STATE_ANNOTATION} to ${instead})`
+  return addRecoveryAdvice(`the virtual cluster's state ${id} is not in this manager's ${place}${other}`, place)
 }

@@ -13,6 +13,7 @@ import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
 import { readSummaries, type Summary } from './summary.ts'
+import { isServingPreviousSpec } from '../../manager/api/lifecycle.ts'
 import { hasAdoptedState } from '../orphans.ts'
 
 const NEVER_REPLACES_HINT =
@@ -229,11 +230,12 @@ function waitUntilRestored(
     done(now) {
       const { phase, conditions = [] } = now?.status ?? {}
       const ready = conditions.find(({ type }) => type === 'Ready')
+      const isServing = phase === 'Running' || (now !== undefined && isServingPreviousSpec(now))
       // The manager retries every other failure, which may also be the reason for the restore.
-      if (phase === 'Failed' && ready?.reason === 'Invalid')
+      if (!isServing && ready?.reason === 'Invalid')
         throw new CliError(`virtual cluster "${name}" failed: ${ready.message}`, exitCodes.failed, `See "${host.again(`status ${name}`)}" for details.`) // prettier-ignore
       const waits = now?.metadata.annotations?.[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true
-      return (phase === 'Running' || phase === 'Paused' || phase === 'Pausing') && !waits ? now : undefined
+      return (isServing || phase === 'Paused' || phase === 'Pausing') && !waits ? now : undefined
     },
   })
 }

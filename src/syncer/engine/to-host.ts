@@ -120,6 +120,7 @@ export class ToHostReconciler {
     }
     if (host === undefined) return hooks.aroundCreate?.(target, this.#create) ?? this.#create(target)
     if (host.metadata.deletionTimestamp === undefined) return this.#update(target, host)
+    if (hooks.waitsForPredecessor?.(object, host) === true) return REPLACING
     return session.kinds.of(kind).followsHostDeletion === true ? undefined : REPLACING
   }
 

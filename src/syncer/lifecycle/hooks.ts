@@ -36,6 +36,8 @@ export interface ToHostHooks<T extends KubeObject = KubeObject> {
   readonly removeOptions?: DeleteQuery
   /** Handles a tenant object that has a deletionTimestamp. By default the host object stays until the tenant object is gone. */
   onTenantDeleting?(session: Session, object: T, host: T | undefined): Promise<void>
+  /** Whether the object gets a new host object once this one, which is being deleted, is gone. */
+  waitsForPredecessor?(object: T, host: T): boolean
   /** Wraps the creation of the host object. The hook may decide not to call `create`. */
   aroundCreate?(target: SyncTarget<T>, create: (target: SyncTarget) => Promise<Outcome>): Promise<Outcome>
   /** Loads what the translation of a new object needs. */

@@ -10,10 +10,10 @@ import { validateBackup } from '../../backup/scheduled/settings.ts'
 import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
 import { resolveDns } from '../../networking/dns-settings.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
-import { validateSleep } from '../../sleep/timing.ts'
-import { resolveAuthenticationAndAudit } from '../authentication-audit.ts'
-import { resolveIssuer } from '../issuer.ts'
-import { resolveKubeconfigSecrets } from '../kubeconfig-formats.ts'
+import { validateSleep } from '../../lifecycle/sleep-timing.ts'
+import { resolveAuthenticationAndAudit } from '../../runtime/settings/authentication-audit.ts'
+import { resolveIssuer } from '../../runtime/settings/issuer.ts'
+import { resolveKubeconfigSecrets } from '../../runtime/kubeconfigs/formats.ts'
 
 /** The manager's settings that a class builds on. */
 export interface ManagerDefaults {

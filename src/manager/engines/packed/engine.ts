@@ -3,12 +3,13 @@ import type { Cluster } from '../../../cluster/contract.ts'
 import { KUBERNETES_VERSION } from '../../../cluster/version.ts'
 import type { ControlPlane, Engine, EngineTraits, StartSpec } from '../engine.ts'
 import { PackedPlane, type PackedOptions } from './plane.ts'
+import { PACKED_LEAD_MS } from './resident.ts'
 
 export class PackedEngine implements Engine {
   readonly traits: EngineTraits = {
     startsLazily: true,
     unloadsInPlace: true,
-    leadMs: 5000,
+    leadMs: PACKED_LEAD_MS,
     versions: [KUBERNETES_VERSION],
   }
   readonly #options: PackedOptions

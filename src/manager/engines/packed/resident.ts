@@ -23,7 +23,11 @@ export interface ResidentParts extends UnloadingOptions {
   fail(reason: string): void
 }
 
+/** See `EngineTraits.leadMs`. */
+export const PACKED_LEAD_MS = 5000
+
 export class PackedResident implements Resident, LoadHooks {
+  readonly leadMs = PACKED_LEAD_MS
   readonly #parts: ResidentParts
   /** The size of the data while it is not in memory. */
   #usage = NO_USAGE

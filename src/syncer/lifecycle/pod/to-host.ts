@@ -6,7 +6,7 @@ import { BlockedError, delayed, THROTTLED, waitsFor, type Blocker } from '../../
 import type { Outcome } from '../../work/tracker.ts'
 import { ISOLATION_POLICIES } from '../../resources/network-policy.ts'
 import { getDaemonOwners } from '../../resources/pod/autoscaling.ts'
-import { wasOnHost } from '../../resources/pod/binding.ts'
+import { waitsForPredecessor, wasOnHost } from '../../resources/pod/binding.ts'
 import type { PodDepartures } from './departure.ts'
 import { findStaleAddress } from '../../resources/pod/stale-addresses.ts'
 import { formatList, translateToHost } from '../../resources/translation.ts'
@@ -24,6 +24,8 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
   const { host, namespaces, queues, recordWarning } = context
   return {
     removeOptions: { gracePeriodSeconds: 0 },
+
+    waitsForPredecessor,
 
     onUnwanted(session, namespace, name) {
       if (host.find('Pod', session.tenant, namespace, name) === undefined)

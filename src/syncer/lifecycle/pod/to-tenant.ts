@@ -7,7 +7,7 @@ import { isReason } from '../../../machinery/status.ts'
 import type { NodeWriter } from '../node-writer.ts'
 import { identityOf } from '../../identity.ts'
 import { checkScaleUp } from '../../resources/pod/affinity.ts'
-import { wasOnHost } from '../../resources/pod/binding.ts'
+import { waitsForPredecessor, wasOnHost } from '../../resources/pod/binding.ts'
 import type { PodDepartures } from './departure.ts'
 import type { Session } from '../../tenant/session.ts'
 import type { HookContext, ToTenantHooks } from '../hooks.ts'
@@ -32,7 +32,8 @@ export function createToTenantHooks(
       )
         return finish(session, pod)
       departures.forget(session, namespace, name)
-      return undefined
+      const isOwn = pod !== undefined && hostPod !== undefined && identityOf(hostPod)!.uid === pod.metadata.uid
+      return isOwn && waitsForPredecessor(pod, hostPod) ? Promise.resolve(undefined) : undefined
     },
 
     // An unscheduled host pod has not run and is created again. The syncer itself replaces such pods, and kube-apiserver sets

@@ -48,3 +48,13 @@ export function isBoundByTenant(pod: Pod): boolean {
 export function wasOnHost(pod: Pod): boolean {
   return pod.spec.nodeName !== undefined && !isBoundByTenant(pod)
 }
+
+/**
+ * Whether a pod that a resume has made pending again must wait for its earlier host pod, which has not finished
+ * terminating. The pod of a ReplicaSet is evicted instead, because its replacement needs neither its name nor its uid.
+ */
+export function waitsForPredecessor(pod: Pod, { metadata, spec }: Pod): boolean {
+  if (metadata.deletionTimestamp === undefined || spec.nodeName === undefined || wasOnHost(pod)) return false
+  const { deletionTimestamp, ownerReferences = [] } = pod.metadata
+  return deletionTimestamp === undefined && !ownerReferences.some(({ kind }) => kind === 'ReplicaSet')
+}

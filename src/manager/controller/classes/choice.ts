@@ -1,0 +1,161 @@
+/**
+ * Finds the class of a virtual cluster.
+ *
+ * `status.class` holds the version of the class that is in force. A cluster keeps that version, also across restarts of
+ * the manager, until it has run with a newer one.
+ */
+import { createHash } from 'node:crypto'
+import { isObject } from '../../../machinery/json-value.ts'
+import { formatLabelSelector } from '../../../machinery/selector/labels.ts'
+import { collectClassDefaults } from '../../api/class.ts'
+import {
+  getEffectiveSpec,
+  listOverrides,
+  selectClassBoundFields,
+  selectCreationFields,
+} from '../../api/effective-spec.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
+import type { StateId } from '../../api/ids.ts'
+import type { ConditionUpdate } from '../../api/reasons.ts'
+import type { AppliedClass, VirtualCluster } from '../../api/virtual-cluster.ts'
+import type { IdentifiedState } from '../../state/identify.ts'
+import { getNamespaceSelector } from './catalog.ts'
+import type { ClassProblem } from '../../runtime/context.ts'
+import { resources } from '../../../client/resources.ts'
+import type { CopyTarget } from '../../backup/copy-admission.ts'
+import { describeTarget } from '../../runtime/actions/copy.ts'
+import type { ControllerContext } from '../context.ts'
+
+export interface ClassAssignment {
+  readonly object: VirtualCluster
+  /** Whether the manager has just written `spec.className`. */
+  readonly isDefault: boolean
+}
+
+export interface ClassChoice {
+  /** The VirtualCluster after the writes of this step. */
+  readonly object: VirtualCluster
+  /** Undefined for a virtual cluster without a class. */
+  readonly wanted?: AppliedClass | ClassProblem
+}
+
+/**
+ * Writes the default class into the spec of a VirtualCluster that no manager has seen yet, and writes it again after a
+ * client has replaced the object with its original manifest. A failure must not be reported in the status, because the
+ * cluster would then no longer count as new.
+ */
+export async function assignDefaultClass(context: ControllerContext, cached: VirtualCluster): Promise<ClassAssignment> {
+  const { statusWriter, classes } = context
+  const object = statusWriter.getLatest(cached)
+  const { spec, status, metadata } = object
+  if (spec.className !== undefined) return { object, isDefault: false }
+  const kept = status?.class?.default === true ? status.class.name : undefined
+  const className = status === undefined ? await classes.findDefault(metadata.namespace!) : kept
+  if (className === undefined) return { object, isDefault: false }
+  return { object: await statusWriter.updateSpec(object, { className }), isDefault: true }
+}
+
+/** Looks up the class. A new virtual cluster is bound to it, and gets the fields that are fixed at creation. */
+export async function chooseClass(
+  context: ControllerContext,
+  { object, isDefault }: ClassAssignment,
+  state: IdentifiedState,
+): Promise<ClassChoice> {
+  const { className = '' } = object.spec
+  if (className === '') return { object }
+  const wanted = await findVersion(context, object, className, isDefault)
+  if ('reason' in wanted || !isNew(context, object, state)) return { object, wanted }
+  const { statusWriter } = context
+  // The CRD allows changes of the immutable fields only while the status shows a class and no endpoint.
+  const { applied, condition } = describeClass(object, wanted)
+  await statusWriter.updateClass(object, applied, condition)
+  const latest = statusWriter.getLatest(object)
+  // After a concurrent change of the spec, the old resource version makes the next write fail with a conflict.
+  const current = latest.metadata.generation === object.metadata.generation ? latest : object
+  const fields = selectCreationFields(current, wanted.defaults)
+  return { object: Object.keys(fields).length === 0 ? current : await statusWriter.updateSpec(current, fields), wanted }
+}
+
+/** Reads the spec and the class again, because the client decides how long its upload takes. @throws InvalidSpecError */
+export async function findRestoreTarget(
+  context: ControllerContext,
+  requested: VirtualCluster,
+  id: StateId,
+): Promise<CopyTarget> {
+  const { namespace = '', name = '' } = requested.metadata
+  const object = await context.host.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
+  if (object.metadata.uid !== requested.metadata.uid)
+    throw new InvalidSpecError('the virtual cluster was recreated during the upload; restore again')
+  const { className = '' } = object.spec
+  if (className === '') return describeTarget(context, object, id)
+  let version = await findVersion(context, object, className, false)
+  if ('reason' in version) {
+    if (object.status?.class?.name !== className) throw new InvalidSpecError(`spec.className: ${version.message}`)
+    version = object.status.class
+  }
+  return describeTarget(context, { ...object, spec: getEffectiveSpec(object, version.defaults) }, id)
+}
+
+async function findVersion(
+  { classes }: ControllerContext,
+  { metadata, status }: VirtualCluster,
+  name: string,
+  isDefault: boolean,
+): Promise<AppliedClass | ClassProblem> {
+  if (classes.informer === undefined) return { reason: 'ClassNotFound', message: classes.explainUnavailable() }
+  const found = await classes.find(name)
+  const inForce = status?.class?.name === name ? status.class : undefined
+  if (found === undefined)
+    return { reason: 'ClassNotFound', message: `there is no VirtualClusterClass "${name}"; create it, or choose one from "kubectl get virtualclusterclasses"` } // prettier-ignore
+  if (found.metadata.deletionTimestamp !== undefined && inForce === undefined)
+    return { reason: 'ClassNotFound', message: `the class "${name}" is being deleted; choose another class` }
+  if (!(await classes.selects(found, metadata.namespace!))) {
+    const selector = formatLabelSelector(getNamespaceSelector(found))
+    const message = `the class "${name}" is not allowed in namespace "${metadata.namespace!}", which does not match its namespaceSelector (${selector}); label the namespace, or choose another class`
+    return { reason: 'NamespaceNotSelected', message }
+  }
+  const problem = classes.getProblem(found)
+  if (problem !== undefined) return { reason: 'ClassInvalid', message: `the class "${name}" is invalid: ${problem}` }
+  return {
+    name,
+    uid: found.metadata.uid!,
+    generation: found.metadata.generation ?? 1,
+    ...((isDefault || inForce?.default === true) && { default: true }),
+    defaults: collectClassDefaults(found),
+  }
+}
+
+/** Whether a virtual cluster has never run and starts empty. Existing data fixes the fields that it was created with. */
+export function isNew({ transfers }: ControllerContext, object: VirtualCluster, { state }: IdentifiedState): boolean {
+  const phase = object.status?.phase ?? 'Pending'
+  return state === 'new' && (phase === 'Pending' || phase === 'Failed') && !transfers.isRestoreRequested(object)
+}
+
+/** Does not depend on the order of keys. */
+export function digestJson(json: object): string {
+  const sortKeys = (_: string, value: unknown): unknown =>
+    isObject(value) ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))) : value
+  return createHash('sha256').update(JSON.stringify(json, sortKeys)).digest('hex')
+}
+
+export const digestSpec = ({ spec }: VirtualCluster): string => digestJson(selectClassBoundFields(spec))
+
+/** `status.class` and the condition ClassApplied. */
+export interface ClassReport {
+  readonly applied: AppliedClass
+  readonly condition: ConditionUpdate
+}
+
+/** @param problem why `version` is not the current one */
+export function describeClass(object: VirtualCluster, version: AppliedClass, problem?: ClassProblem): ClassReport {
+  const applied = { ...version, specDigest: digestSpec(object) }
+  const inForce = `generation ${applied.generation} of the class "${applied.name}"`
+  if (problem !== undefined)
+    return {
+      applied,
+      condition: ['ClassApplied', 'False', problem.reason, `${problem.message}. The virtual cluster keeps ${inForce}`],
+    }
+  const overrides = listOverrides(object, applied.defaults)
+  const except = overrides.length === 0 ? '' : `, except where the spec overrides it: ${overrides.join(', ')}`
+  return { applied, condition: ['ClassApplied', 'True', 'Applied', `${inForce} is in force${except}`] }
+}

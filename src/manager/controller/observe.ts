@@ -1,0 +1,106 @@
+/** Collects the facts from which lifecycle/plan.ts decides. */
+import { readIncident, readStop } from '../api/lifecycle.ts'
+import { getQuarantineLevel, isQuarantined } from '../api/quarantine.ts'
+import { WAKE_ANNOTATION, type SleepSpec } from '../api/sleep.ts'
+import { LOST_STATE_ANNOTATION } from '../api/virtual-cluster.ts'
+import type { Idleness, Incident, Observed } from '../lifecycle/plan.ts'
+import { getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
+import { isForkPending } from '../runtime/actions/fork.ts'
+import type { ReconcileContext, Subject } from '../runtime/context.ts'
+import { explainOutdated } from '../state/outdated.ts'
+import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
+
+/** The wall clock may be set, so the time of a schedule is compared at least this often. */
+const SCHEDULE_CHECK_MS = 10 * 60_000
+
+/** Returns what the object and the runtime show by themselves, which is enough for a foreign or a deleted cluster. */
+export function observeRecords(
+  { now }: ReconcileContext,
+  {
+    object: { metadata, status },
+    runtime,
+  }: Pick<Subject, 'object'> & { readonly runtime: Subject['runtime'] | undefined },
+): Observed {
+  return {
+    now: now(),
+    isHolder: true,
+    holdsResources: runtime !== undefined,
+    orphaned: undefined,
+    needsCopy: false,
+    stop: readStop(status),
+    isDrained: runtime?.isDrained === true,
+    isWakeRequested: runtime?.isWakeRequested === true || metadata.annotations?.[WAKE_ANNOTATION] !== undefined,
+    hasUpload: false,
+    incident: undefined,
+    reportedIncident: readIncident(status),
+    quarantine: getQuarantineLevel(status?.quarantine),
+    isDelayed: false,
+    idleness: undefined,
+  }
+}
+
+export async function observe(context: ReconcileContext, subject: Subject): Promise<Observed> {
+  const { transfers } = context
+  const { object, state, runtime } = subject
+  if (await wasUsedDuringDrain(context, subject)) runtime.isWakeRequested = true
+  if (!isQuarantined(object)) await transfers.fetchUpload(state.id)
+  const hasUpload =
+    transfers.hasUpload(state.id) && (isQuarantined(object) || !transfers.isRestoreInterrupted(state.id))
+  const incident = runtime.running !== undefined || hasUpload ? undefined : await findIncident(context, subject)
+  const needsCopy = runtime.running === undefined && isForkPending(context, subject)
+  runtime.hasCurrentData = state.state === 'kept' && incident === undefined && !needsCopy && !hasUpload
+  const orphaned = transfers.isRestoreRequested(object) ? undefined : explainOrphaned(state)
+  return { ...observeRecords(context, subject), orphaned, needsCopy, hasUpload, incident }
+}
+
+/** For a cluster whose settings this reconciliation has applied, so that no change waits for the next start. */
+export async function observeIdleness(
+  { clock, transfers }: ReconcileContext,
+  { object, runtime }: Subject,
+  sleep: SleepSpec | undefined,
+): Promise<Idleness | undefined> {
+  const { plane } = runtime
+  if (plane === undefined) return undefined
+  const limitMs = getIdleLimitMs(sleep)
+  const next = object.status?.nextSleep
+  runtime.quietSince = clock.steady()
+  const untilSleepMs = Math.min(
+    limitMs === Infinity ? Infinity : limitMs - (await plane.activity()).idleMs,
+    next === undefined ? Infinity : Math.min(Date.parse(next.time) - clock.now(), SCHEDULE_CHECK_MS),
+  )
+  return {
+    untilSleepMs,
+    mayUnload: (await runtime.idleProcess?.confirmUnload()) === true,
+    // The requests of Helm may be far apart, and a sleep would interrupt it.
+    isPinned: runtime.isBusy || transfers.listBusyClusters().includes(runtime.key),
+  }
+}
+
+/** While the pods terminate, the API server still serves the requests itself. */
+async function wasUsedDuringDrain({ clock }: ReconcileContext, { object, runtime }: Subject): Promise<boolean> {
+  const { plane, quietSince } = runtime
+  if (plane === undefined || quietSince === undefined || readStop(object.status)?.next !== 'Asleep') return false
+  const elapsedMs = clock.steady() - quietSince
+  const { idleMs, requests } = await plane.activity()
+  // A control plane that does not respond reports no requests.
+  return requests > 0 && idleMs < elapsedMs
+}
+
+async function findIncident(context: ReconcileContext, { object, state }: Subject): Promise<Incident | undefined> {
+  const { transfers, storePlace } = context
+  const discard = `annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard`
+  if (transfers.isRestoreInterrupted(state.id)) {
+    const message = `the backup to restore was uploaded to another replica, which did not finish the restore. Run the restore again, or ${discard} to start with the data that is present.`
+    return { reason: 'Restoring', message }
+  }
+  if (state.state !== 'kept' && transfers.isRestoreRequested(object)) {
+    const message = `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or ${discard} to start without the backup.`
+    return { reason: 'Restoring', message }
+  }
+  const lost = explainLost(object, state, storePlace)
+  if (lost !== undefined) return { reason: 'StateLost', message: lost }
+  const outdated = state.state === 'kept' ? await explainOutdated(context, object, state.id) : undefined
+  return outdated === undefined
+    ? undefined
+    : { reason: 'StateOutdated', message: addRecoveryAdvice(outdated, storePlace) }
+}

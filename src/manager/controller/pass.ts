@@ -1,0 +1,166 @@
+/** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
+import { readIncident, readStop } from '../api/lifecycle.ts'
+import { getQuarantineLevel } from '../api/quarantine.ts'
+import { WAKE_ANNOTATION } from '../api/sleep.ts'
+import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { listEvents } from '../lifecycle/events.ts'
+import { plan, type Desired, type Plan } from '../lifecycle/plan.ts'
+import { computeStatus, type Outcome } from '../lifecycle/status.ts'
+import { describeQuarantine } from '../quarantine/condition.ts'
+import { attributeSteps, type ReconcileContext, type Subject } from '../runtime/context.ts'
+import { converge } from '../runtime/converge.ts'
+import type { SettingsChoice } from './desired.ts'
+import { observe, observeIdleness } from './observe.ts'
+
+/** For a cluster that no plan starts, whatever its spec says. */
+export const UNREAD: SettingsChoice = { spec: 'current', problem: undefined }
+/** Covers a copy, a drain, a start and another drain. A cluster that needs more goes to the back of the queue. */
+const MAX_ROUNDS = 6
+
+export function describeDesired({ metadata, spec }: VirtualCluster, choice: SettingsChoice): Desired {
+  return {
+    isDeleted: false,
+    isPaused: spec.paused === true,
+    generation: metadata.generation ?? 1,
+    decision: metadata.annotations?.[LOST_STATE_ANNOTATION],
+    spec: choice.spec,
+    problem: choice.problem,
+  }
+}
+
+export class Pass {
+  subject: Subject
+  choice = UNREAD
+  readonly #context: ReconcileContext
+  readonly #signal: AbortSignal
+  /** The plan that is being carried out, and whose outcome the status does not show yet. */
+  #unreported: Plan | undefined
+
+  constructor(context: ReconcileContext, subject: Subject, signal: AbortSignal) {
+    this.#context = context
+    this.subject = subject
+    this.#signal = signal
+  }
+
+  /** @param isDelayed see `Observed` */
+  async run(isDelayed: boolean): Promise<void> {
+    const context = this.#context
+    const { runtime } = this.subject
+    const step = attributeSteps(context, runtime)
+    let isApplied = false
+    for (let round = 0; round < MAX_ROUNDS && this.#catchUp(); round++) {
+      const { subject, choice } = this
+      const observed = await step(observe(context, subject))
+      const idleness = isApplied ? await observeIdleness(context, subject, choice.settings?.spec.sleep) : undefined
+      const next = plan(describeDesired(subject.object, choice), { ...observed, isDelayed, idleness })
+      if (next.recheckMs !== undefined) runtime.enqueue(next.recheckMs)
+      if (isApplied && next.state === 'Serving') return
+      if (next.decision === 'reject') await this.#rejectDecision()
+      const outcome = await step(this.carryOut(next))
+      isApplied = outcome?.state === 'Serving' && outcome.blocker === undefined
+      if (next.state === 'Unloaded' || (outcome !== undefined && !isApplied)) return
+    }
+    runtime.enqueue()
+  }
+
+  async carryOut(next: Plan): Promise<Outcome | undefined> {
+    const context = this.#context
+    const { object, runtime } = this.subject
+    const { settings, valid } = this.choice
+    if (next.state === 'Draining' && runtime.isStatusUncertain)
+      throw new Error('the pods are not stopped yet, because the VirtualCluster cannot be read from the host')
+    const intent = this.#findIntent(next)
+    if (intent !== undefined) await this.#write(next, intent)
+    this.#unreported = next
+    // The commit overlaps with the start. A cluster without data would leave its entry behind.
+    const hasData = runtime.hasCurrentData || next.state === 'Serving' || next.state === 'Restoring'
+    const saved = valid && hasData ? context.specs.write(runtime.id, valid) : undefined
+    saved?.catch(() => undefined)
+    const spec = next.state === 'Copying' ? object.spec : (settings?.spec ?? object.spec)
+    const current = { ...this.subject, object: { ...object, spec }, plan: next, signal: this.#signal }
+    const outcome = await converge(context, current, settings)
+    await saved
+    if (outcome !== undefined) await this.#report(next, outcome)
+    return outcome
+  }
+
+  /** The stop and the incident stay as they are recorded, so an error wakes no cluster. */
+  async reportFailure(error: unknown): Promise<void> {
+    const { object, runtime } = this.subject
+    const { statusWriter } = this.#context
+    await statusWriter.refresh(object)
+    runtime.isStatusUncertain = false
+    const { status } = statusWriter.getLatest(object)
+    const { state } = runtime
+    const stop = readStop(status)
+    const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), incident: readIncident(status) }
+    const message = error instanceof Error ? error.message : String(error)
+    await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
+  }
+
+  /** Takes in this pass's own writes. Returns false if somebody else has changed what the settings were chosen for. */
+  #catchUp(): boolean {
+    const { statusWriter, states } = this.#context
+    const { object, runtime } = this.subject
+    const latest = statusWriter.getLatest(object)
+    const state = states.identify(latest)
+    const isSameLevel = getQuarantineLevel(latest.status?.quarantine) === getQuarantineLevel(object.status?.quarantine)
+    // A later generation gets a pass of its own, so that frequent edits cannot keep this one from finishing.
+    const metadata = { ...latest.metadata, generation: object.metadata.generation ?? 1 }
+    this.subject = { ...this.subject, state, object: { ...latest, metadata, spec: object.spec } }
+    return state.id === runtime.id && isSameLevel
+  }
+
+  /** Returns what the status must show before the plan has any effect, because the next manager will depend on it. */
+  #findIntent({ state, stop }: Plan): Outcome | undefined {
+    const { object, runtime } = this.subject
+    const recorded = readStop(object.status)
+    if (state === 'Deleting') return { state }
+    if (state === 'Draining') return recorded === undefined || runtime.running?.syncing ? { state } : undefined
+    // The message of a failure is more useful, so it stays while the restore is retried.
+    const isRetry = runtime.isDataReplaced && object.status?.phase !== 'Running'
+    if (state === 'Restoring') return isRetry ? undefined : { state, fields: { init: undefined } }
+    return state === 'Serving' && stop !== undefined && recorded?.drained === false ? { state: 'Draining' } : undefined
+  }
+
+  /** The annotation goes before a new incident is reported, after which it would count. */
+  async #rejectDecision(): Promise<void> {
+    const { object } = this.subject
+    await this.#context.statusWriter.removeAnnotations(object, [LOST_STATE_ANNOTATION])
+    const message = `the annotation ${LOST_STATE_ANNOTATION} was removed without effect; it applies only to the lost or outdated state that the condition Ready reports when it is set`
+    if (!this.subject.runtime.isDataReplaced) this.#context.event(object, 'Warning', 'DecisionIgnored', message)
+  }
+
+  async #report(carriedOut: Plan, outcome: Outcome): Promise<void> {
+    const { object, runtime } = this.subject
+    const { spec, classReport } = this.choice
+    const isServing = outcome.state === 'Serving' && outcome.blocker === undefined
+    const fields = { ...outcome.fields, class: classReport?.applied }
+    const conditions = [...(outcome.conditions ?? []), ...(classReport ? [classReport.condition] : [])]
+    await this.#write(carriedOut, isServing && spec === 'current' ? { ...outcome, fields, conditions } : outcome)
+    this.#unreported = undefined
+    if (!isServing) return
+    runtime.isWakeRequested = runtime.isDataReplaced = false
+    await this.#context.statusWriter.removeAnnotations(object, [WAKE_ANNOTATION])
+  }
+
+  async #write(carriedOut: Plan, outcome: Outcome): Promise<void> {
+    const context = this.#context
+    const { statusWriter, coordinator, transfers } = context
+    const { object, runtime } = this.subject
+    // The patch is a difference, so its base must be right.
+    if (runtime.isStatusUncertain) await statusWriter.refresh(object)
+    const latest = statusWriter.getLatest(object)
+    const now = context.now()
+    const conditions = [describeQuarantine(latest)].filter((one) => one !== undefined)
+    const facts = { ...describeDesired(object, this.choice), now, replica: coordinator.name, conditions }
+    const status = computeStatus(latest.status, carriedOut, facts, outcome)
+    runtime.isStatusUncertain = true
+    await statusWriter.updateStatus(object, status)
+    runtime.isStatusUncertain = false
+    const afterIdle = this.choice.settings?.spec.sleep?.afterIdle
+    const isUploading = transfers.isRestoreRequested(object)
+    for (const event of listEvents(latest.status, status, { now, afterIdle, isUploading }))
+      context.event(object, ...event)
+  }
+}

@@ -1,0 +1,52 @@
+/** Derives the events of a VirtualCluster from a change of its status, so that a repeated reconciliation records none. Pure. */
+import { isAsleep } from '../api/lifecycle.ts'
+import type { Condition, VirtualClusterStatus } from '../api/virtual-cluster.ts'
+
+export type LifecycleEvent = readonly [type: 'Normal' | 'Warning', reason: string, message: string]
+
+export interface EventFacts {
+  readonly now: number
+  /** The effective `spec.sleep.afterIdle`. */
+  readonly afterIdle: string | undefined
+  /** Whether a client is about to upload a backup, so that the wait for it is expected. */
+  readonly isUploading: boolean
+}
+
+const find = (status: VirtualClusterStatus | undefined, wanted: Condition['type']): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === wanted)
+
+export function* listEvents(
+  before: VirtualClusterStatus | undefined,
+  after: VirtualClusterStatus,
+  { now, afterIdle, isUploading }: EventFacts,
+): Generator<LifecycleEvent> {
+  const findChanged = (type: Condition['type']): Condition | undefined =>
+    find(after, type)?.message === find(before, type)?.message ? undefined : find(after, type)
+  const { phase, endpoint, credentialsVersion, kubeconfigSecret } = after
+
+  const quarantine = findChanged('Quarantined')
+  if (find(before, 'Quarantined')?.status === 'True' && find(after, 'Quarantined')?.status !== 'True')
+    yield ['Normal', 'QuarantineLifted', 'the quarantine was lifted']
+  if (quarantine)
+    yield ['Warning', quarantine.status === 'True' ? 'Quarantined' : quarantine.reason, quarantine.message]
+
+  const ready = findChanged('Ready')
+  const failure = (phase === 'Failed' ? ready : undefined) ?? findChanged('SpecValid')
+  if (failure) yield ['Warning', 'Failed', failure.message]
+  if (ready && phase === 'Waiting' && ready.reason !== 'WaitingForSource' && ready.reason !== 'SourceUnconfirmed')
+    yield [isUploading && ready.reason === 'Restoring' ? 'Normal' : 'Warning', ready.reason, ready.message]
+  if (phase === 'Running' && before?.phase !== phase)
+    yield ['Normal', phase, `the API server is serving at ${endpoint!}`]
+  if (phase === 'Paused' && before?.phase !== phase) yield ['Normal', phase, 'the virtual cluster was paused']
+  if (before !== undefined && isAsleep({ status: after }) && !isAsleep({ status: before })) {
+    const isScheduled = Date.parse(before.nextSleep?.time ?? '') <= now
+    const cause = isScheduled ? 'of spec.sleep.schedule' : `it has had no API activity for ${afterIdle ?? ''}`
+    yield ['Normal', 'Sleeping', `the virtual cluster is going to sleep because ${cause}`]
+  }
+
+  const [pod, applied] = [findChanged('ControlPlanePod'), findChanged('ClassApplied')]
+  if (pod?.reason === 'Blocked') yield ['Warning', 'PodBlocked', pod.message]
+  if (applied?.status === 'False') yield ['Warning', 'ClassNotApplied', applied.message]
+  if (credentialsVersion !== before?.credentialsVersion)
+    yield ['Normal', 'CredentialsRotated', `only the admin kubeconfig in the Secret ${kubeconfigSecret!} is valid`]
+}

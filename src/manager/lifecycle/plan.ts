@@ -1,0 +1,173 @@
+/** Decides the state of a virtual cluster. Pure. The first row of {@link ROWS} that applies wins. */
+import { timestamp } from '../../machinery/codec/times.ts'
+import type { IncidentKind, Stop } from '../api/lifecycle.ts'
+import type { QuarantineLevel } from '../api/quarantine.ts'
+import { LOST_STATE_ANNOTATION } from '../api/virtual-cluster.ts'
+import type { Blocker, State } from './states.ts'
+
+/** What the VirtualCluster asks for. */
+export interface Desired {
+  readonly isDeleted: boolean
+  readonly isPaused: boolean
+  readonly generation: number
+  /** The value of LOST_STATE_ANNOTATION. */
+  readonly decision: string | undefined
+  /** Which spec can be applied. `unbound`: none, and a new cluster has yet to get the fields that its class fixes. */
+  readonly spec: 'current' | 'previous' | 'none' | 'unbound'
+  /** Why the current spec cannot. */
+  readonly problem: string | undefined
+}
+
+export interface Incident extends Blocker {
+  readonly reason: IncidentKind
+}
+
+/** How long a cluster has been left alone. Known only once the reconciliation has applied the spec. */
+export interface Idleness {
+  /** Infinity without `spec.sleep`. */
+  readonly untilSleepMs: number
+  /** Whether a transfer, `spec.init` or the request that has woken the cluster is in progress. */
+  readonly isPinned: boolean
+  /** Whether the control plane's process has no work within its lead time. */
+  readonly mayUnload: boolean
+}
+
+export interface Observed {
+  readonly now: number
+  readonly isHolder: boolean
+  readonly holdsResources: boolean
+  /** Why a new cluster must wait for a decision about the data of an earlier one of its name. */
+  readonly orphaned: string | undefined
+  /** Whether `spec.from` is not copied yet, or its snapshots are not ready. */
+  readonly needsCopy: boolean
+  readonly stop: Stop | undefined
+  /** Whether this process has seen the pods end since it last synced the cluster. */
+  readonly isDrained: boolean
+  /** By a request, by the annotation, or because the certificates must be renewed. */
+  readonly isWakeRequested: boolean
+  readonly hasUpload: boolean
+  readonly incident: Incident | undefined
+  readonly reportedIncident: IncidentKind | undefined
+  readonly quarantine: QuarantineLevel
+  /** Whether the cluster is a suspect whose start is delayed. */
+  readonly isDelayed: boolean
+  readonly idleness: Idleness | undefined
+}
+
+export interface Plan {
+  readonly state: State
+  /** In Blocked, the cause. In Draining, why no control plane may start. */
+  readonly blocker?: Blocker | undefined
+  /** The value for `status.lifecycle.stop` until the cluster runs again. */
+  readonly stop?: Stop | undefined
+  /** The value for `status.lifecycle.incident` until the cluster runs again. */
+  readonly incident?: IncidentKind | undefined
+  /** `apply`: continue with the data that is present. `reject`: the annotation is not about this incident. */
+  readonly decision?: 'apply' | 'reject' | undefined
+  /** When the plan may change although nothing else does. */
+  readonly recheckMs?: number
+}
+
+/** The delay of a sleep while the cluster is pinned. */
+const POSTPONE_MS = 1000
+
+type Facts = Desired & Observed & { readonly verdict: Plan['decision'] }
+export type Row = (facts: Facts) => Plan | false
+
+export const ROWS: Readonly<Record<string, Row>> = {
+  foreign: ({ isHolder, holdsResources }) => !isHolder && { state: holdsResources ? 'Leaving' : 'Foreign' },
+  deleted: ({ isDeleted }) => isDeleted && { state: 'Deleting' },
+  orphaned: ({ orphaned }) => orphaned !== undefined && block({ reason: 'StateOrphaned', message: orphaned }),
+  copy: (facts) => facts.needsCopy && (block(findQuarantine(facts)) || { state: 'Copying' }),
+  unbound: (facts) => facts.spec === 'unbound' && block(findInvalidSpec(facts)),
+  drain: (facts) => needsDrain(facts) && { state: 'Draining', blocker: findBlocker(facts) },
+  paused: (facts) => facts.isPaused && (block(findIncidentWhilePaused(facts)) || { state: 'Paused' }),
+  blocked: (facts) => block(findBlocker(facts)),
+  asleep: ({ stop }) => stop?.next === 'Asleep' && { state: 'Asleep' },
+  restore: ({ hasUpload }) => hasUpload && { state: 'Restoring' },
+  sleep: planSleep,
+  unload: ({ idleness }) => idleness?.mayUnload === true && !idleness.isPinned && { state: 'Unloaded' },
+}
+
+export function plan(desired: Desired, observed: Observed): Plan {
+  const verdict = judgeDecision(desired, observed)
+  const stop = updateStop(desired, observed, verdict)
+  const facts = { ...desired, ...observed, stop, verdict }
+  const common = { stop, decision: verdict, incident: observed.incident?.reason }
+  for (const row of Object.values(ROWS)) {
+    const found = row(facts)
+    if (found !== false) return { ...common, ...found }
+  }
+  return { ...common, state: 'Serving' }
+}
+
+/** A decision counts only for an incident that the status had reported before, so it never waits for a later one. */
+function judgeDecision({ decision }: Desired, { incident, reportedIncident }: Observed): Plan['decision'] {
+  if (decision === undefined) return undefined
+  if (incident === undefined || incident.reason !== reportedIncident) return 'reject'
+  return decision === 'discard' ? 'apply' : undefined
+}
+
+function beginStop(next: Stop['next'], generation: number, now: number): Stop {
+  return { since: timestamp(now), next, drained: false, generation }
+}
+
+function updateStop(desired: Desired, observed: Observed, verdict: Plan['decision']): Stop | undefined {
+  const { isPaused, generation, spec } = desired
+  const { stop, isDrained, isWakeRequested, hasUpload, needsCopy, orphaned, now } = observed
+  const isCreated = !needsCopy && orphaned === undefined && spec !== 'unbound'
+  if (stop === undefined) return isPaused && isCreated ? beginStop('Paused', generation, now) : undefined
+  // An invalid edit has nothing to apply, so it wakes nothing.
+  const isEdited = generation > stop.generation && spec === 'current'
+  const staysAsleep = stop.next === 'Asleep' && !(isWakeRequested || isEdited || hasUpload || verdict === 'apply')
+  return { ...stop, next: isPaused ? 'Paused' : staysAsleep ? 'Asleep' : 'Serving', drained: stop.drained || isDrained }
+}
+
+/** An earlier process may have started the pods again and ended before it wrote the status, so each process looks once. */
+function needsDrain({ stop, isDrained }: Facts): boolean {
+  return stop !== undefined && (!stop.drained || (stop.next !== 'Serving' && !isDrained))
+}
+
+function planSleep({ idleness, quarantine, generation, now }: Facts): Plan | false {
+  // Without the syncer, the pods would not return after a wake.
+  if (idleness === undefined || idleness.untilSleepMs === Infinity || quarantine === 'unsynced') return false
+  if (idleness.untilSleepMs > 0) return { state: 'Serving', recheckMs: Math.ceil(idleness.untilSleepMs) }
+  if (idleness.isPinned) return { state: 'Serving', recheckMs: POSTPONE_MS }
+  return { state: 'Draining', stop: beginStop('Asleep', generation, now) }
+}
+
+const block = (blocker: Blocker | undefined): Plan | false => blocker !== undefined && { state: 'Blocked', blocker }
+
+const findBlocker = (facts: Facts): Blocker | undefined =>
+  findQuarantine(facts) ?? findIncident(facts) ?? findInvalidSpec(facts)
+
+function findQuarantine({ quarantine, hasUpload, isDelayed }: Facts): Blocker | undefined {
+  if (quarantine === 'stopped' || (quarantine !== 'none' && hasUpload)) {
+    const effect =
+      quarantine === 'stopped' ? 'the virtual cluster does not start' : 'the uploaded backup is not restored'
+    return { reason: 'Quarantined', message: `${effect} until the quarantine is lifted; see the condition Quarantined` }
+  }
+  const message =
+    'the start is delayed for one lease duration, to find out whether this virtual cluster has ended a manager'
+  return isDelayed ? { reason: 'Suspected', message } : undefined
+}
+
+function findIncident({ incident, decision, verdict }: Facts): Blocker | undefined {
+  if (verdict === 'apply') return undefined
+  if (decision === undefined || verdict === 'reject') return incident
+  const message = `the annotation ${LOST_STATE_ANNOTATION} is ${JSON.stringify(decision)}, it must be one of discard`
+  return { reason: 'Invalid', message }
+}
+
+/** A paused cluster reports missing data like any other, but only a start can discard it. */
+function findIncidentWhilePaused(facts: Facts): Blocker | undefined {
+  const { incident, verdict, hasUpload } = facts
+  if (hasUpload) return findQuarantine({ ...facts, isDelayed: false })
+  if (incident === undefined || verdict !== 'apply') return findIncident(facts)
+  const message = `the virtual cluster is paused; resume it to apply ${LOST_STATE_ANNOTATION}=discard, or remove the annotation`
+  return { reason: incident.reason, message }
+}
+
+function findInvalidSpec({ spec, problem = '' }: Facts): Blocker | undefined {
+  return spec === 'none' || spec === 'unbound' ? { reason: 'Invalid', message: problem } : undefined
+}

@@ -1,0 +1,156 @@
+/** Starts the control plane, or applies changed settings to the running one. */
+import type { RestoreSource } from '../../../cluster/backup/restore.ts'
+import type { ApiProxy } from '../../../cluster/contract.ts'
+import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
+import { getEngineName } from '../../api/engine-name.ts'
+import { fingerprintFields, IMMUTABLE_FIELDS, listFields } from '../../api/fields.ts'
+import { isQuarantined } from '../../api/quarantine.ts'
+import type { ConditionUpdate } from '../../api/reasons.ts'
+import { readSavedPort } from '../../backup/saved-port.ts'
+import type { ControlPlaneSpec } from '../../engines/engine.ts'
+import { encodeSpec } from '../../engines/remote/protocol.ts'
+import { computeDigest } from '../../init/content.ts'
+import { toApiServerAddress } from '../../networking/address.ts'
+import { listClusterDomains } from '../../networking/dns-settings.ts'
+import { findSeenRevision } from '../../state/outdated.ts'
+import { addRecoveryAdvice, RecoveryRequiredError } from '../../state/recovery.ts'
+import type { Running } from '../cluster-runtime.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
+import { listServerNames } from '../kubeconfigs/formats.ts'
+import { listIssuerNames } from '../settings/issuer.ts'
+import { findPublishedPort, listHostNames, type ApiAddresses } from './expose.ts'
+import { deleteControlPlanePods } from './release.ts'
+
+const EFFECTIVE_FIELDS = listFields('effect', 'configure', 'restart', 'resync')
+
+interface StartInputs {
+  readonly settings: ResolvedSettings
+  readonly addresses: ApiAddresses
+  readonly proxy: ApiProxy
+  readonly backup?: RestoreSource | undefined
+}
+
+/** Without `running`, the control plane has no pod yet, and the engine requests the next reconciliation. */
+type Placed =
+  | { readonly running: Running; readonly podCondition: ConditionUpdate | undefined }
+  | { readonly running: undefined; readonly podCondition: ConditionUpdate }
+
+/** Creates the keyspace of a new cluster while the host Service is being created. */
+export function prewarmControlPlane({ storage, engines }: ReconcileContext, { object, state }: Reconciliation): void {
+  const { from, nodes, serviceCIDR } = object.spec
+  const isPlain = state.state === 'new' && from === undefined && nodes !== 'own' && serviceCIDR === undefined
+  if (isPlain && engines[getEngineName(object)].traits.startsLazily) storage.prewarm(state.id)
+}
+
+/** A cluster without a claim keeps the port that its clients know, from the host or else from its data. */
+export function openPort(
+  { coordinator, services, storage, now }: ReconcileContext,
+  { object, owner, state, runtime }: Reconciliation,
+  backup?: RestoreSource,
+): Promise<ApiProxy> {
+  return coordinator.ports.open(runtime.key, async () => {
+    const published = findPublishedPort(services, object)
+    const isNewFork = object.status?.fork !== undefined && object.status.endpoint === undefined
+    if (published > 0 || state.state !== 'kept' || isNewFork || runtime.running !== undefined) return published
+    if (backup !== undefined) return readSavedPort(backup)
+    return (await storage.readIdentity(state.id, { name: owner.name, addresses: [], now: now() }))?.port ?? 0
+  })
+}
+
+/** What runs now keeps running until the pod of a dedicated control plane is ready. @throws RecoveryRequiredError */
+export async function ensureControlPlane(
+  context: ReconcileContext,
+  current: Reconciliation,
+  inputs: StartInputs,
+): Promise<Placed> {
+  const { object, runtime } = current
+  let spec = buildSpec(context, current, inputs)
+  const { pod, condition: podCondition } = (await context.engines.dedicated.place(spec, runtime.running?.plane)) ?? {}
+  if (pod !== undefined) spec = { ...spec, pod }
+  else if (podCondition !== undefined && podCondition[2] !== 'NotInstalled') {
+    // A quarantined cluster must leave the manager's process at once.
+    if (runtime.running?.engine !== 'packed' || isQuarantined(object)) {
+      if (runtime.state === 'Serving') runtime.enter('Starting')
+      await runtime.stop()
+      return { running: undefined, podCondition }
+    }
+    spec = { ...spec, engine: 'packed' }
+  }
+  const fingerprint = computeDigest(
+    JSON.stringify([encodeSpec(spec), fingerprintFields(object.spec, EFFECTIVE_FIELDS)]),
+  )
+  const { running } = runtime
+  if (
+    running !== undefined &&
+    (running.fingerprint === fingerprint || (await running.plane.configure(spec)) === 'applied')
+  ) {
+    running.fingerprint = fingerprint
+    return { running, podCondition }
+  }
+  if (runtime.state === 'Serving') runtime.enter('Starting')
+  await runtime.stop()
+  if (running?.plane.pod !== undefined && pod === undefined) await deleteControlPlanePods(context, runtime.id)
+  return { running: await start(context, current, inputs, spec, fingerprint), podCondition }
+}
+
+function buildSpec(
+  context: ReconcileContext,
+  { object, owner, runtime }: Reconciliation,
+  { settings: { access, isolation, rules, dns }, addresses }: StartInputs,
+): ControlPlaneSpec {
+  const { nodes, storeLimit, credentialsVersion } = object.spec
+  const mixed = nodes === 'mixed'
+  return {
+    stateId: runtime.id,
+    ...owner,
+    engine: getEngineName(object),
+    names: [
+      ...listHostNames(context, addresses),
+      ...(runtime.running?.exposure.listAddresses() ?? []),
+      ...listServerNames(object.spec.kubeconfigSecrets, owner),
+      ...listIssuerNames(access.serviceAccountIssuer),
+      ...listClusterDomains(dns.status).map((domain) => `kubernetes.default.svc.${domain}`),
+    ],
+    credentialsVersion,
+    serviceIp: addresses.service.addresses[0],
+    serviceCidr: object.spec.serviceCIDR,
+    storeLimit,
+    resources: object.spec.controlPlaneResources,
+    ...((nodes === 'own' || mixed) && { ownNodes: toApiServerAddress(addresses.exposure?.endpoint), mixed }),
+    pods: { isolation, rules, ...(isolation.quota !== undefined && { overheads: context.syncer.overheads }) },
+    ...access,
+  }
+}
+
+/** Starts a control plane, unless its state is older than a revision that the status or the host objects record. */
+async function start(
+  { engines, syncer, copies, volatile, storePlace }: ReconcileContext,
+  { object, runtime, plan, state, signal }: Reconciliation,
+  { proxy, backup }: StartInputs,
+  spec: ControlPlaneSpec,
+  fingerprint: string,
+): Promise<Running> {
+  const { engine, credentialsVersion } = spec
+  const revision = findSeenRevision(syncer, object, runtime.id)
+  // An in-memory state starts empty in every process, which is not a data loss.
+  const mayBeOlder = backup !== undefined || volatile || state.state === 'lost' || plan.decision === 'apply'
+  const stop = plan.state === 'Draining' || object.spec.nodes === 'own' ? undefined : plan.stop
+  const complete = {
+    ...spec,
+    proxy,
+    ...(revision > 0 && { seen: { revision, older: mayBeOlder ? 'accept' : 'refuse' } as const }),
+    ...(backup && { incoming: backup }),
+    ...(stop && { pausedAt: Date.parse(stop.since) }),
+  }
+  const applied = { engine, fingerprint, immutableFingerprint: fingerprintFields(object.spec, IMMUTABLE_FIELDS) }
+  const running = await runtime
+    .start(() => engines[engine].start(complete, signal), applied)
+    .catch((error: unknown) => {
+      if (!(error instanceof StaleStateError)) throw error
+      throw new RecoveryRequiredError('StateOutdated', addRecoveryAdvice(error.message, storePlace))
+    })
+  copies.release(runtime.id)
+  if (credentialsVersion === undefined || credentialsVersion === running.plane.credentialsVersion) return running
+  await runtime.stop()
+  throw new Error("spec.credentialsVersion: the control plane's pod is too old to apply it; upgrade the installation")
+}

@@ -1,0 +1,85 @@
+/** Applies `spec.init`. Only the first application holds back the condition Ready. */
+import { parseKubeconfig } from '../../../client/kubeconfig.ts'
+import { listInitSecretNames } from '../../api/init-secret.ts'
+import type { VirtualCluster } from '../../api/virtual-cluster.ts'
+import { isQuarantined } from '../../api/quarantine.ts'
+import type { ControlPlane } from '../../engines/engine.ts'
+import { digestContent, digestForStatus } from '../../init/content.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
+import { APPLIED, type InitProgress } from '../initializer.ts'
+import type { ApiAddresses, Publication } from './expose.ts'
+import type { InitStatus } from '../../api/init.ts'
+import type { ConditionUpdate } from '../../api/reasons.ts'
+
+/** Allows for a slow host, and for a difference between its clock and the manager's. */
+const SECRET_GRACE_MS = 30_000
+
+/** `tenantry create` needs the uid of the VirtualCluster for its Secret, so a new cluster may start before that exists. */
+function tolerateLateSecret(context: ReconcileContext, object: VirtualCluster, progress: InitProgress): InitProgress {
+  const isMissing = (name: string): boolean => progress.message.includes(`Secret "${name}" not found`)
+  if (!listInitSecretNames(object.spec.init).some(isMissing)) return progress
+  const remainingMs = Date.parse(object.metadata.creationTimestamp!) + SECRET_GRACE_MS - context.now()
+  if (remainingMs <= 0) return progress
+  context.requeue(object, remainingMs)
+  return { ...progress, reason: 'Initializing' }
+}
+
+/** `status.init`, the condition Initialized, and Ready if that is held back. */
+interface InitReport {
+  readonly status: InitStatus | undefined
+  readonly conditions: readonly ConditionUpdate[]
+}
+
+export async function ensureInit(
+  context: ReconcileContext,
+  { object, runtime }: Reconciliation,
+  { isPrevious }: ResolvedSettings,
+  { service, port }: Pick<ApiAddresses, 'service'> & Pick<Publication, 'port'>,
+  plane: ControlPlane,
+): Promise<InitReport> {
+  const { init, conditions = [] } = context.statusWriter.getLatest(object).status ?? {}
+  // The status saves a request that would start a lazy control plane, but it does not describe replaced data.
+  const isReplaced = runtime.isDataReplaced
+  const applied = isReplaced ? undefined : init
+  // The last valid spec has no `init`, so new content waits for the correction.
+  if (isPrevious === true) return { status: applied, conditions: [] }
+  if (object.spec.init === undefined) {
+    if (conditions.some(({ type, status }) => type === 'Initialized' && status === 'False'))
+      runtime.initializer.abandon(object, plane.client)
+    runtime.stopInit()
+    return { status: undefined, conditions: [] }
+  }
+  const hold = (reason: 'Initializing' | 'InitFailed' | 'Quarantined', message: string): InitReport => {
+    if (reason === 'InitFailed' && !conditions.some((one) => one.message === message))
+      context.event(object, 'Warning', reason, message)
+    const wasReady = !isReplaced && conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
+    const types = wasReady || applied !== undefined ? (['Initialized'] as const) : (['Initialized', 'Ready'] as const)
+    return { status: applied, conditions: types.map((type) => [type, 'False', reason, message]) }
+  }
+  if (isQuarantined(context.statusWriter.getLatest(object)))
+    return hold('Quarantined', 'spec.init is neither read nor applied; see the condition Quarantined')
+  const { initializer } = runtime
+  const content = await initializer.resolve(object, object.spec.init)
+  if (content instanceof Error) return hold('InitFailed', content.message)
+  const digest = digestForStatus(content, plane)
+  // Earlier releases stored the digest without a key.
+  const isUpToDate =
+    [digest, digestContent(content)].includes(applied?.digest ?? '') &&
+    conditions.some(({ type, status }) => type === 'Initialized' && status === 'True')
+  const connect = () => {
+    const connection = parseKubeconfig(plane.kubeconfig)
+    const server = new URL(connection.server)
+    server.port = String(port)
+    return { ...connection, server: server.origin, tlsServerName: service.names[0]! }
+  }
+  const { reason, message } =
+    isUpToDate && !initializer.hasRun
+      ? APPLIED
+      : tolerateLateSecret(context, object, initializer.ensure(object, content, connect))
+  if (reason !== 'Applied') return hold(reason, message)
+  // Without its source, nothing shows whether an entry has changed since it was applied.
+  const notes = content.missing.map(
+    ({ field, problem }) => `changes to ${field} have no effect until its source exists: ${problem}`,
+  )
+  return { status: { digest }, conditions: [['Initialized', 'True', reason, [message, ...notes].join('; ')]] }
+}

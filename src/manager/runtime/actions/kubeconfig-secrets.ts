@@ -1,0 +1,98 @@
+/** Writes `spec.kubeconfigSecrets`. A Secret that cannot be written is reported, and the cluster still runs. */
+import { StatusError } from '../../../machinery/status.ts'
+import type { Owner } from '../../../syncer/host/control-plane-services.ts'
+import { matchGlob } from '../../../syncer/policy/host-rules.ts'
+import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
+import type { VirtualCluster } from '../../api/virtual-cluster.ts'
+import type { ControlPlane } from '../../engines/engine.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { buildSecret, expandNames, resolveKubeconfigSecrets, type ExportedSecret } from '../kubeconfigs/formats.ts'
+import type { Publication } from './expose.ts'
+import { resolveRules } from '../settings/resolve.ts'
+
+type Problem = readonly [reason: Reason<'KubeconfigsWritten'>, cause: string]
+
+/** Nothing watches a foreign Secret or a missing namespace. */
+const RETRY_MS = 15_000
+
+const findCondition = ({ status }: VirtualCluster) =>
+  status?.conditions?.find(({ type }) => type === 'KubeconfigsWritten')
+
+const mayHaveSecrets = (object: VirtualCluster): boolean =>
+  (object.spec.kubeconfigSecrets ?? object.status?.class?.defaults.kubeconfigSecrets ?? findCondition(object)) !==
+  undefined
+
+export async function exportKubeconfigs(
+  context: ReconcileContext,
+  { object, owner }: Reconciliation,
+  plane: Pick<ControlPlane, 'kubeconfig'>,
+  { endpoint, internal, written }: Publication,
+): Promise<ConditionUpdate | undefined> {
+  const { kubeconfigs } = context
+  if (!kubeconfigs.isWatching && !mayHaveSecrets(object)) return undefined
+  const entries = resolveKubeconfigSecrets(object.spec.kubeconfigSecrets, owner)
+  const { kubeconfigNamespaces } = resolveRules(context, object.spec)
+  const isAllowed = ({ namespace }: Owner): boolean =>
+    namespace === owner.namespace ||
+    expandNames(kubeconfigNamespaces, owner).some((pattern) => matchGlob(pattern, namespace))
+  await kubeconfigs.retain(owner, entries.filter(isAllowed))
+  if (entries.length === 0) return undefined
+  // No entry may take the name of the cluster's own Secret. The status step reports a failure of that write.
+  if (
+    await written.then(
+      () => false,
+      () => true,
+    )
+  )
+    return undefined
+
+  const problems: Problem[] = []
+  for (const [index, entry] of entries.entries()) {
+    const problem: Problem | undefined = isAllowed(entry)
+      ? await writeSecret(
+          context,
+          owner,
+          buildSecret(entry, owner, { kubeconfig: plane.kubeconfig, endpoint, internal }),
+        )
+      : ['NamespaceNotAllowed', 'the namespace is not allowed; add it to the rule kubeconfigNamespaces of the class']
+    if (problem !== undefined)
+      problems.push([
+        problem[0],
+        `spec.kubeconfigSecrets[${index}]: Secret ${entry.namespace}/${entry.name}: ${problem[1]}`,
+      ])
+  }
+  if (problems.length === 0)
+    return [
+      'KubeconfigsWritten',
+      'True',
+      'Written',
+      `up to date: ${entries.map(({ namespace, name }) => `${namespace}/${name}`).join(', ')}`,
+    ]
+  if (problems.some(([reason]) => reason !== 'NamespaceNotAllowed')) context.requeue(object, RETRY_MS)
+  const message = problems.map(([, cause]) => cause).join('. ')
+  if (findCondition(context.statusWriter.getLatest(object))?.message !== message)
+    context.event(object, 'Warning', 'KubeconfigNotWritten', message)
+  return ['KubeconfigsWritten', 'False', problems[0]![0], message]
+}
+
+async function writeSecret(
+  { kubeconfigs }: ReconcileContext,
+  owner: Owner,
+  secret: ExportedSecret,
+): Promise<Problem | undefined> {
+  try {
+    if (await kubeconfigs.write(owner, secret)) return undefined
+    return ['NameTaken', "it exists and is not this virtual cluster's; delete it, or choose another name"]
+  } catch (error) {
+    if (!(error instanceof StatusError) || error.reason === 'Conflict') throw error
+    return ['Rejected', error.message]
+  }
+}
+
+export async function deleteExportedKubeconfigs(
+  { kubeconfigs }: ReconcileContext,
+  object: VirtualCluster,
+): Promise<void> {
+  const { namespace = '', name = '' } = object.metadata
+  if (mayHaveSecrets(object)) await kubeconfigs.deleteAll({ namespace, name })
+}

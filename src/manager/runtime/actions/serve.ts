@@ -1,0 +1,100 @@
+/** The states Restoring and Serving: starts what does not run yet, and applies the settings to the rest. */
+import type { RestoreSource } from '../../../cluster/backup/restore.ts'
+import { BACKUP_ENDPOINT_ANNOTATION, LOST_STATE_ANNOTATION, TRANSFER_ANNOTATION } from '../../api/virtual-cluster.ts'
+import type { Outcome } from '../../lifecycle/status.ts'
+import { attributeSteps, type ReconcileContext, type Reconciliation, type ResolvedSettings } from '../context.ts'
+import { describeServing } from '../reports/serving.ts'
+import { ensureControlPlane, openPort, prewarmControlPlane } from './control-plane.ts'
+import { requireRoomForCopy } from './copy.ts'
+import { exposeApiServer, publishEndpoint } from './expose.ts'
+import { cloneVolumes } from './fork.ts'
+import { ensureInit } from './init.ts'
+import { exportKubeconfigs } from './kubeconfig-secrets.ts'
+import { ensureSync } from './sync.ts'
+import { watchIdleness } from './unload.ts'
+
+/** @throws InvalidSpecError, RecoveryRequiredError */
+export async function serve(
+  context: ReconcileContext,
+  current: Reconciliation,
+  settings: ResolvedSettings,
+): Promise<Outcome> {
+  const { runtime } = current
+  const step = attributeSteps(context, runtime)
+  const backup = await step(prepareData(context, current))
+  // Each pair of a commit and a write to the host overlaps, which shortens the creation of a cluster.
+  const [proxy, addresses] = await step(settle(openPort(context, current, backup), exposeApiServer(context, current)))
+  const { running, podCondition } = await step(
+    ensureControlPlane(context, current, { settings, addresses, proxy, backup }),
+  )
+  if (running === undefined)
+    return {
+      state: 'Starting',
+      blocker: { reason: 'WaitingForPod', message: podCondition[3] },
+      conditions: [podCondition],
+    }
+  const { plane } = running
+  const publication = publishEndpoint(context, current, addresses, plane)
+  await step(ensureSync(context, current, settings, addresses, running))
+  runtime.open(running)
+  runtime.enter('Serving')
+
+  const init = await step(ensureInit(context, current, settings, { ...addresses, ...publication }, plane))
+  const exported = await step(exportKubeconfigs(context, current, plane, publication))
+  const [{ fields, conditions }] = await step(
+    settle(
+      describeServing(context, current, settings, addresses, running, publication),
+      recordState(context, current, plane.kept),
+    ),
+  )
+  await step(cloneVolumes(context, current, plane))
+  watchIdleness(context, current, settings, init.conditions)
+  return {
+    state: 'Serving',
+    fields: { ...fields, init: init.status },
+    conditions: [...conditions, ...init.conditions, exported, podCondition].filter((one) => one !== undefined),
+  }
+}
+
+/** Like `Promise.all`, but nothing is still in progress when the reconciliation fails. */
+async function settle<A, B>(first: Promise<A>, second: Promise<B>): Promise<[A, B]> {
+  await Promise.allSettled([first, second])
+  return [await first, await second]
+}
+
+/** Stops a control plane whose data must change first. Returns the backup to restore, if there is one. */
+async function prepareData(context: ReconcileContext, current: Reconciliation): Promise<RestoreSource | undefined> {
+  const { transfers, states, volatile } = context
+  const { runtime, plan, state } = current
+  const pending = plan.state === 'Restoring' ? transfers.getPendingRestore(state.id) : undefined
+  const keepsPods = runtime.running?.hasLostPods === false
+  if (keepsPods && pending === undefined) return undefined
+  runtime.enter(pending === undefined ? 'Starting' : 'Restoring')
+  await runtime.stop()
+  const discards = plan.decision === 'apply'
+  if (discards && transfers.isRestoreInterrupted(state.id)) await transfers.forget(state.id)
+  if (discards || state.state === 'lost') await states.replaceDataId(state.id)
+  if (pending !== undefined || discards || state.state !== 'kept' || (volatile && !runtime.isReconciled))
+    runtime.isDataReplaced = true
+  const backup = pending && { ...pending, running: keepsPods }
+  await requireRoomForCopy(context, current, backup)
+  if (backup === undefined) prewarmControlPlane(context, current)
+  return backup
+}
+
+/** Binds the durable state to the VirtualCluster, then removes the annotations that the start has fulfilled. */
+async function recordState(
+  { states, transfers, statusWriter }: ReconcileContext,
+  { object, runtime, plan }: Reconciliation,
+  kept: Promise<void> | undefined,
+): Promise<void> {
+  await kept
+  await states.record(object, runtime.id)
+  // An earlier process may have finished the restore. Any other request still waits for its upload.
+  const mayBeRestored = runtime.isDataReplaced || !runtime.isReconciled
+  const isRestored = mayBeRestored && transfers.isRestoreRequested(object) && !transfers.hasUpload(runtime.id)
+  await statusWriter.removeAnnotations(object, [
+    ...(plan.decision === 'apply' ? [LOST_STATE_ANNOTATION] : []),
+    ...(isRestored ? [TRANSFER_ANNOTATION, BACKUP_ENDPOINT_ANNOTATION] : []),
+  ])
+}

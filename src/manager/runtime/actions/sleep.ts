@@ -1,0 +1,66 @@
+/** The state Asleep: a standby with only the cluster's keys serves its port. */
+import { toDialAddress } from '../../../cluster/listener.ts'
+import { getRenewalTime, withNames } from '../../../cluster/pki/identity.ts'
+import type { Outcome } from '../../lifecycle/status.ts'
+import { getKeyspaceId } from '../../state/keyspaces.ts'
+import type { ClusterRuntime } from '../cluster-runtime.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
+import { openPort } from './control-plane.ts'
+import { describeStuckPods } from './drain.ts'
+import { exposeApiServer, listHostNames, publishEndpoint } from './expose.ts'
+import { exportKubeconfigs } from './kubeconfig-secrets.ts'
+import { shutDown } from './release.ts'
+
+const RENEWAL_CHECK_MS = 24 * 3_600_000
+
+/** Returns undefined if the control plane must start to create or renew its certificates. */
+export async function keepAsleep(
+  context: ReconcileContext,
+  current: Reconciliation,
+  { access }: ResolvedSettings,
+): Promise<Outcome | undefined> {
+  const { owner, runtime } = current
+  runtime.enter('Asleep')
+  if (runtime.standby === undefined || runtime.running !== undefined) await shutDown(context, runtime)
+  const { port } = await openPort(context, current)
+  const addresses = await exposeApiServer(context, current)
+  const host = toDialAddress(context.address)
+  const naming = { name: owner.name, addresses: [host, ...listHostNames(context, addresses)], now: context.now() }
+  const stored = runtime.standby?.identity ?? (await context.storage.readIdentity(runtime.id, naming))
+  if (stored === undefined || getRenewalTime(stored) <= naming.now) {
+    runtime.isWakeRequested = true
+    return undefined
+  }
+  const names = [...new Set([...stored.server.addresses, ...naming.addresses])]
+  const settings = {
+    name: owner.name,
+    endpoint: { host, port },
+    identity: withNames(stored, { ...naming, addresses: names }),
+    issuers: access.authentication?.config.jwt?.map(({ issuer }) => issuer.url) ?? [],
+    serviceAccountIssuer: access.serviceAccountIssuer,
+  }
+  runtime.checkHeld()
+  runtime.standby?.configure(settings)
+  const standby = (runtime.standby ??= context.createStandby(
+    getKeyspaceId(runtime.id),
+    settings,
+    wake.bind(undefined, runtime),
+  ))
+  context.coordinator.ports.router.wake()
+
+  const publication = publishEndpoint(context, current, addresses, standby)
+  await publication.written
+  const exported = await exportKubeconfigs(context, current, standby, publication)
+  runtime.enqueue(RENEWAL_CHECK_MS)
+  return {
+    state: 'Asleep',
+    terminating: await describeStuckPods(context, runtime),
+    fields: { endpoint: publication.endpoint },
+    conditions: exported ? [exported] : [],
+  }
+}
+
+function wake(runtime: ClusterRuntime): void {
+  if (!runtime.isWakeRequested) runtime.enqueue()
+  runtime.isWakeRequested = true
+}

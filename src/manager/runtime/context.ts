@@ -1,0 +1,100 @@
+/** The inputs of the actions in actions/. */
+import type { Client } from '../../client/contract.ts'
+import type { Store } from '../../store/contract.ts'
+import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import type { HostRules } from '../../syncer/policy/host-rules.ts'
+import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
+import type { WithdrawnRules } from '../../syncer/policy/withdrawn-rules.ts'
+import type { Reason } from '../api/reasons.ts'
+import type { AppliedClass, VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import type { CopyAdmission } from '../backup/copy-admission.ts'
+import type { Transfers } from '../backup/transfers.ts'
+import type { ControlPlaneSpec, Engines } from '../engines/engine.ts'
+import type { IsolationDefaults } from '../isolation/profiles.ts'
+import type { Plan } from '../lifecycle/plan.ts'
+import type { Unloader } from '../memory/unloader.ts'
+import type { ResolvedDns } from '../networking/dns-settings.ts'
+import type { ControlPlaneServices } from '../networking/host-services.ts'
+import type { Standby, StandbySettings } from '../ports/standby.ts'
+import type { IdentifiedState } from '../state/identify.ts'
+import type { StorePlace } from '../state/recovery.ts'
+import type { StateRegistry } from '../state/registry.ts'
+import type { ValidSpecs } from '../state/valid-specs.ts'
+import type { ClusterRuntime, RuntimeServices } from './cluster-runtime.ts'
+import type { KubeconfigExports } from './kubeconfigs/exports.ts'
+import type { Runtimes } from './runtimes.ts'
+import type { StatusWriter } from './status-writer.ts'
+
+/** The dependencies that all reconciliations share. */
+export interface ReconcileContext extends RuntimeServices {
+  readonly host: Client
+  readonly runtimes: Runtimes
+  readonly engines: Engines
+  readonly services: ControlPlaneServices
+  readonly states: StateRegistry
+  readonly specs: ValidSpecs
+  readonly store: Store
+  readonly storePlace: StorePlace
+  readonly statusWriter: StatusWriter
+  readonly copies: CopyAdmission
+  readonly transfers: Transfers
+  readonly kubeconfigs: KubeconfigExports
+  /** Undefined if idle control planes keep their processes. */
+  readonly unloader: Unloader | undefined
+  readonly isolation?: IsolationDefaults | undefined
+  /** Where the manager listens. */
+  readonly address: string
+  /** Whether states are kept only in memory and are lost when this process exits. */
+  readonly volatile: boolean
+  readonly now: () => number
+  createStandby(keyspace: string, settings: StandbySettings, onWake: () => void): Standby
+  /** Records an event on the VirtualCluster. */
+  event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
+}
+
+/** Why the current version of a class cannot be used. */
+export interface ClassProblem {
+  readonly reason: Exclude<Reason<'ClassApplied'>, 'Applied'>
+  readonly message: string
+}
+
+/** A valid spec, with everything that it refers to. */
+export interface ResolvedSettings {
+  /** Includes what the class supplies. */
+  readonly spec: VirtualClusterSpec
+  /** Whether it is the last valid spec in place of an invalid one. @default false */
+  readonly isPrevious?: boolean
+  readonly access: Pick<ControlPlaneSpec, 'authentication' | 'audit' | 'serviceAccountIssuer'>
+  readonly isolation: IsolationPolicy
+  /** The manager's host rules, replaced key by key by `spec.rules`. */
+  readonly rules: HostRules
+  readonly withdrawnRules: WithdrawnRules | undefined
+  readonly dns: ResolvedDns
+}
+
+/** A virtual cluster that this manager holds. */
+export interface Subject {
+  readonly object: VirtualCluster
+  readonly owner: Owner
+  readonly state: IdentifiedState
+  readonly runtime: ClusterRuntime
+  /** Undefined for a virtual cluster without a class. */
+  readonly wantedClass: AppliedClass | ClassProblem | undefined
+}
+
+/** One plan being carried out. `object` has the spec of the settings, if there are any. */
+export interface Reconciliation extends Subject {
+  readonly plan: Plan
+  /** Aborted when the manager stops or the cluster moves. */
+  readonly signal: AbortSignal
+}
+
+/** Returns a function that awaits a step, and attributes the next one to the cluster, so that each can earn a strike. */
+export function attributeSteps(
+  { trials }: ReconcileContext,
+  { id }: ClusterRuntime,
+): <T>(step: Promise<T>) => Promise<T> {
+  const begin = (): void => trials.beginStep(id)
+  begin()
+  return (step) => step.finally(begin)
+}

@@ -1,0 +1,88 @@
+/** Brings what a runtime holds into the state of a plan. The queue runs one call at a time for each cluster. */
+import { InvalidSpecError } from '../api/errors.ts'
+import { restoreStopped } from '../backup/stopped-restore.ts'
+import type { Blocker } from '../lifecycle/states.ts'
+import type { Outcome } from '../lifecycle/status.ts'
+import { RecoveryRequiredError } from '../state/recovery.ts'
+import { describeStuckPods, drain } from './actions/drain.ts'
+import { ensureFork } from './actions/fork.ts'
+import { purge } from './actions/purge.ts'
+import { release, shutDown } from './actions/release.ts'
+import { serve } from './actions/serve.ts'
+import { keepAsleep } from './actions/sleep.ts'
+import { unload } from './actions/unload.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings } from './context.ts'
+
+/**
+ * Returns undefined if there is nothing to report, as when a copy or a drain is complete and the next plan differs.
+ * @param settings are present for every plan that starts a control plane or a standby
+ * @throws an error after which the reconciliation is retried
+ */
+export async function converge(
+  context: ReconcileContext,
+  current: Reconciliation,
+  settings: ResolvedSettings | undefined,
+): Promise<Outcome | undefined> {
+  const { runtime, plan } = current
+  runtime.checkHeld()
+  try {
+    return await act(context, current, settings)
+  } catch (error) {
+    const blocker = toBlocker(error)
+    if (blocker === undefined) throw error
+    // A conflict with an object on the host leaves a cluster that is being served as it is.
+    const keepsState = plan.state === 'Copying' || (blocker.reason === 'Invalid' && runtime.route().to === 'local')
+    if (!keepsState) {
+      await runtime.stop()
+      runtime.enter('Blocked')
+    }
+    return { state: runtime.state, blocker }
+  }
+}
+
+/** Some causes show only during a start or a copy, such as a lack of memory or a Service name that is taken. */
+function toBlocker(error: unknown): Blocker | undefined {
+  if (error instanceof RecoveryRequiredError) return { reason: error.reason, message: error.message }
+  return error instanceof InvalidSpecError ? { reason: 'Invalid', message: error.message } : undefined
+}
+
+async function act(
+  context: ReconcileContext,
+  current: Reconciliation,
+  settings: ResolvedSettings | undefined,
+): Promise<Outcome | undefined> {
+  const { object, runtime, plan } = current
+  const { state, blocker } = plan
+  switch (state) {
+    case 'Foreign':
+    case 'Leaving':
+      return release(context, runtime)
+    case 'Deleting':
+      return purge(context, current)
+    case 'Copying': {
+      runtime.enter(state)
+      const pending = await ensureFork(context, current)
+      return pending && { state, blocker: pending }
+    }
+    case 'Blocked':
+      // A suspect starts again soon, so it keeps its pod.
+      await (blocker?.reason === 'Suspected' ? runtime.stop() : shutDown(context, runtime))
+      runtime.enter(state)
+      return { state, blocker }
+    case 'Draining':
+      return drain(context, current, settings)
+    case 'Paused':
+      await shutDown(context, runtime)
+      runtime.enter(state)
+      await restoreStopped(context, object, runtime.id)
+      return { state, terminating: await describeStuckPods(context, runtime) }
+    case 'Asleep':
+      return keepAsleep(context, current, settings!)
+    case 'Unloaded':
+      return unload(context, current)
+    case 'Starting':
+    case 'Restoring':
+    case 'Serving':
+      return serve(context, current, settings!)
+  }
+}

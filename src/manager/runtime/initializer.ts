@@ -1,0 +1,199 @@
+/** Applies the `spec.init` of one cluster outside the reconcile workers, because a chart can take minutes. */
+import { pause, type Clock } from '../../client/clock.ts'
+import type { Connection } from '../../client/connection.ts'
+import type { Client } from '../../client/contract.ts'
+import { HttpsClient } from '../../client/https.ts'
+import type { Log } from '../../controllers/contract.ts'
+import type { StateId } from '../api/ids.ts'
+import type { InitSpec } from '../api/init.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import { applyContent } from '../init/apply.ts'
+import { fingerprintContent, InitError, resolveContent, type InitContent } from '../init/content.ts'
+import { deleteAbandonedJob } from '../init/helm-job.ts'
+import type { InstallChart } from '../init/helm.ts'
+import { openWire } from '../init/wire.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import { BudgetExceededError } from '../memory/charges.ts'
+import type { Trials } from '../quarantine/trials.ts'
+import { getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
+import { keyOf } from '../state/registry.ts'
+import { ConfigReferenceError, ConfigReferences } from './settings/config-references.ts'
+import { describeHolder, type ReferencedObjects } from './settings/referenced-objects.ts'
+
+export interface InitProgress {
+  readonly reason: 'Initializing' | 'InitFailed' | 'Applied'
+  readonly message: string
+}
+
+export interface InitializerOptions {
+  readonly referenced: ReferencedObjects
+  readonly budget: MemoryBudget
+  readonly trials: Trials
+  readonly clock: Clock
+  readonly log: Log
+  readonly installChart: InstallChart
+  /** Aborted when the manager stops. */
+  readonly signal: AbortSignal
+  requeue(object: VirtualCluster, delayMs: number): void
+}
+
+interface Run {
+  /** Covers the credentials too, so that a correction takes effect at once. */
+  readonly fingerprint: string
+  readonly stopped: AbortController
+  progress: InitProgress
+  maxRetryMs: number
+}
+
+export const APPLIED: InitProgress = { reason: 'Applied', message: 'spec.init is applied' }
+/** For the ConfigMaps and Secrets of one spec. Their texts, the encoded manifests and a job must fit into 128 MiB. */
+export const MAX_REFERENCED_BYTES = 8 << 20
+const FIELD = 'spec.init'
+const REFUSAL_RETRY_MS = 60_000
+const FIRST_RETRY_MS = 2000
+const MAX_RETRY_MS = 300_000
+const MAX_MESSAGE_LENGTH = 1000
+
+/** A retry counts as activity, so the intervals must outgrow `spec.sleep.afterIdle`. */
+function computeMaxRetryMs({ spec }: VirtualCluster): number {
+  const idleLimitMs = getIdleLimitMs(spec.sleep)
+  return idleLimitMs === Infinity ? MAX_RETRY_MS : Math.max(MAX_RETRY_MS, 2 * idleLimitMs)
+}
+
+export class Initializer {
+  readonly #options: InitializerOptions
+  readonly #id: StateId
+  #references: ConfigReferences | undefined
+  #run: Run | undefined
+  #isStopped = false
+
+  constructor(options: InitializerOptions, id: StateId) {
+    this.#options = options
+    this.#id = id
+  }
+
+  /** Reads what the spec refers to, and reconciles the cluster again when that changes. Returns an error if that is too large. */
+  async resolve(object: VirtualCluster, init: InitSpec): Promise<InitContent | Error> {
+    const { requeue, trials } = this.#options
+    const references = (this.#references ??= this.#createReferences(object))
+    const used = new Set<string>()
+    try {
+      const content = await resolveContent(init, async (source) => {
+        if (this.#isStopped) throw new Error('the control plane has stopped')
+        const key = JSON.stringify(source)
+        used.add(key)
+        const text = await references.read(key, object.metadata.namespace!, source).catch((error: unknown) => {
+          if (error instanceof ConfigReferenceError) return error
+          throw error
+        })
+        trials.beginStep(this.#id)
+        if (references.measure(used) <= MAX_REFERENCED_BYTES) return text
+        throw new InitError(
+          `spec.init refers to ConfigMaps and Secrets with more than ${MAX_REFERENCED_BYTES >> 20} MiB; use fewer or smaller objects`,
+        )
+      })
+      references.retain(used)
+      return content
+    } catch (error) {
+      if (!(error instanceof BudgetExceededError || error instanceof InitError)) throw error
+      this.#reset()
+      requeue(object, REFUSAL_RETRY_MS)
+      return error
+    }
+  }
+
+  #createReferences(object: VirtualCluster): ConfigReferences {
+    return new ConfigReferences(this.#options.referenced, FIELD, () => {
+      // A run holds the previous content, which the budget no longer counts, and the reconciliation may fail early.
+      this.#run?.stopped.abort()
+      this.#options.requeue(object, 0)
+    })
+  }
+
+  /** Whether this process has worked on the cluster since its control plane started. */
+  get hasRun(): boolean {
+    return this.#run !== undefined
+  }
+
+  get isBusy(): boolean {
+    return this.#run?.progress.reason === 'Initializing'
+  }
+
+  /** Starts applying the content in place of any other, unless that has begun. Each change of the progress requeues the cluster. */
+  ensure(object: VirtualCluster, content: InitContent, connect: () => Connection): InitProgress {
+    const fingerprint = fingerprintContent(content)
+    const previous = this.#run
+    const maxRetryMs = computeMaxRetryMs(object)
+    if (previous?.fingerprint === fingerprint && !previous.stopped.signal.aborted) {
+      previous.maxRetryMs = maxRetryMs
+      return previous.progress
+    }
+    previous?.stopped.abort()
+    const progress = { reason: 'Initializing', message: 'spec.init is being applied' } as const
+    if (this.#isStopped) return progress
+    const run: Run = { fingerprint, stopped: new AbortController(), progress, maxRetryMs }
+    this.#run = run
+    // The loop rejects only when it is stopped.
+    this.#applyUntilDone(run, object, content, connect).catch(() => undefined)
+    return progress
+  }
+
+  /** Cleans up after `spec.init` was removed unfinished. It does not wait, because the tenant's webhooks may be slow. */
+  abandon(object: VirtualCluster, client: Client): void {
+    const { signal, log } = this.#options
+    deleteAbandonedJob({ client, signal }).catch((error: unknown) =>
+      log.warn('cannot delete the Helm Job of the removed spec.init', { cluster: keyOf(object), error: String(error) }),
+    )
+  }
+
+  /** A reconciliation that still has this initializer starts nothing more with it. */
+  stop(): void {
+    this.#isStopped = true
+    this.#reset()
+  }
+
+  #reset(): void {
+    this.#run?.stopped.abort()
+    this.#references?.close()
+    this.#run = this.#references = undefined
+  }
+
+  async #applyUntilDone(
+    run: Run,
+    object: VirtualCluster,
+    content: InitContent,
+    connect: () => Connection,
+  ): Promise<void> {
+    const { clock, installChart, requeue, budget, trials } = this.#options
+    const { signal } = run.stopped
+    const report = (reason: InitProgress['reason'], message: string): void => {
+      signal.throwIfAborted()
+      run.progress = { reason, message: message.slice(0, MAX_MESSAGE_LENGTH) }
+      requeue(object, 0)
+    }
+    // A failure stays visible during the retries.
+    const onWait = (cause: string): void =>
+      void (run.progress.reason === 'Initializing' && report('Initializing', cause))
+    for (let delayMs = FIRST_RETRY_MS; ; delayMs = Math.min(delayMs * 2, run.maxRetryMs)) {
+      const connection = connect()
+      const wire = openWire(connection, () => trials.beginStep(this.#id))
+      const client = new HttpsClient(wire)
+      try {
+        using charge = budget.charges.open(describeHolder(FIELD, object.metadata.namespace!))
+        const reserve = (bytes: number): void => {
+          trials.beginStep(this.#id)
+          charge.resize(charge.bytes + bytes)
+        }
+        await applyContent({ client, wire, connection, clock, signal, onWait, reserve }, content, installChart)
+        return report(APPLIED.reason, APPLIED.message)
+      } catch (error) {
+        const { message } = error as Error
+        if (error instanceof InitError) report('InitFailed', message)
+        else onWait(`spec.init waits for the API server: ${message}`)
+      } finally {
+        await client.close()
+      }
+      await pause(clock, delayMs, signal)
+    }
+  }
+}

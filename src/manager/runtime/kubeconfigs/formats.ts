@@ -1,0 +1,105 @@
+/** Builds the Secrets of `spec.kubeconfigSecrets`. */
+import { formatKubeconfig, parseKubeconfig } from '../../../client/kubeconfig.ts'
+import { hostOf } from '../../../client/url-host.ts'
+import { parseJson } from '../../../machinery/codec/json.ts'
+import type { StringMap } from '../../../machinery/object.ts'
+import type { Owner } from '../../../syncer/host/control-plane-services.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
+import type { KubeconfigSecretSpec } from '../../api/kubeconfig-secrets.ts'
+import { KUBECONFIG_KEY } from '../../api/virtual-cluster.ts'
+
+export interface ExportedSecret {
+  readonly namespace: string
+  readonly name: string
+  readonly labels: StringMap
+  readonly annotations: StringMap
+  /** In base64. */
+  readonly data: StringMap
+}
+
+export interface KubeconfigSource {
+  readonly kubeconfig: string
+  /** `status.endpoint` */
+  readonly endpoint: string
+  /** The address for pods of the host. */
+  readonly internal: string
+}
+
+const FORMAT_LABELS = {
+  kubeconfig: {},
+  // Flux then reconciles as soon as the Secret changes.
+  flux: { 'reconcile.fluxcd.io/watch': 'Enabled' },
+  argocd: { 'argocd.argoproj.io/secret-type': 'cluster' },
+}
+
+/** Replaces `{name}` and `{namespace}` in all strings of a JSON value. */
+export function expandNames<T>(value: T, { name, namespace }: Owner): T {
+  return parseJson(JSON.stringify(value).replaceAll('{name}', name).replaceAll('{namespace}', namespace)) as T
+}
+
+/** Returns the entries with their names expanded and their namespace set. @throws InvalidSpecError */
+export function resolveKubeconfigSecrets(
+  given: readonly KubeconfigSecretSpec[] | undefined,
+  owner: Owner,
+): (KubeconfigSecretSpec & Owner)[] {
+  if (given === undefined) return []
+  const entries = expandNames(given, owner).map((entry) => ({ namespace: owner.namespace, ...entry }))
+  for (const [index, entry] of entries.entries()) {
+    const isRepeated =
+      entries.findIndex(({ name, namespace }) => name === entry.name && namespace === entry.namespace) < index
+    const problem = isRepeated ? 'name: an earlier entry has this name and namespace; rename one' : findProblem(entry)
+    if (problem !== undefined) throw new InvalidSpecError(`spec.kubeconfigSecrets[${index}].${problem}`)
+  }
+  return entries
+}
+
+function findProblem({ name, format, key, server, labels, annotations }: KubeconfigSecretSpec): string | undefined {
+  if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name))
+    return 'name: write a DNS name; the variables are {name} and {namespace}'
+  if (format === 'argocd' && key !== undefined) return 'key: Argo CD defines the keys of its Secret; remove it'
+  if (server !== undefined && !/^[-.:a-z0-9]+$/.test(readHost(server)))
+    return 'server: write a URL such as https://a.example:6443'
+  // The syncer and the manager recognise their own objects by such keys.
+  for (const [field, map = {}] of Object.entries({ labels, annotations }))
+    if (Object.keys(map).some((one) => /(^|\.)tenantry\.dev\//.test(one)))
+      return `${field}: keys of tenantry.dev are reserved; remove them`
+  return undefined
+}
+
+const readHost = (server: string): string => hostOf(URL.parse(server) ?? { hostname: '' })
+
+/** Returns the names that the serving certificate needs for the entries. */
+export function listServerNames(given: readonly KubeconfigSecretSpec[] | undefined, owner: Owner): string[] {
+  return resolveKubeconfigSecrets(given, owner).flatMap(({ server }) =>
+    server === undefined ? [] : [readHost(server)],
+  )
+}
+
+const encode = (text = ''): string => Buffer.from(text).toString('base64')
+
+export function buildSecret(
+  entry: KubeconfigSecretSpec & Owner,
+  owner: Owner,
+  source: KubeconfigSource,
+): ExportedSecret {
+  const { namespace, name, format = 'kubeconfig', annotations = {}, context } = entry
+  const {
+    server = format === 'kubeconfig' ? source.endpoint : source.internal,
+    key = format === 'flux' ? 'value' : KUBECONFIG_KEY,
+  } = entry
+  const connection = { ...parseKubeconfig(source.kubeconfig), server }
+  const tlsClientConfig = {
+    caData: encode(connection.ca),
+    certData: encode(connection.clientCertificate),
+    keyData: encode(connection.clientKey),
+  }
+  const data =
+    format === 'argocd'
+      ? {
+          name: encode(context ?? `${owner.name}.${owner.namespace}`),
+          server: encode(server),
+          config: encode(JSON.stringify({ tlsClientConfig })),
+        }
+      : { [key]: encode(formatKubeconfig(context ?? owner.name, connection)) }
+  return { namespace, name, labels: { ...entry.labels, ...FORMAT_LABELS[format] }, annotations, data }
+}

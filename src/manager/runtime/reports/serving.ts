@@ -1,0 +1,80 @@
+/** The status fields and conditions of a cluster that is being served. */
+import { KUBERNETES_VERSION } from '../../../cluster/version.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import { getNonDefaultRules } from '../../../syncer/policy/host-rules.ts'
+import { isSyncStopped } from '../../api/quarantine.ts'
+import type { ConditionUpdate } from '../../api/reasons.ts'
+import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
+import { computeNextSleep } from '../../lifecycle/sleep-timing.ts'
+import type { StatusFields } from '../../lifecycle/status.ts'
+import { describeSync } from '../../quarantine/condition.ts'
+import type { ApiAddresses, Publication } from '../actions/expose.ts'
+import type { Running } from '../cluster-runtime.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
+import { describeDns } from '../settings/dns.ts'
+import { reportExceededQuota } from './quota-change.ts'
+import { describeRules } from './rules.ts'
+import { observeSharedServices } from './shared-services.ts'
+
+const OWN_NODES_MESSAGE = 'pods run on the virtual cluster\'s own nodes, which join with "tenantry node-token"'
+
+/** Resolves once the endpoint is published and the state is durable. */
+export async function describeServing(
+  context: ReconcileContext,
+  current: Reconciliation,
+  { isolation, rules, withdrawnRules, dns }: ResolvedSettings,
+  { exposure }: ApiAddresses,
+  running: Running,
+  { endpoint, written }: Publication,
+): Promise<{ readonly fields: StatusFields; readonly conditions: readonly ConditionUpdate[] }> {
+  const { plane } = running
+  const secret = await written
+  const object = { ...context.statusWriter.getLatest(current.object), spec: current.object.spec }
+  const { status } = object
+  const hasOwnNodes = object.spec.nodes === 'own'
+  const { quota } = isolation
+  if (status?.phase === 'Running' && !hasOwnNodes && quota !== undefined && !equalJson(status.isolation?.quota, quota))
+    reportExceededQuota(plane.client, quota, context.now()).then(
+      (message) => message !== undefined && context.event(object, 'Warning', 'QuotaExceeded', message),
+      // The control plane has stopped in the meantime.
+      () => undefined,
+    )
+
+  const observed = { revision: await plane.revision(), ...(context.volatile && { volatile: true }) }
+  const { store, findings } = plane.describeStore()
+  const { credentialsVersion } = plane
+  const customRules = getNonDefaultRules(rules)
+  const scope = describeNamespaceScope(context.host)
+  const caveat = isSyncStopped(status?.quarantine) ? ', but no pod starts until the quarantine is lifted' : ''
+  return {
+    fields: {
+      store,
+      ...(!hasOwnNodes && { isolation }),
+      rules: Object.keys(customRules).length > 0 ? customRules : undefined,
+      withdrawnRules,
+      dns: dns.status,
+      nextSleep: computeNextSleep(object.spec.sleep, status?.nextSleep, context.now()),
+      endpoint,
+      version: KUBERNETES_VERSION,
+      kubeconfigSecret: secret.name,
+      ...(credentialsVersion !== undefined && { credentialsVersion }),
+      state: status?.state !== undefined && status.state.volatile === observed.volatile ? status.state : observed,
+    },
+    conditions: [
+      ['Ready', 'True', 'Serving', `the API server is serving at ${endpoint}${caveat}`],
+      hasOwnNodes ? ['Synced', 'True', 'OwnNodes', OWN_NODES_MESSAGE] : describeSync(status),
+      ...findings,
+      ...observeSharedServices(context, current, rules),
+      ...(await describeRules(context, current, rules, isolation)),
+      ...describeDns(context, object, dns),
+      ...running.exposure.observe(object, exposure, plane),
+      ...(secret.copiesEnd === undefined ? [] : [describeRenewal(secret.name, secret.copiesEnd)]),
+      ...(scope === undefined ? [] : [['Limited', 'True', 'NamedNamespaces', scope.restrictions] as const]),
+    ],
+  }
+}
+
+function describeRenewal(secret: string, end: string): ConditionUpdate {
+  const message = `certificates were renewed: earlier copies of the kubeconfig expire at ${end}; get the new kubeconfig from the Secret ${secret}`
+  return ['Renewed', 'True', 'CopiesEnd', message]
+}

@@ -1,0 +1,120 @@
+/** Rejects a spec that cannot run, and resolves the settings that it refers to. It changes nothing. */
+import type { HostRules } from '../../../syncer/policy/host-rules.ts'
+import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
+import { checkTenantRules, mergeRules } from '../../../syncer/policy/tenant-rules.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
+import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
+import { MAX_NAME_LENGTH, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { checkInit } from '../../init/content.ts'
+import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
+import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
+import { validateSleep } from '../../lifecycle/sleep-timing.ts'
+import { ConfigReferenceError } from './config-references.ts'
+import type { ReconcileContext, ResolvedSettings, Subject } from '../context.ts'
+import { resolveClusterDns } from './dns.ts'
+import { resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
+import { resolveWithdrawnRules } from '../reports/rules.ts'
+import { validateServiceRange } from '../../networking/service-range.ts'
+import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
+import { resolveIssuer } from './issuer.ts'
+
+/** @throws InvalidSpecError if the spec is invalid or an immutable field has changed */
+function validateSpec({ host, states, now }: ReconcileContext, { object, state, runtime: { running } }: Subject): void {
+  const { spec, metadata } = object
+  const name = metadata.name!
+  const scope = describeNamespaceScope(host)
+  if (name.length > MAX_NAME_LENGTH)
+    throw new InvalidSpecError(
+      `metadata.name has ${name.length} characters; use a name of at most ${MAX_NAME_LENGTH} characters`,
+    )
+  if (scope !== undefined && spec.placement !== 'single')
+    throw new InvalidSpecError(
+      `spec.placement ${spec.placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
+    )
+  rejectUnknownFields(spec)
+  checkInit(spec.init)
+  resolveKubeconfigSecrets(spec.kubeconfigSecrets, { namespace: metadata.namespace!, name })
+  if (spec.nodes === 'own' && spec.isolation !== undefined)
+    throw new InvalidSpecError(
+      'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
+    )
+  validateSleep(spec, now())
+  if (running !== undefined && running.immutableFingerprint !== fingerprintFields(spec, IMMUTABLE_FIELDS))
+    throw new InvalidSpecError(
+      `${IMMUTABLE_FIELDS.map((field) => `spec.${field}`).join(', ')} cannot be changed; restore the previous values, or delete and recreate the virtual cluster`,
+    )
+  const { placement = spec.placement } = states.getCreationSettings(object, state.id)
+  if (placement !== spec.placement)
+    throw new InvalidSpecError(`spec.placement was ${placement} and cannot be changed; restore the previous value`)
+}
+
+/**
+ * @param subject its object has the effective spec
+ * @param references gets the key of the watch that the runtime must keep, also after a failure
+ * @throws InvalidSpecError
+ */
+export async function resolveSettings(
+  context: ReconcileContext,
+  subject: Subject,
+  references: Set<string>,
+): Promise<ResolvedSettings> {
+  const { object } = subject
+  const { spec, status } = object
+  validateSpec(context, subject)
+  const text = await readAuthenticationText(context, subject, references)
+  const rules = resolveRules(context, spec)
+  const isolation = resolveClusterIsolation(context, object)
+  const dns = resolveClusterDns(context, object, isolation)
+  if (spec.serviceCIDR !== undefined)
+    validateServiceRange(
+      spec.serviceCIDR,
+      isolation,
+      status?.state === undefined ? context.syncer.hostRanges : undefined,
+    )
+  const serviceAccountIssuer = resolveIssuer(object)
+  const access = { serviceAccountIssuer, ...resolveAuthenticationAndAudit(spec, text, serviceAccountIssuer) }
+  return { spec, access, rules, withdrawnRules: resolveWithdrawnRules(object, rules), isolation, dns }
+}
+
+/** @throws InvalidSpecError */
+export function resolveClusterIsolation(
+  context: ReconcileContext,
+  { spec, metadata }: VirtualCluster,
+): IsolationPolicy {
+  try {
+    return resolveIsolation(spec.isolation, { namespace: metadata.namespace!, name: metadata.name! }, context.isolation)
+  } catch (error) {
+    throw error instanceof IsolationError ? new InvalidSpecError(error.message) : error
+  }
+}
+
+export function resolveRules({ syncer }: ReconcileContext, { rules }: VirtualClusterSpec): HostRules {
+  try {
+    return mergeRules(syncer.rules, rules && checkTenantRules(rules, syncer.rules))
+  } catch (error) {
+    throw error instanceof TypeError ? new InvalidSpecError(error.message) : error
+  }
+}
+
+async function readAuthenticationText(
+  { trials }: ReconcileContext,
+  { object: { spec }, owner, runtime }: Subject,
+  references: Set<string>,
+): Promise<string | undefined> {
+  if (spec.authenticationFrom === undefined) return undefined
+  if (spec.authentication !== undefined)
+    throw new InvalidSpecError(
+      'spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them',
+    )
+  const key = JSON.stringify(spec.authenticationFrom)
+  references.add(key)
+  try {
+    return await runtime.references.read(key, owner.namespace, spec.authenticationFrom)
+  } catch (error) {
+    if (error instanceof ConfigReferenceError)
+      throw new InvalidSpecError(`spec.authenticationFrom: ${error.message}`, { cause: error })
+    throw error
+  } finally {
+    trials.beginStep(runtime.id)
+  }
+}

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { resources } from '../../client/resources.ts'
+import { silentLog } from '../../cluster/log.ts'
+import { createCluster } from '../../index.ts'
+import { installCrd } from '../api/install-crd.ts'
+import { StatusWriter } from './status-writer.ts'
+import type { ClusterOwnership } from '../leader-election/ownership.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
+
+const about = { type: 'Ready', message: '', lastTransitionTime: '2026-01-01T00:00:00Z', observedGeneration: 1 }
+const READY = { phase: 'Running', endpoint: 'https://a', conditions: [{ ...about, status: 'True', reason: 'Serving' }] }
+const BROKEN = { phase: 'Failed', conditions: [{ ...about, status: 'False', reason: 'Error' }] }
+
+test('StatusWriter writes the right status however late the informer is, and sends no empty patch', async () => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  const host = cluster.client
+  await installCrd(host, silentLog)
+  const at = { namespace: 'default' }
+  const first = await host.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'a', ...at }, spec: {} } as VirtualCluster) // prettier-ignore
+  let reported = first
+  const ownership = { identity: 'default' } as ClusterOwnership
+  const statusWriter = new StatusWriter({ host, ownership, virtualClusters: { get: () => reported }, now: () => 0 })
+  const update = (object, change) =>
+    statusWriter.updateStatus(object, { ...statusWriter.getLatest(object).status, ...change })
+  const now = () => host.get<VirtualCluster>(resources.virtualclusters, 'a', at)
+
+  await update(first, READY)
+  reported = await now()
+  statusWriter.observe(reported)
+  // From here on the host is silent.
+  await update(reported, BROKEN)
+  await statusWriter.updateUsage(reported, { used: { pods: '1' }, outdatedPods: 2 })
+  await update(reported, READY)
+  const last = await now()
+  const { phase, endpoint, used, outdatedPods, conditions } = last.status!
+  assert.deepEqual({ phase, endpoint, used, outdatedPods }, { phase: 'Running', endpoint: 'https://a', used: { pods: '1' }, outdatedPods: 2 }) // prettier-ignore
+  assert.deepEqual(conditions?.map(({ type, status }) => [type, status]), [['Ready', 'True']]) // prettier-ignore
+
+  await update(first, READY)
+  await statusWriter.updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })
+  assert.equal((await now()).metadata.resourceVersion, last.metadata.resourceVersion)
+  await statusWriter.updateUsage(first, { used: { pods: '0' } })
+  const { outdatedPods: _gone, ...rest } = last.status!
+  assert.deepEqual((await now()).status, { ...rest, used: { pods: '0' } })
+})

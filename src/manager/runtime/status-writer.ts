@@ -1,0 +1,215 @@
+/**
+ * Writes the status and the finalizer of VirtualClusters, and the annotations that name their manager and their state.
+ * A status update is one patch with the changed fields, and is skipped if nothing has changed.
+ *
+ * backup/transfers.ts writes the backup endpoint annotation itself, and the Cluster API provider applies the
+ * VirtualClusters of its control planes.
+ */
+import type { Client, Informer } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { isReason } from '../../machinery/status.ts'
+import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
+import { revisionOf } from '../../syncer/host/synced-revisions.ts'
+import type { ClusterOwnership } from '../leader-election/ownership.ts'
+import type { BackupStatus } from '../api/backup.ts'
+import { withConditions } from '../api/conditions.ts'
+import type { ForkStatus } from '../api/fork.ts'
+import type { QuarantineStatus } from '../api/quarantine.ts'
+import type { ConditionUpdate } from '../api/reasons.ts'
+import {
+  FINALIZER,
+  MANAGER_ANNOTATION,
+  STATE_ANNOTATION,
+  type AppliedClass,
+  type Condition,
+  type VirtualCluster,
+  type VirtualClusterStatus,
+} from '../api/virtual-cluster.ts'
+import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
+
+/** The previous owner of a VirtualCluster renewed its Lease during a takeover. */
+export class OwnershipLostError extends Error {}
+
+/** The status fields that change while a cluster is in use. */
+export type UsageStatus = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'heldBackObjects' | 'waitMilliseconds'>
+
+export interface StatusWriterOptions {
+  readonly host: Client
+  readonly ownership: ClusterOwnership
+  /** The informer cache. */
+  readonly virtualClusters: Pick<Informer<VirtualCluster>, 'get'>
+  now(): number
+}
+
+export class StatusWriter {
+  readonly #options: StatusWriterOptions
+  /** Versions that the informer has not delivered yet. The next patch is computed against them. */
+  readonly #written = new Map<ObjectUid, VirtualCluster>()
+
+  constructor(options: StatusWriterOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Adds the finalizer and the state id and, if `take` is set, claims the VirtualCluster for this manager.
+   * @throws OwnershipLostError, or a Conflict if another writer was faster
+   */
+  async ensureMetadata(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
+    const { ownership } = this.#options
+    const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
+    const before = annotations?.[MANAGER_ANNOTATION]
+    const taken = !take || before === ownership.identity
+    const marked = finalizers.includes(FINALIZER)
+    if (marked && annotations?.[STATE_ANNOTATION] === id && taken) return object
+    const written = await this.#patch(object, {
+      resourceVersion,
+      annotations: { [STATE_ANNOTATION]: id, ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }) },
+      ...(!marked && deletionTimestamp === undefined && { finalizers: [...finalizers, FINALIZER] }),
+    })
+    if (taken || before === undefined || !(await ownership.hasReturned(before))) return written
+    await this.#patch(written, {
+      resourceVersion: written.metadata.resourceVersion,
+      annotations: { [MANAGER_ANNOTATION]: before },
+    })
+    throw new OwnershipLostError(
+      `takeover cancelled: the manager in namespace ${before} is active again and keeps the virtual cluster`,
+    )
+  }
+
+  /** Reads the object first, because other controllers may have added finalizers in the meantime. */
+  async removeFinalizer(object: VirtualCluster): Promise<void> {
+    const { host } = this.#options
+    const where = { namespace: object.metadata.namespace! }
+    try {
+      const { metadata } = await host.get(resources.virtualclusters, object.metadata.name!, where)
+      if (metadata.uid !== object.metadata.uid || metadata.finalizers?.includes(FINALIZER) !== true) return
+      const finalizers = metadata.finalizers.filter((f) => f !== FINALIZER)
+      const body = { metadata: { uid: metadata.uid, resourceVersion: metadata.resourceVersion, finalizers } }
+      await host.patch(resources.virtualclusters, object.metadata.name!, { type: 'merge', body }, where)
+    } catch (error) {
+      ignoreNotFound(error)
+    }
+  }
+
+  /** Removes one-shot annotations that have been carried out, so that they do not apply again. */
+  async removeAnnotations(object: VirtualCluster, fulfilled: readonly string[]): Promise<void> {
+    if (fulfilled.every((name) => object.metadata.annotations?.[name] === undefined)) return
+    await this.#patch(object, { annotations: Object.fromEntries(fulfilled.map((name) => [name, null])) })
+  }
+
+  /** Replaces the status with one that was computed from {@link getLatest} in this tick. */
+  updateStatus(object: VirtualCluster, status: VirtualClusterStatus): Promise<void> {
+    return this.#write(object, status)
+  }
+
+  /** Replaces the usage fields. A field that is absent is removed. */
+  async updateUsage(object: VirtualCluster, usage: UsageStatus): Promise<void> {
+    const {
+      used: _used,
+      outdatedPods: _outdated,
+      heldBackObjects: _held,
+      waitMilliseconds: _wait,
+      ...status
+    } = this.getLatest(object).status!
+    try {
+      await this.#write(object, { ...status, ...usage })
+    } catch (error) {
+      // The VirtualCluster was deleted or recreated.
+      if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+    }
+  }
+
+  /** Removes parts of `status.quarantine`. @throws Conflict, because a manager that is exiting may have added a strike */
+  async trimQuarantine(object: VirtualCluster, remaining: QuarantineStatus | undefined): Promise<void> {
+    const { metadata, status } = this.getLatest(object)
+    const { quarantine: _quarantine, ...rest } = status!
+    await this.#write(object, { ...rest, ...(remaining && { quarantine: remaining }) }, metadata.resourceVersion)
+  }
+
+  /** Binds a new virtual cluster to a version of its class. */
+  async updateClass(object: VirtualCluster, applied: AppliedClass, update: ConditionUpdate): Promise<void> {
+    const { status = { phase: 'Pending' } } = this.getLatest(object)
+    const at = { now: this.#options.now(), generation: object.metadata.generation ?? 1 }
+    const conditions = withConditions<Condition>(status.conditions ?? [], [update], at)
+    await this.#write(object, { ...status, class: applied, conditions })
+  }
+
+  /** Sets `status.backup` and the condition BackedUp. @throws Conflict, because a reconciliation may run at the same time */
+  async updateBackup(object: VirtualCluster, backup?: BackupStatus, update?: ConditionUpdate): Promise<void> {
+    const { metadata, status } = this.getLatest(object)
+    const before = status!.conditions ?? []
+    const at = { now: this.#options.now(), generation: metadata.generation ?? 1 }
+    const conditions =
+      update === undefined
+        ? before.filter(({ type }) => type !== 'BackedUp')
+        : withConditions<Condition>(before, [update], at)
+    await this.#write(object, { ...status!, ...(backup && { backup }), conditions }, metadata.resourceVersion)
+  }
+
+  async updateFork(object: VirtualCluster, fork: ForkStatus): Promise<void> {
+    await this.#write(object, { phase: 'Pending', ...this.getLatest(object).status, fork })
+  }
+
+  /** Sets fields of the spec. @throws a Conflict if another writer was faster */
+  updateSpec({ metadata }: VirtualCluster, spec: object): Promise<VirtualCluster> {
+    const { name, namespace, uid, resourceVersion } = metadata
+    const patch = { type: 'merge', body: { metadata: { uid, resourceVersion }, spec } } as const
+    return this.#options.host.patch<VirtualCluster>(resources.virtualclusters, name!, patch, { namespace: namespace! })
+  }
+
+  /** Reads the object from the host, so that {@link getLatest} has every write that has taken effect. */
+  async refresh({ metadata: { name = '', namespace = '' } }: VirtualCluster): Promise<void> {
+    this.#remember(await this.#options.host.get<VirtualCluster>(resources.virtualclusters, name, { namespace }))
+  }
+
+  /** Must be called for each informer event, including deletions. */
+  observe(object: VirtualCluster): void {
+    const written = this.#written.get(getUid(object))
+    if (written !== undefined && revisionOf(object) >= revisionOf(written)) this.#written.delete(getUid(object))
+  }
+
+  /**
+   * Returns the newest known version. A reconciliation may start before the informer has delivered the previous one's
+   * write.
+   */
+  getLatest(object: VirtualCluster): VirtualCluster {
+    const { name, namespace, uid } = object.metadata
+    const cached = this.#options.virtualClusters.get(namespace!, name!)
+    const newest = cached?.metadata.uid === uid && revisionOf(cached!) > revisionOf(object) ? cached! : object
+    const written = this.#written.get(getUid(object))
+    return written !== undefined && revisionOf(written) > revisionOf(newest) ? written : newest
+  }
+
+  async #write(object: VirtualCluster, status: VirtualClusterStatus, resourceVersion?: string): Promise<void> {
+    const change = mergeDiff(this.getLatest(object).status ?? {}, status)
+    if (change === undefined) return
+    const { name, namespace, uid } = object.metadata
+    const body = { metadata: { uid, ...(resourceVersion !== undefined && { resourceVersion }) }, status: change }
+    const where = { namespace: namespace!, subresource: 'status' }
+    const written = await this.#options.host.patch<VirtualCluster>(resources.virtualclusters, name!, { type: 'merge', body }, where) // prettier-ignore
+    this.#remember(written)
+  }
+
+  #remember(object: VirtualCluster): VirtualCluster {
+    const cached = this.#options.virtualClusters.get(object.metadata.namespace!, object.metadata.name!)
+    // Only a later event of the informer removes the entry.
+    const isAhead = cached !== undefined && getUid(cached) === getUid(object) && revisionOf(object) > revisionOf(cached)
+    if (isAhead && this.getLatest(object) === object) this.#written.set(getUid(object), object)
+    return object
+  }
+
+  #patch(object: VirtualCluster, metadata: object): Promise<VirtualCluster> {
+    return this.#options.host
+      .patch<VirtualCluster>(
+        resources.virtualclusters,
+        object.metadata.name!,
+        { type: 'merge', body: { metadata: { uid: object.metadata.uid, ...metadata } } },
+        { namespace: object.metadata.namespace! },
+      )
+      .then((written) => this.#remember(written))
+  }
+}
+
+function ignoreNotFound(error: unknown): void {
+  if (!isReason(error, 'NotFound')) throw error
+}
