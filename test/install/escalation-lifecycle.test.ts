@@ -90,7 +90,7 @@ test('an installation has the policy from Kubernetes 1.30 on, also with clusterc
   const place = { namespace: 'tenantry', version: '1.0.0', serves: () => false }
   const count = (minor: number) =>
     renderObjects(resolveOptions({}), { ...place, minor }).filter(isEscalationPolicy).length
-  assert.deepEqual([count(29), count(30)], [0, 4])
+  assert.deepEqual([count(29), count(30)], [0, 6])
   const components = buildClusterctlFiles(resolveOptions({}), place)[
     'control-plane-tenantry/v1.0.0/control-plane-components.yaml'
   ]!
@@ -107,7 +107,7 @@ test('no policy of an installation has spec.variables, also where the version of
       minor,
     })
     const policies = objects.filter(({ kind }) => kind.endsWith('AdmissionPolicy'))
-    assert.equal(policies.length, 3)
+    assert.equal(policies.length, 4)
     assert.doesNotMatch(JSON.stringify(policies), /variables/)
   }
 })
