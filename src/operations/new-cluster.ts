@@ -7,9 +7,10 @@ import { parseJson } from '../machinery/codec/json.ts'
 import { equalJson } from '../machinery/equality.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { CliError, exitCodes } from './errors.ts'
+import { CliError, exitCodes, toCliError } from './errors.ts'
 import { createInitSecret, planInitSecret, reportInitSecret } from './init-secret.ts'
 import { warnIfExposed } from './init-secret-content.ts'
+import { createUnknownFieldsError, parseUnknownFields } from './unknown-fields.ts'
 import type { Host } from './virtual-clusters.ts'
 
 /** An object younger than this may have been created by this command. The value allows for clock skew. */
@@ -122,4 +123,16 @@ export async function validateOnHost(host: Host, object: VirtualCluster): Promis
       'A dry run does not create the namespace. Create it first, or use --dry-run=client.',
     )
   }
+}
+
+export function explainRejection(error: unknown, host: Host, { metadata }: VirtualCluster): CliError {
+  const { name = '', namespace = '' } = metadata
+  const unknown = parseUnknownFields(error)
+  if (unknown.length > 0) return createUnknownFieldsError(name, unknown)
+  if (!isReason(error, 'AlreadyExists')) return toCliError(error, `cannot create virtual cluster "${name}"`)
+  return new CliError(
+    `virtual cluster "${name}" already exists in namespace "${namespace}"`,
+    exitCodes.failed,
+    `Use it with "${host.again(`connect ${name}`)}", or choose another name.`,
+  )
 }

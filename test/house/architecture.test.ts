@@ -127,6 +127,15 @@ test('the sync engine reaches the code of a kind only through the registries', (
   assert.deepEqual(problems, [])
 })
 
+test('operations leave printing and the exit code to their caller', () => {
+  const printing = files.filter(
+    (file) =>
+      file.startsWith('operations/') &&
+      /console\.|process\.(std(out|err)\.write|exit)/.test(readFileSync(join(src, file), 'utf8')),
+  )
+  assert.deepEqual(printing, [])
+})
+
 test('machinery does no I/O', () => {
   for (const [file, list] of imports) {
     if (!file.startsWith('machinery/')) continue

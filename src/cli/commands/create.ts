@@ -1,27 +1,22 @@
-import { isReason } from '../../machinery/status.ts'
-import { confirmSource, isSourceUnconfirmed } from '../../manager/api/class-source.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
-import { findUnappliedInit, hasInitFailed, isUsable } from '../../manager/api/readiness.ts'
-import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { findUnappliedInit } from '../../manager/api/readiness.ts'
+import { waitUntilRunning } from '../../operations/readiness.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command } from '../command.ts'
 import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
-import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
+import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { ttlOption } from '../flags/ttl.ts'
 import { openHost } from '../host.ts'
 import { labelsOption } from '../flags/labels.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
-import { createOnHost } from '../../operations/new-cluster.ts'
+import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
-import { printOnSignal } from '../signals.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
-import { createUnknownFieldsError, parseUnknownFields } from '../../operations/unknown-fields.ts'
 import { createOrUpgrade, upgradeOnHost, type Upgrade } from '../../operations/upgrade.ts'
 import { recordKeys } from '../../operations/upgrade-patch.ts'
 import { convertVclusterKeys } from '../vcluster/recognize.ts'
-import { waitFor, type Host } from '../../operations/virtual-clusters.ts'
 import { hasAdoptedState } from '../../operations/orphans.ts'
 
 export const command: Command = {
@@ -211,64 +206,4 @@ export const command: Command = {
     printMessage(`next: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
     return exitCodes.ok
   },
-}
-
-export function explainRejection(error: unknown, host: Host, { metadata }: VirtualCluster): CliError {
-  const { name = '', namespace = '' } = metadata
-  const unknown = parseUnknownFields(error)
-  if (unknown.length > 0) return createUnknownFieldsError(name, unknown)
-  if (!isReason(error, 'AlreadyExists')) return toCliError(error, `cannot create virtual cluster "${name}"`)
-  return new CliError(
-    `virtual cluster "${name}" already exists in namespace "${namespace}"`,
-    exitCodes.failed,
-    `Use it with "${host.again(`connect ${name}`)}", or choose another name.`,
-  )
-}
-
-interface WaitTarget {
-  readonly namespace: string
-  readonly name: string
-  readonly seconds: number
-  /** After an upgrade: the generation that the status must describe. */
-  readonly generation?: number | undefined
-}
-
-/** @param isConfirmed whether this command has confirmed the source that the class names */
-export async function waitUntilRunning(host: Host, which: WaitTarget, isConfirmed = false): Promise<VirtualCluster> {
-  const { name, generation } = which
-  const cancelNotice = printOnSignal(() =>
-    generation !== undefined
-      ? `the manager is still upgrading virtual cluster "${name}"`
-      : `virtual cluster "${name}" was created and is still starting; to remove it, run "${host.again(`delete ${name}`)}"`,
-  )
-  const running = waitFor(host, {
-    ...which,
-    subject: `virtual cluster "${name}"`,
-    done(now) {
-      if ((now?.status?.observedGeneration ?? 0) < (generation ?? 0)) return undefined
-      const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
-      const init = findUnappliedInit(now)
-      if (init?.reason === 'Initializing') return undefined
-      // The manager retries every other failure.
-      if (
-        (now?.status?.phase === 'Failed' && ready?.reason === 'Invalid') ||
-        hasInitFailed(now) ||
-        init?.reason === 'InitFailed'
-      )
-        throw new CliError(
-          `virtual cluster "${name}" failed: ${(init ?? ready)!.message}`,
-          exitCodes.failed,
-          generation === undefined
-            ? `To remove it, run "${host.again(`delete ${name}`)}".`
-            : 'Correct the field and upgrade again.',
-        )
-      return isUsable(now) || (!isConfirmed && isSourceUnconfirmed(now)) ? now : undefined
-    },
-  })
-  const settled = await running.finally(cancelNotice)
-  if (!isSourceUnconfirmed(settled)) return settled
-  await confirmSource(host.client, settled).catch((error: unknown) => {
-    throw toCliError(error, `virtual cluster "${name}" was created and cannot fork the source of its class`)
-  })
-  return waitUntilRunning(host, which, true)
 }

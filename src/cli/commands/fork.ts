@@ -11,10 +11,10 @@ import { describeFork } from '../../operations/fork-notes.ts'
 import { openHost } from '../host.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { createOnHost } from '../../operations/new-cluster.ts'
+import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { getVirtualCluster, type Host } from '../../operations/virtual-clusters.ts'
-import { command as create, explainRejection } from './create.ts'
+import { command as create } from './create.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 120
 

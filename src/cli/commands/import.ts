@@ -1,39 +1,30 @@
 import type { Connection } from '../../client/connection.ts'
 import { trustSystemCas } from '../../client/credentials/system-cas.ts'
 import { loadContext } from '../../client/kubeconfig.ts'
-import { resources } from '../../client/resources.ts'
-import { isReason } from '../../machinery/status.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import {
+  IMPORT_ANNOTATION,
+  CONTINUE_HINT,
+  startCluster,
+  copyObjects,
+  finishImport,
+} from '../../operations/import/steps.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
-import { openTenant } from '../../operations/connect/tenant.ts'
-import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost, type OpenHost } from '../host.ts'
-import {
-  countByResource,
-  type ImportOptions,
-  type Inventory,
-  type Plan,
-  type Report,
-} from '../../operations/import/contract.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
+import { openHost } from '../host.ts'
+import { countByResource, type ImportOptions, type Inventory, type Report } from '../../operations/import/contract.ts'
 import { createProgressDisplay, formatReport } from '../import-display.ts'
 import { planImport } from '../../operations/import/plan.ts'
 import { openSource, readSource } from '../../operations/import/source.ts'
-import { writePlan } from '../../operations/import/write.ts'
-import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
-import { createOnHost } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { formatCount } from '../../operations/plural.ts'
-import { printOnSignal } from '../signals.ts'
 import { convertVclusterKeys } from '../vcluster/recognize.ts'
-import { command as create, explainRejection, waitUntilRunning } from './create.ts'
+import { command as create } from './create.ts'
 
-/** Marks a VirtualCluster whose import is incomplete. The value identifies the source. */
-const IMPORT_ANNOTATION = 'tenantry.dev/importing-from'
 const VOLUME_NOTICE = 'volume data is not copied: every PersistentVolumeClaim gets an empty volume'
-const CONTINUE_HINT = 'Run the same command again to copy the remaining objects.'
 
 /** The options of `create` that select the host or describe the virtual cluster. */
 const SHARED_OPTIONS = [
@@ -119,7 +110,8 @@ export const command: Command = {
     const object = markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace, annotations } })
     const cluster = await startCluster(host, object, readSeconds(input, 'timeout') ?? 60)
     // The class, or the first run of a continued import, may have set spec.nodes.
-    const written = await copyObjects(host, cluster, planImport(inventory, readOptions(input, cluster)))
+    const plan = planImport(inventory, readOptions(input, cluster))
+    const written = await copyObjects(host, cluster, plan, createProgressDisplay(process.stderr))
     const report = { ...written, failed: [...inventory.failed, ...written.failed] }
     printReport(input, name, report)
     if (report.failed.length > 0)
@@ -128,12 +120,7 @@ export const command: Command = {
         exitCodes.failed,
         `Fix the causes, or leave the objects out with --exclude-resources or --exclude-namespaces. ${CONTINUE_HINT}`,
       )
-    const body = { metadata: { annotations: { [IMPORT_ANNOTATION]: null } } }
-    await host.client
-      .patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
-      .catch((error: Error) =>
-        printMessage(`warning: cannot remove the annotation ${IMPORT_ANNOTATION}: ${error.message}`),
-      )
+    await finishImport(host, namespace, name)
     const total = Object.values(report.copied).reduce((sum, count) => sum + count, 0)
     printMessage(
       `imported ${formatCount(total, 'object')} into virtual cluster "${name}"; its workloads now run in both clusters`,
@@ -186,42 +173,6 @@ async function readInventory(source: Connection, options: ImportOptions): Promis
     throw new CliError(`cannot read the source: ${(error as Error).message}`, exitCodes.failed, hint)
   } finally {
     await client.close()
-  }
-}
-
-/** Creates the virtual cluster, or continues with one that an incomplete import of the same source has created. */
-async function startCluster(host: OpenHost, object: VirtualCluster, seconds: number): Promise<VirtualCluster> {
-  const { name = '', namespace = '', annotations } = object.metadata
-  try {
-    await createOnHost(host, object, seconds)
-    printMessage(`virtual cluster "${name}" created`)
-  } catch (error) {
-    if (!isReason(error, 'AlreadyExists')) throw explainRejection(error, host, object)
-    const { metadata } = await host.client.get(resources.virtualclusters, name, { namespace })
-    if (metadata.annotations?.[IMPORT_ANNOTATION] !== annotations![IMPORT_ANNOTATION] || metadata.deletionTimestamp)
-      throw new CliError(
-        `virtual cluster "${name}" already exists in namespace "${namespace}"`,
-        exitCodes.failed,
-        'An import never changes another virtual cluster. Choose another name, or delete the existing one first.',
-      )
-    printMessage(`continuing the incomplete import into virtual cluster "${name}", whose spec stays as it is`)
-  }
-  const managerWarning = await checkManagerLease(host.client)
-  if (managerWarning !== undefined) printMessage(managerWarning)
-  return waitUntilRunning(host, { namespace, name, seconds })
-}
-
-async function copyObjects(host: OpenHost, cluster: VirtualCluster, plan: Plan): Promise<Report> {
-  const incomplete = `the import into virtual cluster "${cluster.metadata.name!}" is incomplete`
-  await using cleanup = new AsyncDisposableStack()
-  cleanup.defer(printOnSignal(() => `${incomplete}. ${CONTINUE_HINT}`))
-  try {
-    const client = await openTenant(host, cluster, cleanup)
-    cleanup.defer(() => client.close())
-    return await writePlan(client, plan, createProgressDisplay(process.stderr))
-  } catch (error) {
-    const { message, code } = toCliError(error, incomplete)
-    throw new CliError(message, code, CONTINUE_HINT)
   }
 }
 

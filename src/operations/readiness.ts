@@ -1,0 +1,54 @@
+/** Waits until a new or upgraded virtual cluster is usable. */
+import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
+import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readiness.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { CliError, exitCodes, toCliError } from './errors.ts'
+import { waitFor, type Host } from './virtual-clusters.ts'
+
+interface WaitTarget {
+  readonly namespace: string
+  readonly name: string
+  readonly seconds: number
+  /** After an upgrade: the generation that the status must describe. */
+  readonly generation?: number | undefined
+}
+
+/** @param isConfirmed whether this command has confirmed the source that the class names */
+export async function waitUntilRunning(host: Host, which: WaitTarget, isConfirmed = false): Promise<VirtualCluster> {
+  const { name, generation } = which
+  const cancelNotice = host.notifyOnInterrupt?.(() =>
+    generation !== undefined
+      ? `the manager is still upgrading virtual cluster "${name}"`
+      : `virtual cluster "${name}" was created and is still starting; to remove it, run "${host.again(`delete ${name}`)}"`,
+  )
+  const running = waitFor(host, {
+    ...which,
+    subject: `virtual cluster "${name}"`,
+    done(now) {
+      if ((now?.status?.observedGeneration ?? 0) < (generation ?? 0)) return undefined
+      const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
+      const init = findUnappliedInit(now)
+      if (init?.reason === 'Initializing') return undefined
+      // The manager retries every other failure.
+      if (
+        (now?.status?.phase === 'Failed' && ready?.reason === 'Invalid') ||
+        hasInitFailed(now) ||
+        init?.reason === 'InitFailed'
+      )
+        throw new CliError(
+          `virtual cluster "${name}" failed: ${(init ?? ready)!.message}`,
+          exitCodes.failed,
+          generation === undefined
+            ? `To remove it, run "${host.again(`delete ${name}`)}".`
+            : 'Correct the field and upgrade again.',
+        )
+      return isUsable(now) || (!isConfirmed && isSourceUnconfirmed(now)) ? now : undefined
+    },
+  })
+  const settled = await running.finally(cancelNotice)
+  if (!isSourceUnconfirmed(settled)) return settled
+  await confirmSource(host.client, settled).catch((error: unknown) => {
+    throw toCliError(error, `virtual cluster "${name}" was created and cannot fork the source of its class`)
+  })
+  return waitUntilRunning(host, which, true)
+}
