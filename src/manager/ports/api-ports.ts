@@ -14,7 +14,7 @@ const MAX_FAILED_BINDS = 20
 /** Moves a candidate into the ephemeral range, where an outgoing connection may take it while no manager runs. */
 const OVERFLOW_OFFSET = 20_000
 
-export interface ApiPortsOptions extends RouterOptions {
+export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe'> {
   readonly registry: RegistryEntries
   /** Resolves when the other replicas know of a new claim. */
   announce(): Promise<void>

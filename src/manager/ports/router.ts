@@ -4,8 +4,7 @@
  *
  * No byte of a connection is read before a control plane has accepted it, so any number of attempts is safe.
  */
-import { once } from 'node:events'
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { createServer, type Server, type Socket } from 'node:net'
 import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
 import { callPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
@@ -15,7 +14,7 @@ export interface RouteTarget {
   readonly endpoint: { readonly host: string; readonly port: number }
   /** Moves an unread connection to another process, out of the router's control. */
   readonly adopt?: ((socket: Socket) => void) | undefined
-  readonly connections?: (Pick<ProxiedConnections, 'accept'> & Partial<ProxiedConnections>) | undefined
+  readonly connections: Pick<ProxiedConnections, 'accept'> & Partial<ProxiedConnections>
 }
 
 export type Route =
@@ -36,7 +35,6 @@ export interface RouterOptions {
   route(cluster: string): Route
   /** Reads the holders again. Never rejects. */
   refresh(): Promise<void>
-  mayServe(): boolean
 }
 
 /** Covers the takeover from a frozen replica. */
@@ -158,7 +156,9 @@ export class Router {
     for (const deadline = performance.now() + MAX_PEER_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(incoming.cluster)
       if (route.to === 'peer' || route.to === 'nowhere') break
-      if (route.to === 'local' && (await this.#serveLocally(socket, route.plane, incoming.client, accept))) {
+      if (route.to === 'local') {
+        accept()
+        route.plane.connections.accept(socket, incoming.client)
         this.#incoming.set(socket, incoming)
         return true
       }
@@ -174,7 +174,7 @@ export class Router {
       Map.groupBy(fromReplica, ([, { cluster }]) => cluster),
       async ([cluster, entries]) => {
         const route = this.#options.route(cluster)
-        if (route.to === 'local') await route.plane.connections?.redirect?.(entries.map(([socket]) => socket))
+        if (route.to === 'local') await route.plane.connections.redirect?.(entries.map(([socket]) => socket))
       },
     )
     await Promise.all(drains)
@@ -196,7 +196,7 @@ export class Router {
     for (const deadline = performance.now() + MAX_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(cluster)
       if (route.to === 'nowhere') break
-      if (route.to === 'local' && (await this.#serveLocally(socket, route.plane))) return
+      if (route.to === 'local') return this.#serveLocally(socket, route.plane)
       if (route.to === 'peer') {
         this.#forwarded.set(socket, undefined)
         const upstream = await callPeer(route.peer, request, PEER_TIMEOUTS)
@@ -209,32 +209,10 @@ export class Router {
     socket.destroy()
   }
 
-  /** Resolves with false if the control plane has stopped. */
-  async #serveLocally(socket: Socket, plane: RouteTarget, client?: string, accept?: () => void): Promise<boolean> {
+  #serveLocally(socket: Socket, plane: RouteTarget): void {
     // The traffic then bypasses this event loop. A replica must stay able to end it.
-    if (plane.adopt !== undefined && !this.#options.isShared) {
-      plane.adopt(socket)
-      return true
-    }
-    if (plane.connections !== undefined) {
-      accept?.()
-      plane.connections.accept(socket, client)
-      return true
-    }
-    const upstream = connect({ ...plane.endpoint, ...TCP_OPTIONS })
-    try {
-      await once(upstream, 'connect')
-    } catch {
-      return false
-    }
-    accept?.()
-    // Another process cannot know that this replica was evicted, so the check applies to each piece of a request.
-    socket.on('data', () => this.#options.mayServe() || (socket.destroy(), upstream.destroy()))
-    splice(
-      socket,
-      upstream.on('error', () => undefined),
-    )
-    return true
+    if (plane.adopt !== undefined && !this.#options.isShared) plane.adopt(socket)
+    else plane.connections.accept(socket)
   }
 
   #waitForChange(): Promise<void> {
