@@ -960,6 +960,38 @@ spec:
                     timeZone:
                       type: string
                       description: The time zone that the time was computed in.
+                lifecycle:
+                  type: object
+                  description: What the next manager must know about the state of the virtual cluster.
+                  properties:
+                    stop:
+                      type: object
+                      description: The pause or the sleep, from before the first pod is deleted until the virtual cluster runs again.
+                      properties:
+                        since:
+                          type: string
+                          format: date-time
+                          description: When it began.
+                        next:
+                          type: string
+                          enum:
+                            - Paused
+                            - Asleep
+                            - Serving
+                          description: The state that it leads to.
+                        drained:
+                          type: boolean
+                          description: Whether the wait for the pods is over.
+                        generation:
+                          type: integer
+                          description: The generation of the spec when it began.
+                    incident:
+                      type: string
+                      enum:
+                        - StateLost
+                        - StateOutdated
+                        - Restoring
+                      description: The problem with the stored data to which the annotation tenantry.dev/lost-state would apply.
                 version:
                   type: string
                   description: The Kubernetes version of the API server.

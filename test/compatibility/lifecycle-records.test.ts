@@ -1,0 +1,38 @@
+/** The records of the lifecycle, as managers have stored them. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { readIncident, readStop } from '../../src/manager/api/lifecycle.ts'
+import { PortClaims } from '../../src/manager/ports/claims.ts'
+import { ValidSpecs } from '../../src/manager/state/valid-specs.ts'
+
+const since = '2026-12-27T10:00:00Z'
+const synced = (reason) => [{ type: 'Synced', reason, lastTransitionTime: since }]
+const lifecycle = { stop: { since, next: 'Asleep', drained: true, generation: 2 }, incident: 'StateLost' }
+
+test('status.lifecycle is read, unless a replica of an earlier release has changed the state since', () => {
+  const status = { phase: 'Failed', observedGeneration: 3, lifecycle, conditions: synced('Sleeping') }
+  assert.deepEqual([readStop(status), readIncident(status)], [lifecycle.stop, 'StateLost'])
+  const woken = { ...status, phase: 'Running', conditions: synced('Syncing') }
+  assert.deepEqual([readStop(woken), readIncident(woken)], [undefined, undefined])
+  assert.equal(readStop({ ...status, conditions: synced('Paused') }).next, 'Paused')
+})
+
+test('a status without the field lifecycle is read from its conditions', () => {
+  const status = { phase: 'Sleeping', observedGeneration: 2, conditions: synced('Sleeping') }
+  assert.deepEqual(readStop(status), lifecycle.stop)
+  assert.equal(readStop({ ...status, phase: 'Pausing' }).drained, false)
+  assert.equal(readIncident({ phase: 'Waiting', conditions: [{ type: 'Ready', reason: 'StateLost' }] }), 'StateLost')
+})
+
+test('the last valid spec and the port are read from the registry', () => {
+  const stored = {
+    'tenantry.internal/specs//state':
+      '{"uid":"own","spec":{"weight":3},"classDigest":"c0","authentication":{"jwt":[]}}',
+    'tenantry.internal/ports//20001': 'api tenantry/a',
+  }
+  const entries = { follow: (listener) => Object.entries(stored).forEach((entry) => listener(...entry)) }
+  const specs = new ValidSpecs(entries)
+  assert.deepEqual(specs.find('state', 'own').spec, { weight: 3 })
+  assert.equal(specs.find('state', 'recreated'), undefined)
+  assert.equal(new PortClaims(entries, () => undefined).getPort('api', 'tenantry/a'), 20_001)
+})

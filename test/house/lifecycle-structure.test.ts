@@ -1,0 +1,49 @@
+/** The lifecycle has one place for its decisions, one for its ports and one for what a cluster holds. */
+import assert from 'node:assert/strict'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+
+const manager = join(import.meta.dirname, '../../src/manager')
+const files = globSync('**/*.ts', { cwd: manager, exclude: ['**/*.{test,suite}.ts', '**/*fixture.ts'] }).toSorted()
+const findFiles = (pattern: RegExp) => files.filter((file) => pattern.test(readFileSync(join(manager, file), 'utf8')))
+
+test('lifecycle/ does no I/O and reads no clock', () => {
+  const impure = findFiles(
+    /\b(async|await|Date\.now|performance\.|Math\.random|setTimeout)\b|from '(?!\.\/|\.\.\/api\/|\.\.\/\.\.\/machinery\/)/,
+  )
+  assert.deepEqual(
+    impure.filter((file) => file.startsWith('lifecycle/')),
+    [],
+  )
+})
+
+test('only ApiPorts chooses and opens the ports of clusters', () => {
+  assert.deepEqual(findFiles(/candidatePorts|new Router\(|router\.listen\(/), ['ports/api-ports.ts'])
+})
+
+test('only a pass writes the phase', () => {
+  assert.deepEqual(findFiles(/statusWriter\.updateStatus\(/), ['controller/pass.ts'])
+})
+
+test('only the set-up knows whether a manager is a replica', () => {
+  assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['manager.ts', 'setup.ts'])
+})
+
+test('a new map by state id or uid belongs into ClusterRuntime', () => {
+  const elsewhere = findFiles(/^ {2}readonly .* = new (Map|Set)<(StateId|ObjectUid)/m).filter(
+    (file) => !/^(runtime|state)\//.test(file),
+  )
+  assert.deepEqual(elsewhere, [
+    // Reservations, uploads and pods outlive a runtime.
+    'backup/copy-admission.ts',
+    'backup/pending-restores.ts',
+    'backup/transfers.ts',
+    'engines/launchers/pod/host-pods.ts',
+    // Disposers of the runtime remove the entries of these two.
+    'networking/dns-servers.ts',
+    'quarantine/trials.ts',
+    // A copy of the registry.
+    'replicas/restore-markers.ts',
+  ])
+})

@@ -1,0 +1,153 @@
+/** The states of a virtual cluster hold through invalid edits, stuck pods and lost data. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { JumpingClock } from '../../src/client/clock-fixture.ts'
+import { resources } from '../../src/client/resources.ts'
+import { eventually } from '../support/eventually.ts'
+import { at, deploy, ManagedHost, running, web } from '../support/managers.ts'
+import { readCondition, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
+import { readConnection, send } from '../support/sleep.ts'
+import { Tenantry } from '../support/tenantry.ts'
+
+const MAPS = '/api/v1/namespaces/default/configmaps'
+const sleep = { afterIdle: '10m' }
+const cli = new Tenantry()
+const clock = new JumpingClock(Date.now())
+let host
+let manager
+
+async function restart(directory = 'data', meanwhile) {
+  await manager?.[Symbol.asyncDispose]()
+  await meanwhile?.()
+  manager = await host.manager(directory, { clock, leaseSeconds: 2_000_000 })
+}
+const run = (line) => cli.run(`${line} --kubeconfig ${host.path('host')}`)
+const patch = (name, body) => host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, at)
+const connect = (name) =>
+  eventually(`${name} is served`, async () => manager.manager.controlPlane((await host.get(name)).metadata.uid)?.admin)
+async function getPhase(name) {
+  await manager.manager.settled(at.namespace, name)
+  return (await host.get(name)).status.phase
+}
+const fallAsleep = (name) =>
+  eventually(`${name} sleeps`, async () => (await getPhase(name)) === 'Sleeping' || (clock.jump(610_000), false))
+async function create(name, spec = {}) {
+  await host.create(name, { spec })
+  await host.phase(name, 'Running')
+  return readConnection(host, name)
+}
+
+before(async () => {
+  host = await ManagedHost.start()
+  writeFileSync(host.path('host'), host.kubeconfig)
+  await restart()
+})
+after(async () => {
+  await manager?.[Symbol.asyncDispose]()
+  await host?.[Symbol.asyncDispose]()
+  cli[Symbol.dispose]()
+})
+
+// This test comes before the clock jumps, because the permission for a fork expires.
+test('a quarantined cluster is not forked, and its resume says that no pod starts', async () => {
+  await create('guilty')
+  await patch('guilty', { spec: { paused: true } })
+  await host.phase('guilty', 'Paused')
+  await stopSyncByQuarantine(host, 'guilty')
+  await host.create('copy', { spec: { from: { name: 'guilty' } } })
+  await waitForReason(host, 'copy', 'WaitingForSource', 'Ready')
+  assert.match((await run('resume guilty')).stderr, /is running\n.*quarantined, so its pods do not start/)
+  assert.match((await readCondition(host, 'guilty', 'Ready')).message, /no pod starts/)
+})
+
+test('the last valid spec stays in force across a restart and a sleep, and a revocation still applies', async () => {
+  const admin = await create('typo', { sleep, isolation: { quota: { pods: 2 } } })
+  const rules = { patches: [{ kind: 'Pod', path: 'metadata.labels["a"]', expression: '1 +' }] }
+  await patch('typo', { spec: { rules, sleep: null, isolation: { quota: { pods: 9 } }, credentialsVersion: '2' } })
+  await waitForReason(host, 'typo', 'PreviousInForce', 'SpecValid')
+  assert.equal((await send(admin, MAPS)).code, 401)
+  const rotated = await readConnection(host, 'typo')
+  await restart()
+  assert.equal((await send(rotated, MAPS)).code, 200)
+  assert.equal((await run('connect typo --print')).code, 0)
+  await fallAsleep('typo')
+  assert.match((await readCondition(host, 'typo', 'SpecValid')).message, /^spec\.rules\.patches/)
+  assert.equal((await send(rotated, MAPS)).code, 200)
+  assert.deepEqual((await host.phase('typo', 'Failed')).status.isolation.quota, { pods: '2' })
+  await patch('typo', { spec: { rules: null } })
+  assert.deepEqual((await host.phase('typo', 'Running')).status.isolation.quota, { pods: '9' })
+  assert.equal(await readCondition(host, 'typo', 'SpecValid'), undefined)
+})
+
+test('a missing authenticationFrom wakes no cluster, and admits no anonymous request', async () => {
+  const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration' }
+  const data = { file: JSON.stringify({ ...head, anonymous: { enabled: false } }) }
+  const add = () => host.client.create(resources.configmaps, { metadata: { name: 'auth' }, data }, at)
+  await add()
+  const { server, ca } = await create('oidc', {
+    sleep,
+    authenticationFrom: { configMapKeyRef: { name: 'auth', key: 'file' } },
+  })
+  await host.client.delete(resources.configmaps, 'auth', at)
+  await waitForReason(host, 'oidc', 'PreviousInForce', 'SpecValid')
+  assert.equal((await send({ server, ca }, '/version')).code, 401)
+  await fallAsleep('oidc')
+  await add()
+  await waitForReason(host, 'oidc', undefined, 'SpecValid')
+  assert.equal(await getPhase('oidc'), 'Sleeping')
+})
+
+test('pods that do not terminate block neither a sleep, a backup nor a wake, and none is lost', async () => {
+  const admin = await create('stuck', { sleep, backup: { schedule: '0 * * * *', storage: { type: 'volume' } } })
+  const where = { namespace: 'default' }
+  const first = await connect('stuck')
+  await deploy(first)
+  const bare = await first.create(resources.pods, { metadata: { name: 'bare' }, spec: web.spec.template.spec }, where)
+  await running(first, 3)
+  const { items } = await host.client.list(resources.pods)
+  const setFinalizers = async (finalizers) => {
+    const change = { type: 'merge', body: { metadata: { finalizers } } }
+    for (const {
+      metadata: { name, namespace },
+    } of items)
+      await host.client.patch(resources.pods, name, change, { namespace })
+  }
+  await setFinalizers(['example.com/hold'])
+  await fallAsleep('stuck')
+  assert.match((await readCondition(host, 'stuck', 'Ready')).message, /asleep.*still terminating/)
+  const asleepAt = clock.now()
+  clock.jump(3_600_000)
+  await eventually(
+    'a backup is taken',
+    async () => Date.parse((await host.get('stuck')).status.backup.lastSuccessTime) > asleepAt,
+  )
+
+  assert.equal((await send(admin, MAPS)).code, 200)
+  const tenant = await connect('stuck')
+  const listPhases = async () => (await tenant.list(resources.pods, where)).items.map(({ status }) => status.phase)
+  await eventually('the Deployment runs', async () => (await listPhases()).join() === 'Pending,Running,Running')
+  await setFinalizers([])
+  assert.equal((await running(tenant, 3))[0].metadata.uid, bare.metadata.uid)
+})
+
+test('lost data shows in every state, and neither an earlier discard nor its return changes the state', async () => {
+  await create('armed')
+  await create('paused')
+  await create('asleep', { sleep })
+  await patch('paused', { spec: { paused: true } })
+  await host.phase('paused', 'Paused')
+  await fallAsleep('asleep')
+  const arm = () => patch('armed', { metadata: { annotations: { 'tenantry.dev/lost-state': 'discard' } } })
+  const isDisarmed = async () => !('tenantry.dev/lost-state' in (await host.get('armed')).metadata.annotations)
+  await arm()
+  await eventually('the annotation is removed', isDisarmed)
+  await restart('empty', arm)
+  for (const name of ['armed', 'paused', 'asleep']) {
+    await waitForReason(host, name, 'StateLost', 'Ready')
+    assert.equal((await readCondition(host, name, 'Synced')).status, 'False')
+  }
+  assert.ok(await isDisarmed())
+  await restart()
+  assert.deepEqual(await Promise.all(['armed', 'paused', 'asleep'].map(getPhase)), ['Running', 'Paused', 'Sleeping'])
+})
