@@ -6,7 +6,6 @@
  *  2. A commit that rejects has written no row, unless the error is an UnknownOutcomeError.
  *  3. Opening a keyspace takes it: rows under a number from an earlier open, in any process, are no longer written.
  */
-import type { RangeSummary } from './contract.ts'
 import { StoreError } from './error.ts'
 import type { Usage } from './usage.ts'
 
@@ -74,7 +73,7 @@ export interface Backend {
   ids(): Promise<readonly string[]>
   measure(id: string): Promise<Usage>
   /** See `Store.describe`. A backend that is confined to one keyspace lacks this method. */
-  describe?(id: string): Promise<RangeSummary | undefined>
+  describe?(id: string): Promise<(RangeRecord & Pick<Opened, 'revision'>) | undefined>
   /** Takes neither keyspace. A backend that is confined to one keyspace lacks this method. */
   copy?(request: CopyRequest): Promise<CopyResult>
   /** Verifies that the storage is writable. */
