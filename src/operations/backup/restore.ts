@@ -81,13 +81,14 @@ export async function restoreBackup(
   let target: Target | undefined
   try {
     target = await prepare(host, { name, namespace, copy, head, own, changeSpec: settings.changeSpec, timeoutSeconds })
-    await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds)
-    if (copy && hasAdoptedState(await getVirtualCluster(host, namespace, name)))
-      throw new CliError(
-        `virtual cluster "${name}" continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
-        exitCodes.failed,
-        NEVER_REPLACES_HINT,
-      )
+    await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds).catch(
+      async (error: unknown) => {
+        // An adopted cluster starts, and its new kubeconfig Secret can invalidate the endpoint.
+        if (copy) await rejectAdoption(host, namespace, name)
+        throw error
+      },
+    )
+    if (copy) await rejectAdoption(host, namespace, name)
     const bytes =
       alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
     await server.put(bytes, newVolumes)
@@ -117,6 +118,16 @@ export async function restoreBackup(
       `note: claims whose volumes are missing on this host are Lost; restore with ${settings.newVolumesOption ?? '--new-volumes'} to provision empty volumes for them`,
     )
   return now
+}
+
+/** The manager has chosen the state by the time that it announces its endpoint. @throws CliError */
+async function rejectAdoption(host: Host, namespace: string, name: string): Promise<void> {
+  if (hasAdoptedState(await getVirtualCluster(host, namespace, name)))
+    throw new CliError(
+      `virtual cluster "${name}" continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
+      exitCodes.failed,
+      NEVER_REPLACES_HINT,
+    )
 }
 
 interface Target {
