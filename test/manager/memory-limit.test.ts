@@ -7,9 +7,12 @@ import { eventually } from '../support/eventually.ts'
 import { buildSecret, connectTenant, fill, findCondition, MIB, waitForPressure } from '../support/filling.ts'
 import { ManagedHost } from '../support/managers.ts'
 import { MemoryCgroup, skipWithoutCgroups } from '../support/memory-cgroup.ts'
+import { IS_MACHINE_IDLE } from '../support/promised-times.ts'
 
 const inDefault = { namespace: 'default' }
 const LARGE = 1.25 * MIB
+/** On a busy machine, the requests of more writers time out. */
+const WRITERS = IS_MACHINE_IDLE ? 32 : 16
 const ENGINES = { a: 'packed', b: 'packed', c: 'packed', d: 'dedicated', e: 'dedicated', quiet: 'packed' }
 
 test(
@@ -29,9 +32,11 @@ test(
     const [a, b, c, d, e, quiet] = await Promise.all([start('a'), start('b'), start('c'), start('d'), start('e'), start('quiet')]) // prettier-ignore
 
     // The first tenant reaches its own limit, and the next four share the rest of the budget.
-    const first = await fill(a, { bytes: LARGE, most: 205, writers: 16 })
+    const first = await fill(a, { bytes: LARGE, most: 205, writers: WRITERS })
     assert.match(first.message, /exceeded store limit: .* stores 25\d(\.\d)?Mi of its limit of 256Mi/)
-    const others = await Promise.all([b, c, d, e].map((one) => fill(one, { bytes: LARGE, most: 100, writers: 4 })))
+    const others = await Promise.all(
+      [b, c, d, e].map((one) => fill(one, { bytes: LARGE, most: 100, writers: WRITERS / 4 })),
+    )
     for (const { message } of others) assert.match(message, /exceeded the manager's memory budget/)
     await quiet.create(resources.secrets, buildSecret('before', LARGE), inDefault)
     await waitForPressure(host, 'a', 'LimitReached')

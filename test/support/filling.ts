@@ -10,6 +10,7 @@ import { StatusError } from '../../src/machinery/status.ts'
 import type { Condition, VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from './eventually.ts'
 import { at, type ManagedHost } from './managers.ts'
+import { IS_MACHINE_IDLE } from './promised-times.ts'
 
 export const MIB = 1 << 20
 
@@ -48,7 +49,8 @@ export async function fill(
         if (error instanceof StatusError && error.code === 403) return void (message = error.message)
         // On a busy machine a request may time out. A server that has died fails all of them.
         const isTransient =
-          error instanceof ConnectionError || (error instanceof StatusError && [429, 504].includes(error.code))
+          (error instanceof ConnectionError && !IS_MACHINE_IDLE) ||
+          (error instanceof StatusError && [429, 504].includes(error.code))
         if (!isTransient || ++failures > 4 * writers) throw error
         continue
       }

@@ -9,6 +9,8 @@ const LIMITS_MS = {
   'the propagation of a change to the DNS pods': 100,
 }
 
+export const IS_MACHINE_IDLE = process.env['TENANTRY_TIMES'] === 'assert'
+
 /** Reports the measured times. With TENANTRY_TIMES=assert, the slowest must meet the limit. */
 export function checkPromisedTime(t: TestContext, event: keyof typeof LIMITS_MS, timesMs: readonly number[]): void {
   const mode = process.env['TENANTRY_TIMES']
