@@ -455,6 +455,36 @@ export const API_SCENARIOS: readonly Scenario[] = [
   ]),
 ]
 
+/** As many bindings as fit into the length to which a part grows. */
+const BINDINGS = 500
+
+/** These take hundreds of requests, so only the long form runs them. */
+export const SLOW_SCENARIOS: readonly Scenario[] = ['Validating', 'Mutating'].map((type) => ({
+  name: `${type} policy bindings`,
+  buildParts: () => ({ names: ['b'], data: ['a'] }),
+  async run(trial, { names, data }) {
+    const entries = Object.values(names)
+      .slice(0, 1000)
+      .map((name) =>
+        type === 'Validating'
+          ? { message: name, expression: 'false', messageExpression: 'string(object.spec.data[0])' }
+          : {
+              patchType: 'JSONPatch',
+              jsonPatch: { expression: `[JSONPatch{op: "add", path: "/spec/b", value: "${String(name)}"}]` },
+            },
+      )
+    const [spec, binding] =
+      type === 'Validating'
+        ? [{ validations: entries }, { validationActions: ['Warn', 'Audit'] }]
+        : [{ mutations: entries, reinvocationPolicy: 'Never' }, {}]
+    const bindings = times(BINDINGS, (n) =>
+      build(ADMISSION, `${type}AdmissionPolicyBinding`, { spec: { policyName: 'a', ...binding } }, { name: `b${n}` }),
+    )
+    await trial.store(bindings)
+    await runPolicy(trial, type, spec, binding, data)
+  },
+}))
+
 /** One scenario for each built-in kind, from an object that has most of its fields. */
 export const KIND_SCENARIOS: readonly Scenario[] = readSeeds().map((seed) => {
   const { apiVersion, kind, metadata, ...fields } = draft(seed, seed.objects.get('full'), 'a')

@@ -1,7 +1,7 @@
 /** Draws the inputs of the search. An input is a scenario with one growth in each of its parts, so that costs multiply. */
 import { hash } from '../parity/case.ts'
 import { Random } from '../server/fuzz/random.ts'
-import { API_SCENARIOS, KIND_SCENARIOS } from './api-scenarios.ts'
+import { API_SCENARIOS, KIND_SCENARIOS, SLOW_SCENARIOS } from './api-scenarios.ts'
 import { grow, listGrowths } from './growth.ts'
 import { MANAGER_SCENARIOS } from './manager-scenarios.ts'
 import type { Trial } from './trial.ts'
@@ -26,7 +26,12 @@ export interface Input {
 }
 
 export const SEED = Number(process.env['TENANTRY_SEED'] ?? 1)
-export const SCENARIOS: readonly Scenario[] = [...API_SCENARIOS, ...MANAGER_SCENARIOS, ...KIND_SCENARIOS]
+export const SCENARIOS: readonly Scenario[] = [
+  ...API_SCENARIOS,
+  ...MANAGER_SCENARIOS,
+  ...KIND_SCENARIOS,
+  ...SLOW_SCENARIOS,
+]
 const SMALL_BYTES = 120_000
 
 /** Most other growths make a part invalid, which ends a scenario early. These are drawn three times as often. */

@@ -143,6 +143,16 @@ export class Trial {
     return this.send(path, { method: 'POST', ...this.encode(object) })
   }
 
+  /** Creates objects that no growth has changed, without measuring them. They count as stored bytes. */
+  async store(objects): Promise<void> {
+    const session = await this.connect()
+    for (const object of objects) {
+      const body = JSON.stringify(object)
+      await session.must(findCollection(object), { method: 'POST', body })
+      this.#storedBytes += body.length
+    }
+  }
+
   /** Reads an object and its collection in every computed form. */
   async read(path: string, name: string): Promise<void> {
     await this.send(`${path}?includeObject=Object`, { headers: { accept: TABLE } })

@@ -3,6 +3,7 @@ import { meetsConditions } from '../../../machinery/policy/conditions.ts'
 import { withVariables } from '../../../machinery/policy/composition.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { StatusError } from '../../../machinery/status.ts'
+import { WorkBudget } from '../../../machinery/work-budget.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { copyJson } from '../../registry/json.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
@@ -56,6 +57,8 @@ interface Failure {
 class Dispatch {
   readonly #request: AdmissionRequest
   readonly #view: RequestView
+  /** For the whole request, because bindings and parameters multiply the work of a policy. */
+  readonly #work = new WorkBudget('applying each mutating policy to the object')
   readonly #failures: Failure[] = []
 
   constructor(request: AdmissionRequest) {
@@ -115,7 +118,7 @@ class Dispatch {
     const key = keyOf(policy, binding, params)
     if (reinvocation.again && !repeats.isDue(key)) return
     const since = performance.now()
-    const { changed, failed } = yield* mutateOne(compiled, this.#view, matched, params)
+    const { changed, failed } = yield* mutateOne(compiled, this.#view, matched, params, this.#work)
     const seconds = (performance.now() - since) / 1000
     const count = (error: PolicyError): void =>
       metrics.mutatingPolicy(policy.metadata.name!, binding.metadata.name!, error, seconds)

@@ -11,7 +11,7 @@ import type { CompiledMutating } from './compiled.ts'
 import { replaceObject } from './object.ts'
 import type { Pause } from './time-slicing.ts'
 import { applyConfiguration, applyOperations } from './patch.ts'
-import { WorkBudget } from '../../../machinery/work-budget.ts'
+import type { WorkBudget } from '../../../machinery/work-budget.ts'
 
 export interface MutationResult {
   readonly changed: boolean
@@ -28,14 +28,15 @@ export function* mutateOne(
   view: RequestView,
   matched: ServedResource,
   params: KubeObject | null,
+  work: WorkBudget,
 ): Generator<Pause, MutationResult> {
   const failed: string[] = []
   let changed = false
-  const work = new WorkBudget('applying the mutating policy to the object')
   for (const mutation of policy.mutations) {
     yield view.ready(matched)
     const { object } = view.in(matched)
     if (object === null) continue
+    work.charge(MUTATION_STEPS)
     chargeValues(object, work)
     const values = withVariables(policy.composed, buildActivation(view, matched, params, false))
     try {
@@ -55,6 +56,8 @@ export function* mutateOne(
   return { changed, failed }
 }
 
+/** The fixed work of a mutation, however small the object. */
+const MUTATION_STEPS = 2000
 /** Each mutation copies, decodes and compares every value of the object. */
 const VALUE_STEPS = 16
 

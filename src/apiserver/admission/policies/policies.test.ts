@@ -141,3 +141,28 @@ test('fast policy evaluation is synchronous', () => {
   }
   assert.equal(runInTimeSlices(quick(), call), 'done')
 })
+
+const MUTATION = { patchType: 'JSONPatch', jsonPatch: { expression: '[JSONPatch{op: "remove", path: "/absent"}]' } }
+const MANY_EXPRESSIONS = {
+  validating: [{ validations: Array(1000).fill({ expression: 'true' }) }, { validationActions: ['Deny'] }],
+  mutating: [{ mutations: Array(20).fill(MUTATION), reinvocationPolicy: 'Never', failurePolicy: 'Ignore' }, {}],
+}
+for (const [type, [spec, binding]] of Object.entries(MANY_EXPRESSIONS))
+  test(`the bindings of ${type} policies share one work budget`, async () => {
+    const cluster = await testCluster()
+    await cluster.create(`${GROUP}/${type}admissionpolicies`, {
+      metadata: { name: 'p' },
+      spec: { matchConstraints: { resourceRules: RULES }, ...spec },
+    })
+    const bind = (i) =>
+      cluster.create(`${GROUP}/${type}admissionpolicybindings`, {
+        metadata: { name: `b${i}` },
+        spec: { policyName: 'p', ...binding },
+      })
+    const write = (name) =>
+      captureStatusError(cluster.create('v1/configmaps', { ...map(name), data: { a: 'a'.repeat(500_000) } }))
+    await bind(0)
+    assert.equal(await write('a'), 'no error')
+    for (let i = 1; i < 60; i++) await bind(i)
+    assert.match(await write('b'), /^413 .*policy to the object exceeds the limit/)
+  })

@@ -1,5 +1,6 @@
 /** ValidatingAdmissionPolicy: the matching policies can deny a write, add a warning or add an audit annotation. */
 import { StatusError } from '../../../machinery/status.ts'
+import { WorkBudget } from '../../../machinery/work-budget.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import { ADMISSION_GROUP } from '../match/configured.ts'
 import { RequestView } from '../match/request-view.ts'
@@ -25,6 +26,9 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ['Invalid', 422],
 ])
 
+/** The work of an expression besides its cost in CEL, which has a budget per binding. */
+const EXPRESSION_STEPS = 400
+
 const configured = getPolicies('validatingadmissionpolicy')
 
 export const validatingAdmissionPolicy: AdmissionPlugin = {
@@ -48,6 +52,8 @@ interface Denied extends Pick<Denial, 'message' | 'reason'> {
 class Dispatch {
   readonly #request: AdmissionRequest
   readonly #view: RequestView
+  /** For the whole request, because bindings and parameters multiply the work of a policy. */
+  readonly #work = new WorkBudget('applying each validating policy to the object')
   readonly #audit: AuditAnnotations
   /** The request is rejected with the first denial. */
   #denied: Denied | undefined
@@ -75,6 +81,7 @@ class Dispatch {
     const { validationActions = [] } = specOf<BindingSpec>(binding)
     const [name, bound] = [policy.metadata.name!, binding.metadata.name!]
     for (const param of params) {
+      this.#work.charge(EXPRESSION_STEPS * (compiled.validations.length + compiled.annotations.length))
       const since = performance.now()
       const { denials, annotations, errors, ignored } = yield* validateOne(name, compiled, this.#view, matched, param)
       const seconds = (performance.now() - since) / 1000

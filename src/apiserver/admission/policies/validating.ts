@@ -109,6 +109,7 @@ function denied(policy: CompiledValidating, index: number, values: Values, budge
 /** Returns the message if it is a single line of at most 5 KiB. */
 function usable(message: string): string {
   const text = message.trim()
+  if (text.length > MOST_MESSAGE_BYTES) return ''
   return text.includes('\n') || Buffer.byteLength(text) > MOST_MESSAGE_BYTES ? '' : text
 }
 
