@@ -54,8 +54,9 @@ const waitUntilGone = (host: ManagedHost, resource: Resource, name: string) =>
 
 test('a CRD that is deleted while no manager runs deletes no data, and the runbook brings the cluster back', async () => {
   await using host = await ManagedHost.start()
-  const first = await host.manager('data', withoutPolicies)
-  const claim = await createWithClaim(host, first).finally(async () => first[Symbol.asyncDispose]())
+  await using before = new AsyncDisposableStack()
+  const claim = await createWithClaim(host, before.use(await host.manager('data', withoutPolicies)))
+  await before.disposeAsync()
   await host.client.delete(crds, CRD)
   await using running = new AsyncDisposableStack()
   const second = running.use(await host.manager('data', withoutPolicies))
