@@ -22,7 +22,7 @@ export function stateOf(pod: KubeObject): State {
       metadata.deletionTimestamp === undefined ? ((status?.phase as string | undefined) ?? 'Pending') : 'Terminating',
     ready: statuses.filter(({ ready }) => ready === true).length,
     containers: spec.containers.length as number,
-    restarts: statuses.reduce((sum, { restartCount = 0 }) => sum + restartCount, 0),
+    restarts: statuses.reduce((sum, { restartCount }) => sum + (restartCount ?? 0), 0),
     created: Date.parse(metadata.creationTimestamp ?? ''),
     requested: getRequests(pod),
     ...(spec.nodeName !== undefined && { node: spec.nodeName as string }),

@@ -5,7 +5,7 @@ import type { Pod } from '../objects.ts'
 import { failuresAfter, NO_FAILURES, remainingBackoff } from './backoff.ts'
 import { matchFailurePolicy } from './failure-policy.ts'
 import { Indexes } from './indexes.ts'
-import { COMPLETION_INDEX, TRACKING_FINALIZER, type Job, type JobSpec } from './objects.ts'
+import { COMPLETION_INDEX, TRACKING_FINALIZER, type Job } from './objects.ts'
 import { planFor } from './plan.ts'
 import { metSuccessPolicy } from './success-policy.ts'
 import { buildTerminalStatus, countFinalizedPods, track } from './tracking.ts'
@@ -16,7 +16,7 @@ import { readSeed } from '../../../test/support/seed.ts'
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const ago = (seconds: number): string => `${new Date(NOW - seconds * 1000).toISOString().slice(0, 19)}Z`
 
-function job(spec: Partial<JobSpec>, status: Job['status'] = { startTime: ago(60) }): Job {
+function job(spec: Partial<Job['spec']>, status: Job['status'] = { startTime: ago(60) }): Job {
   const template = { spec: { containers: [{ name: 'c' }], restartPolicy: 'Never' } }
   return {
     metadata: { name: 'j', namespace: 'n', uid: 'job' },
@@ -81,7 +81,7 @@ const exited = (code: number, container = 'c'): Pod => ({
 })
 
 test('failure policies: the first rule that matches decides', () => {
-  const policy = (...rules: NonNullable<JobSpec['podFailurePolicy']>['rules']): Job =>
+  const policy = (...rules: NonNullable<Job['spec']['podFailurePolicy']>['rules']): Job =>
     job({ podFailurePolicy: { rules } })
   const codes = { action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }
   const disrupted = { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }

@@ -5,7 +5,6 @@ import type { Sparse, SparseObject } from '../../machinery/types/sparse.ts'
 import type { Pod } from '../objects.ts'
 
 export type FailureRule = Sparse<api.PodFailurePolicyRule>
-export type JobSpec = Sparse<api.JobSpec>
 export type JobStatus = Sparse<api.JobStatus>
 export type Job = SparseObject<api.Job>
 

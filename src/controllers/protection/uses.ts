@@ -6,7 +6,7 @@ export type Claim = KubeObject
 
 /** The names of a pod's claims, including those of its ephemeral volumes. */
 export function claimsOf({ metadata, spec }: Pod): readonly string[] {
-  return (spec?.volumes ?? []).flatMap(({ name = '', persistentVolumeClaim, ephemeral }) => {
+  return (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
     if (ephemeral !== undefined) return [`${metadata.name}-${name}`]
     return persistentVolumeClaim?.claimName === undefined ? [] : [persistentVolumeClaim.claimName]
   })
