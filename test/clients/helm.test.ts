@@ -10,8 +10,8 @@ import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { isReason } from '../../src/machinery/status.ts'
 import { eventually } from '../support/eventually.ts'
-import type { CommandResult } from '../support/kubectl.ts'
-import { findControlPlane, skipControl, skipWithout } from '../support/kubernetes.ts'
+import { GO_CLIENT_ENV, type CommandResult } from '../support/kubectl.ts'
+import { findControlPlane, SKIP_VARIANT, skipControl, skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
 import { embeddedServer, realServerWithNodes, type Server } from './servers.ts'
 
@@ -41,7 +41,7 @@ const majors: readonly Major[] = [
 
 for (const major of majors) {
   const program = goProgram(major.program)
-  const skip = skipWithout(program, major.program)
+  const skip = (major.program === 'helm3' && SKIP_VARIANT) || skipWithout(program, major.program)
   describe(`${major.program} on the embedded server`, { skip }, () =>
     suite(program!, major, () => embeddedServer('--store memory')),
   )
@@ -59,7 +59,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
   const attempt = async (words: string): Promise<CommandResult> => {
     const child = spawn(program, [...words.split(' '), '--namespace', NS], {
       cwd: server.dir,
-      env: { PATH: process.env['PATH'], HOME: server.dir, KUBECONFIG: server.kubeconfig },
+      env: { ...GO_CLIENT_ENV, PATH: process.env['PATH'], HOME: server.dir, KUBECONFIG: server.kubeconfig },
       timeout: 400_000,
     })
     let stdout = ''

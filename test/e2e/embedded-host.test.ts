@@ -1,6 +1,6 @@
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, type HostCluster, type TestVirtualCluster } from '../../src/index.ts'
-import { findKubectl, skipWithout } from '../support/kubernetes.ts'
+import { findKubectl, SKIP_VARIANT, skipWithout } from '../support/kubernetes.ts'
 import { chainSuite } from './chain.suite.ts'
 import { kubectlSuite } from './kubectl.suite.ts'
 
@@ -31,5 +31,7 @@ suite('tenants on an embedded host', { skip: skipWithout(kubectl, 'kubectl') }, 
 
   test('kubectl, placed in namespaces', (t) => kubectlSuite(t, kubectl!, red.kubeconfig))
 
-  test('kubectl, placed in a single namespace', (t) => kubectlSuite(t, kubectl!, blue.kubeconfig))
+  test('kubectl, placed in a single namespace', { skip: SKIP_VARIANT }, (t) =>
+    kubectlSuite(t, kubectl!, blue.kubeconfig),
+  )
 })

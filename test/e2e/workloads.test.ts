@@ -6,7 +6,7 @@ import { createCluster, createVirtualCluster } from '../../src/index.ts'
 import { requestOf } from '../../src/machinery/pki/new-request.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
-import { findKubectl, skipWithout } from '../support/kubernetes.ts'
+import { findKubectl, SKIP_VARIANT, skipWithout } from '../support/kubernetes.ts'
 
 const program = findKubectl()
 
@@ -79,7 +79,7 @@ function holds<T>(check: () => Promise<T>): Promise<T> {
 
 suite('workloads in a virtual cluster', { skip: skipWithout(program, 'kubectl') }, () => {
   for (const placement of ['namespaces', 'single'] as const) {
-    test(`kubectl, placement ${placement}`, async () => {
+    test(`kubectl, placement ${placement}`, { skip: placement === 'namespaces' && SKIP_VARIANT }, async () => {
       await using host = await createCluster()
       await using tenant = await createVirtualCluster({ host, name: 'red', placement, nodeView: 'all' })
       using kubectl = new Kubectl(program!, tenant.kubeconfig)

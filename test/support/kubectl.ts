@@ -4,6 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
+/** A client that runs for a moment needs a third less CPU time without garbage collections and idle threads. */
+export const GO_CLIENT_ENV = { GOGC: '1000', GOMAXPROCS: '1' }
+
 export interface CommandResult {
   readonly stdout: string
   readonly stderr: string
@@ -36,7 +39,7 @@ export class Kubectl implements Disposable {
     const args = typeof words === 'string' ? words.split(' ') : words
     const child = spawn(this.#program, ['--kubeconfig', this.kubeconfig, ...args], {
       cwd: this.#home,
-      env: { PATH: process.env['PATH'], HOME: this.#home, ...options.env },
+      env: { ...GO_CLIENT_ENV, PATH: process.env['PATH'], HOME: this.#home, ...options.env },
       timeout: options.timeout ?? 600_000,
     })
     let stdout = ''
@@ -75,7 +78,7 @@ export class Kubectl implements Disposable {
     this.ran++
     const child = spawn(this.#program, ['--kubeconfig', this.kubeconfig, ...words.split(' ')], {
       cwd: this.#home,
-      env: { PATH: process.env['PATH'], HOME: this.#home },
+      env: { ...GO_CLIENT_ENV, PATH: process.env['PATH'], HOME: this.#home },
     })
     let output = ''
     let acted: Promise<unknown> | undefined

@@ -85,3 +85,8 @@ export function skipControl(found: string | undefined, what: string): string | f
   if (process.env['TENANTRY_CONTROLS'] === 'all') return skipWithout(found, what)
   return LATER ?? 'a control on real Kubernetes: TENANTRY_CONTROLS=all runs it, as .ci/full does'
 }
+
+/** The option `skip` of a slow test that repeats a test of the gate with another client or setting. */
+export const SKIP_VARIANT: string | false =
+  process.env['TENANTRY_CONTROLS'] !== 'all' &&
+  'a variant of another test: TENANTRY_CONTROLS=all runs it, as .ci/full does'
