@@ -158,9 +158,8 @@ test('the restore of a paused cluster is in the store when the command returns',
   // An earlier release, or a manager that was killed, leaves the upload as a file.
   await stop()
   cpSync(host.path('damaged'), host.path(`empty/incoming/${id}.same`))
-  await restart('empty')
-  await current.manager.settled(at.namespace, 'a')
-  assert.match(await save(), /default\/damage/)
+  cpSync(await takeScheduledBackup('a', 'empty'), host.path('now'))
+  assert.match(readBackup('now'), /default\/damage/)
   await run(`restore ${host.path('now')}`, { as: 'copy' })
   for (const name of ['a', 'copy']) {
     await run(`resume ${name}`)

@@ -30,16 +30,16 @@ export interface StoppedRestoreContext {
 }
 
 /**
- * Does nothing without an upload, or under a quarantine. The caller must not start the control plane meanwhile.
+ * Returns whether it has restored an upload, which a quarantine prevents. The caller must not start the control plane meanwhile.
  * @throws RecoveryRequiredError if the data does not fit into memory; the budget enqueues the cluster once it does
  */
 export async function restoreStopped(
   context: StoppedRestoreContext,
   object: VirtualCluster,
   id: StateId,
-): Promise<void> {
+): Promise<boolean> {
   const { host, states, transfers } = context
-  if (!transfers.hasUpload(id) || isQuarantined(object)) return
+  if (!transfers.hasUpload(id) || isQuarantined(object)) return false
   await transfers.consumeUpload(object, id, async (upload) => {
     // The next start must not assume that the restored data has the initial content.
     if (object.status?.init !== undefined) {
@@ -52,6 +52,7 @@ export async function restoreStopped(
     if (states.getCreationSettings(object, id).id === undefined) await states.record(object, id)
     else await states.loadStoredIds()
   })
+  return !transfers.hasUpload(id)
 }
 
 async function writeKeyspace(

@@ -74,7 +74,8 @@ async function act(
     case 'Paused':
       await shutDown(context, runtime)
       runtime.enter(state)
-      await restoreStopped(context, object, runtime.id)
+      // The restored data must be observed, or scheduled backups would not save it.
+      if (await restoreStopped(context, object, runtime.id)) return undefined
       return { state, terminating: await describeStuckPods(context, runtime) }
     case 'Asleep':
       return keepAsleep(context, current, settings!)
