@@ -9,6 +9,7 @@ import { at, deploy, ManagedHost, running, web } from '../support/managers.ts'
 import { readCondition, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
 import { readConnection, send } from '../support/sleep.ts'
 import { Tenantry } from '../support/tenantry.ts'
+import { createTicket } from '../../src/operations/backup/client.ts'
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
 const sleep = { afterIdle: '10m' }
@@ -49,7 +50,21 @@ after(async () => {
   cli[Symbol.dispose]()
 })
 
-// This test comes before the clock jumps, because the permission for a fork expires.
+// The forks come before the clock jumps, because the permission for a fork expires.
+test('the backup of a fork that has never started needs the permission to read Secrets', async () => {
+  await create('source')
+  await host.create('unstarted', { spec: { paused: true, from: { name: 'source' } } })
+  await host.phase('unstarted', 'Paused')
+  const { annotations, token } = createTicket('backup')
+  await patch('unstarted', { metadata: { annotations } })
+  const { port } = await eventually('the manager listens', async () =>
+    JSON.parse((await host.get('unstarted')).metadata.annotations['tenantry.dev/transfer-door']),
+  )
+  assert.equal((await fetch(`http://127.0.0.1:${port}`, { headers: { authorization: `Bearer ${token}` } })).status, 403)
+  const { code, stderr } = await run(`backup unstarted -o ${host.path('unstarted.backup')}`)
+  assert.equal(code, 0, stderr)
+})
+
 test('a quarantined cluster is not forked, and its resume says that no pod starts', async () => {
   await create('guilty')
   await patch('guilty', { spec: { paused: true } })

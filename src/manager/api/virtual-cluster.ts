@@ -260,3 +260,6 @@ export const CLUSTER_NAME_LABEL = 'cluster.x-k8s.io/cluster-name'
 export function kubeconfigSecretName({ name, labels }: KubeObject['metadata']): string {
   return labels?.[CLUSTER_NAME_LABEL] === undefined ? `${name!}-kubeconfig` : `${name!}.kubeconfig`
 }
+
+/** Holds a random value in place of the kubeconfig, to authorize the backup of a copy that has never started. */
+export const getTransferSecretName = ({ name, uid }: KubeObject['metadata']): string => `${name!}.transfer-${uid!}`

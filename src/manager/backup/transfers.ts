@@ -21,6 +21,7 @@ import { keyOf, type StateRegistry } from '../state/registry.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
   KUBECONFIG_KEY,
+  getTransferSecretName,
   kubeconfigSecretName,
   TRANSFER_ANNOTATION,
   type VirtualCluster,
@@ -194,10 +195,12 @@ export class Transfers {
     const transfer: ExpectedTransfer = {
       verb: request.verb,
       of: keyOf(object),
-      authorize: (hash) => this.#authorize(object, state, hash).then(() => this.#begin(object, state.id, request.verb)),
+      authorize: (hash) =>
+        this.#authorize(object, state, request.verb, hash).then(() => this.#begin(object, state.id, request.verb)),
       download: () => this.#download(object, state),
       upload: (file, newVolumes) => this.#upload(object, findTarget, file, newVolumes),
     }
+    if (request.verb === 'backup' && state.state === 'kept') await this.#ensureTransferSecret(object)
     const endpoint = await this.#server.expect(request.hash, transfer, (await this.#kubeconfigHash(object)) ?? '')
     const body = {
       metadata: { uid: object.metadata.uid, annotations: { [BACKUP_ENDPOINT_ANNOTATION]: JSON.stringify(endpoint) } },
@@ -241,22 +244,40 @@ export class Transfers {
     trials.beginStep(id)
   }
 
-  async #authorize(object: VirtualCluster, { state }: IdentifiedState, hash = ''): Promise<void> {
+  async #authorize(
+    object: VirtualCluster,
+    { state }: IdentifiedState,
+    verb: ExpectedTransfer['verb'],
+    hash = '',
+  ): Promise<void> {
     const known = await this.#kubeconfigHash(object)
-    // A cluster that has never run has no keys to protect.
-    if (known === undefined && (state !== 'kept' || object.status?.endpoint === undefined)) return
+    // A cluster that has never run has no keys to protect, but a copy has the data of its source.
+    if (known === undefined && (state !== 'kept' || (verb === 'restore' && object.status?.endpoint === undefined)))
+      return
     const given = Buffer.from(hash)
     if (known !== undefined && known.length === given.length && timingSafeEqual(Buffer.from(known), given)) return
     const secret = `${object.metadata.namespace!}/${kubeconfigSecretName(object.metadata)}`
     throw new TransferError(403, `a backup or restore requires permission to read the Secret ${secret}`)
   }
 
-  /** Returns the hash of the kubeconfig Secret, or undefined if the Secret does not exist. */
-  async #kubeconfigHash({ metadata }: VirtualCluster): Promise<string | undefined> {
-    const where = { namespace: metadata.namespace! }
-    const secret = await ignoreNotFound(
-      this.#options.host.get(resources.secrets, kubeconfigSecretName(metadata), where),
+  async #ensureTransferSecret(object: VirtualCluster): Promise<void> {
+    if (object.status?.endpoint !== undefined || (await this.#kubeconfigHash(object)) !== undefined) return
+    const { name = '', namespace = '', uid = '' } = object.metadata
+    const ownerReferences = [{ apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', name, uid }]
+    const metadata = { name: getTransferSecretName(object.metadata), ownerReferences }
+    const data = { [KUBECONFIG_KEY]: btoa(randomUUID()) }
+    await this.#options.host.create(
+      resources.secrets,
+      { apiVersion: 'v1', kind: 'Secret', metadata, data },
+      { namespace },
     )
+  }
+
+  /** Returns the hash of the kubeconfig Secret or of its substitute, or undefined if neither exists. */
+  async #kubeconfigHash({ metadata }: VirtualCluster): Promise<string | undefined> {
+    const read = (name: string) =>
+      ignoreNotFound(this.#options.host.get(resources.secrets, name, { namespace: metadata.namespace! }))
+    const secret = (await read(kubeconfigSecretName(metadata))) ?? (await read(getTransferSecretName(metadata)))
     return secret && sha256Hex((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
   }
 

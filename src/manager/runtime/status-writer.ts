@@ -87,7 +87,7 @@ export class StatusWriter {
       const body = { metadata: { uid: metadata.uid, resourceVersion: metadata.resourceVersion, finalizers } }
       await host.patch(resources.virtualclusters, object.metadata.name!, { type: 'merge', body }, where)
     } catch (error) {
-      ignoreNotFound(error)
+      if (!isReason(error, 'NotFound')) throw error
     }
   }
 
@@ -208,8 +208,4 @@ export class StatusWriter {
       )
       .then((written) => this.#remember(written))
   }
-}
-
-function ignoreNotFound(error: unknown): void {
-  if (!isReason(error, 'NotFound')) throw error
 }

@@ -7,11 +7,11 @@ import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
-import { isReason } from '../../machinery/status.ts'
 import { sha256Hex, computeSeal, type BackupEndpoint } from '../../manager/backup/server.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
   KUBECONFIG_KEY,
+  getTransferSecretName,
   kubeconfigSecretName,
   TRANSFER_ANNOTATION,
   type VirtualCluster,
@@ -19,6 +19,7 @@ import {
 import { CliError, exitCodes } from '../errors.ts'
 import { waitFor, type Host } from '../virtual-clusters.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { ignoreNotFound, ignoreReasons } from '../../client/errors.ts'
 
 /** A bearer token for the backup server, and the annotation that announces its hash to the manager. */
 export interface Ticket {
@@ -141,14 +142,12 @@ async function checkResponse(response: IncomingMessage): Promise<IncomingMessage
 
 /** Returns a hash that proves that this user may read the kubeconfig Secret, or '' if the Secret does not exist yet. */
 async function hashKubeconfigSecret({ client }: Host, { metadata }: VirtualCluster): Promise<string> {
-  const name = kubeconfigSecretName(metadata)
-  try {
-    const secret = await client.get(resources.secrets, name, { namespace: metadata.namespace! })
-    return sha256Hex((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
-  } catch (error) {
-    if (isReason(error, 'NotFound')) return ''
-    throw error
-  }
+  const read = (name: string) => client.get(resources.secrets, name, { namespace: metadata.namespace! })
+  const secret =
+    (await ignoreNotFound(read(kubeconfigSecretName(metadata)))) ??
+    // A role may name only the kubeconfig Secret, which is enough for a restore.
+    (await read(getTransferSecretName(metadata)).catch(ignoreReasons('NotFound', 'Forbidden')))
+  return secret === undefined ? '' : sha256Hex((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
 }
 
 /** Returns a local port that reaches the backup server, and a function that closes it. */
