@@ -141,7 +141,7 @@ async function describeFile(file: Backend): Promise<StoreContents> {
   const registry = ids.includes(REGISTRY_KEYSPACE) ? await takeRange(file, REGISTRY_KEYSPACE) : undefined
   return {
     installation: registry?.seed,
-    isUsed: ids.some((id) => id !== REGISTRY_KEYSPACE) || (registry?.revision ?? 1) > 1,
+    isUsed: ids.some((id) => id !== REGISTRY_KEYSPACE),
   }
 }
 

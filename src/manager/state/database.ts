@@ -67,7 +67,7 @@ async function checkUsable(backend: PostgresBackend, dataDir: string): Promise<v
 export interface StoreContents {
   /** The seed of the registry's keyspace, unless no manager has started on the store. */
   readonly installation: string | undefined
-  /** Whether the store holds anything but an empty registry. */
+  /** Whether the store holds anything but the registry, which every manager writes at its start. */
   readonly isUsed: boolean
 }
 
@@ -75,7 +75,7 @@ export async function describeDatabase(backend: PostgresBackend): Promise<StoreC
   const ranges = await backend.listRanges()
   return {
     installation: ranges.find(({ id }) => id === REGISTRY_KEYSPACE)?.seed,
-    isUsed: ranges.some(({ id, revision }) => id !== REGISTRY_KEYSPACE || revision > 1),
+    isUsed: ranges.some(({ id }) => id !== REGISTRY_KEYSPACE),
   }
 }
 
