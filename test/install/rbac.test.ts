@@ -542,6 +542,16 @@ async function failing(host: HttpsClient): Promise<void> {
       return items.some((event) => event['count'] >= count)
     })
   await counted(1)
-  await host.patch(resources.virtualclusters, 'bad', { type: 'merge', body: { spec: { weight: 2 } } }, at)
+  const refer = (name: string) => {
+    const body = { spec: { authenticationFrom: { configMapKeyRef: { name } } } }
+    return host.patch(resources.virtualclusters, 'bad', { type: 'merge', body }, at)
+  }
+  // An event repeats only when its cause returns.
+  await refer('other')
+  await eventually(
+    'the edit is reported',
+    async () => (await host.get(resources.virtualclusters, 'bad', at))['status'].observedGeneration === 2,
+  )
+  await refer('missing')
   await counted(2)
 }

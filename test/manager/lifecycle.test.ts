@@ -86,6 +86,7 @@ test('the last valid spec stays in force across a restart and a sleep, and a rev
   await restart()
   assert.equal((await send(rotated, MAPS)).code, 200)
   assert.equal((await run('connect typo --print')).code, 0)
+  assert.match((await run(`backup typo -o ${host.path('typo.backup')}`)).stderr, /warning: .* has its invalid spec/)
   await fallAsleep('typo')
   assert.match((await readCondition(host, 'typo', 'SpecValid')).message, /^spec\.rules\.patches/)
   assert.equal((await send(rotated, MAPS)).code, 200)

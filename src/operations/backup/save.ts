@@ -35,6 +35,11 @@ export async function saveBackup(
       host.notify(
         `warning: the backup of "${name!}" does not fit its own settings: ${problem}. Restore it with other settings, as with "tenantry restore --set"`,
       )
+    const invalid = object.status?.conditions?.find(({ type }) => type === 'SpecValid')
+    if (invalid !== undefined)
+      host.notify(
+        `warning: the backup of "${name!}" has its invalid spec, so a new cluster needs "tenantry restore --set": ${invalid.message}`,
+      )
     for (const key of oversizedKeys)
       host.notify(
         `warning: ${key} exceeds the limit on the size or nesting of an object; only "tenantry restore --skip-oversized" restores this backup, without that object`,
