@@ -66,7 +66,16 @@ export function ofProcess(): readonly Metric[] {
 /** The per-cluster metrics, which use kube-apiserver's names. */
 export async function ofClusters(): Promise<readonly Metric[]> {
   const registry = new Recorder()
-  for (const Part of [RequestMetrics, AccessMetrics, AdmissionMetrics, FlowMetrics, WatchMetrics, AccountMetrics, ConversionMetrics]) new Part(registry) // prettier-ignore
+  for (const Part of [
+    RequestMetrics,
+    AccessMetrics,
+    AdmissionMetrics,
+    FlowMetrics,
+    WatchMetrics,
+    AccountMetrics,
+    ConversionMetrics,
+  ])
+    new Part(registry)
   const own = new Set(ofProcess().map(({ name }) => name))
   const known = new Set(registry.metrics.map(({ name }) => name))
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })

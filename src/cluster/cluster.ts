@@ -179,7 +179,9 @@ class EmbeddedCluster implements Cluster {
 
   /** A bound function, because callers pass it on without the cluster. */
   readonly backup = (about: BackupMetadata): Readable => {
-    const file = this.isLoaded ? createBackup(this.range, about) : Readable.from(this.#loadAndBackUp(about), { objectMode: false }) // prettier-ignore
+    const file = this.isLoaded
+      ? createBackup(this.range, about)
+      : Readable.from(this.#loadAndBackUp(about), { objectMode: false })
     return file.once('close', this.hold())
   }
 
@@ -377,7 +379,11 @@ class EmbeddedCluster implements Cluster {
     if (!this.isLoaded)
       return this.load().then(
         () => this.#handle(exchange),
-        () => rejectUnavailable(exchange, 'the data of the cluster cannot be loaded now; see the status of its VirtualCluster'), // prettier-ignore
+        () =>
+          rejectUnavailable(
+            exchange,
+            'the data of the cluster cannot be loaded now; see the status of its VirtualCluster',
+          ),
       )
     this.#options.runtime.idleGc.touch()
     if (exchange.headers[RELAYED_HEADER] !== undefined)

@@ -64,7 +64,13 @@ export class ControlPlaneServer {
     const credentials = { ca: read('ca.crt'), cert: read('tls.crt'), key: read('tls.key') }
     const { forwardKey } = await this.#ports.listen(host, POD_PORTS)
     const link = createTlsServer(
-      { ...credentials, ...TCP_OPTIONS, requestCert: true, minVersion: 'TLSv1.3', handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, // prettier-ignore
+      {
+        ...credentials,
+        ...TCP_OPTIONS,
+        requestCert: true,
+        minVersion: 'TLSv1.3',
+        handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+      },
       (socket) => this.#serve(socket, forwardKey),
     )
     link.on('connection', (socket: Socket) => this.#trackHandshake(socket))

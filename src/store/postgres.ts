@@ -168,7 +168,13 @@ export class PostgresBackend implements Backend {
     const rows =
       holding === undefined
         ? []
-        : await this.#query<StoredEntry>(statements.READ_PAGE, holding.id, this.#writer.holder, String(holding.revision), Buffer.from(after)) // prettier-ignore
+        : await this.#query<StoredEntry>(
+            statements.READ_PAGE,
+            holding.id,
+            this.#writer.holder,
+            String(holding.revision),
+            Buffer.from(after),
+          )
     if (rows.length === 0) throw new StoreError('fenced', `${this.label}: a keyspace was taken while it was loading`)
     const entries = rows.flatMap(({ key, keyId, value, revision, created }) => {
       if (key === null) return []

@@ -53,7 +53,10 @@ suite('a dedicated control plane in an installation', () => {
   after(() => site[Symbol.asyncDispose]())
 
   test('a packed cluster keeps serving while its pod cannot be scheduled, and the condition gives the cause', async () => {
-    await site.patch('red', { engine: 'dedicated', controlPlaneResources: { requests: { cpu: 9999 }, limits: { cpu: 9999 } } }) // prettier-ignore
+    await site.patch('red', {
+      engine: 'dedicated',
+      controlPlaneResources: { requests: { cpu: 9999 }, limits: { cpu: 9999 } },
+    })
     const { message } = await waitForCondition('ControlPlanePod', 'Blocked')
     assert.match(message, /cannot start: no node can run it: .*Insufficient cpu.*spec\.controlPlaneResources/)
     assert.equal((await site.get('red')).status!.phase, 'Running')
@@ -61,7 +64,10 @@ suite('a dedicated control plane in an installation', () => {
   })
 
   test('it moves into a pod with its own limits and without credentials', async () => {
-    await site.patch('red', { audit: AUDIT, controlPlaneResources: { requests: null, limits: { cpu: null, memory: '700Mi' } } }) // prettier-ignore
+    await site.patch('red', {
+      audit: AUDIT,
+      controlPlaneResources: { requests: null, limits: { cpu: null, memory: '700Mi' } },
+    })
     pod = await site.waitForPod('red')
     const { automountServiceAccountToken, containers, volumes } = pod['spec']
     assert.deepEqual(containers[0].resources.limits, { cpu: '2', memory: '700Mi' })
@@ -73,7 +79,11 @@ suite('a dedicated control plane in an installation', () => {
   })
 
   test('Services, logs and audit events pass through the link', async () => {
-    const service = await tenant.create(resources.services, { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }, inDefault) // prettier-ignore
+    const service = await tenant.create(
+      resources.services,
+      { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } },
+      inDefault,
+    )
     const onHost = await site.host.client.list(resources.services, tenants)
     assert.ok(onHost.items.some(({ spec }) => spec.clusterIP === service['spec'].clusterIP))
     const [first] = await running(tenant, 2)
@@ -112,7 +122,10 @@ suite('a dedicated control plane in an installation', () => {
     const [earlier, { clientCertificate }] = await Promise.all([site.connect('blue'), site.readConnection('blue')])
     const child = await site.processes.get(metadata.name!)!
     child.kill('SIGUSR2')
-    await eventually('the kubeconfig changes', async () => (await site.readConnection('blue')).clientCertificate !== clientCertificate) // prettier-ignore
+    await eventually(
+      'the kubeconfig changes',
+      async () => (await site.readConnection('blue')).clientCertificate !== clientCertificate,
+    )
     for (const client of [earlier, await site.connect('blue')]) await new NoteWriter().check(client)
     assert.equal((await site.waitForPod('blue')).metadata.uid, metadata.uid)
   })
@@ -162,9 +175,16 @@ suite('a dedicated control plane in an installation', () => {
   test('a pause removes the pod, and a resume waits for a new one', async () => {
     await site.run(`pause red -n ${tenants.namespace} --timeout 600`)
     await eventually('no pod is left', async () => (await site.listPods()).length === 0)
-    await site.host.client.create(resources.resourcequotas, { metadata: { name: 'full' }, spec: { hard: { pods: '0' } } }, installed) // prettier-ignore
+    await site.host.client.create(
+      resources.resourcequotas,
+      { metadata: { name: 'full' }, spec: { hard: { pods: '0' } } },
+      installed,
+    )
     // Admission ignores a quota until the quota controller has written its status.
-    await eventually('the quota has a status', async () => (await site.host.client.get(resources.resourcequotas, 'full', installed))['status']?.hard) // prettier-ignore
+    await eventually(
+      'the quota has a status',
+      async () => (await site.host.client.get(resources.resourcequotas, 'full', installed))['status']?.hard,
+    )
     await site.patch('red', { paused: false })
     await eventually('the condition names the quota', async () =>
       /the host has rejected it: .*quota: full/.test((await waitForCondition('Ready', 'WaitingForPod')).message),
@@ -202,7 +222,10 @@ suite('a dedicated control plane in an installation', () => {
     pod = await site.waitForPod('red')
     await notes.check(tenant)
     assert.equal(await end(manager, 'SIGTERM'), 0)
-    assert.deepEqual((await site.listPods()).map(({ metadata }) => metadata.uid), [pod.metadata.uid]) // prettier-ignore
+    assert.deepEqual(
+      (await site.listPods()).map(({ metadata }) => metadata.uid),
+      [pod.metadata.uid],
+    )
     assert.equal((await site.processes.get(pod.metadata.name!)!).exitCode, null)
   })
 })

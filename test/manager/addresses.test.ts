@@ -177,7 +177,12 @@ test("a DNS server moves into the configured range and never takes a paused clus
   }
   // Earlier versions left random ports in the slices. Blue has the one that red would get next.
   const setPort = (service: string, port: number) =>
-    host.client.patch(resources.endpointslices, `${service}-ipv4`, { type: 'json', body: [0, 1].map((i) => ({ op: 'replace', path: `/ports/${i}/port`, value: port })) }, at) // prettier-ignore
+    host.client.patch(
+      resources.endpointslices,
+      `${service}-ipv4`,
+      { type: 'json', body: [0, 1].map((i) => ({ op: 'replace', path: `/ports/${i}/port`, value: port })) },
+      at,
+    )
   const dnsPortRange = { first: 10_400, last: 10_499 }
   const restart = async () => {
     await using _manager = await host.manager('data', { ...addressed, dnsPortRange })

@@ -47,7 +47,10 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.equal(code, 0, stderr)
     }
     const served = (name: string): Promise<Client> =>
-      eventually(`${name} is served`, async () => manager.manager.controlPlane((await host.get(name)).metadata.uid!)?.admin) // prettier-ignore
+      eventually(
+        `${name} is served`,
+        async () => manager.manager.controlPlane((await host.get(name)).metadata.uid!)?.admin,
+      )
     const note = (name: string, data = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
     const names = async (tenant: Client) =>
       (await tenant.list(resources.configmaps, where)).items.map(({ metadata }) => metadata.name!)
@@ -196,7 +199,9 @@ suite('backup authorization', () => {
   const read = { apiGroups: [''], resources: ['secrets'], resourceNames: ['red-kubeconfig'], verbs: ['get'] }
 
   test('a user who may write the virtual cluster and read its kubeconfig', async () => {
-    const { code, stderr } = await cli.run(`backup red -o ${cli.home}/red.backup --kubeconfig ${await user('both', [write, read])}`) // prettier-ignore
+    const { code, stderr } = await cli.run(
+      `backup red -o ${cli.home}/red.backup --kubeconfig ${await user('both', [write, read])}`,
+    )
     assert.equal(code, 0, stderr)
   })
 

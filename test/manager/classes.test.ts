@@ -84,7 +84,10 @@ test("a class takes the place of the manager's flags, and the spec that of the c
 
 test('a class change applies to running clusters, and neither it nor a restart takes their pods down', async () => {
   await label({ tier: 'teams' })
-  await createClass('live', { namespaceSelector: { matchLabels: { tier: 'teams' } }, defaults: { isolation: { quota: { pods: 5 } } } }) // prettier-ignore
+  await createClass('live', {
+    namespaceSelector: { matchLabels: { tier: 'teams' } },
+    defaults: { isolation: { quota: { pods: 5 } } },
+  })
   await start('live', { className: 'live' })
   await deploy(await connect('live'))
   const before = await host.listSyncedObjects()
@@ -153,7 +156,9 @@ test('a spec that was edited during a conflict never runs with the older version
   await createClass('split', { defaults: { isolation: { podSecurity: 'privileged', quota: { pods: 1 } } } })
   await start('mixer', { className: 'split' })
   const authenticationFrom = { secretKeyRef: { name: 'missing', key: 'a' } }
-  await editClass('split', { defaults: { isolation: { podSecurity: 'baseline', quota: { pods: 9 } }, authenticationFrom } }) // prettier-ignore
+  await editClass('split', {
+    defaults: { isolation: { podSecurity: 'baseline', quota: { pods: 9 } }, authenticationFrom },
+  })
   await applied('mixer', 'Conflict', 1)
   await edit('mixer', { isolation: { quota: { pods: 9 } } })
   await failsWith('mixer', /does not fit this virtual cluster/)
@@ -190,14 +195,19 @@ test('a class supplies the service range and the DNS settings, and an invalid ra
 test('a class in use is deleted only after its last virtual cluster', async () => {
   await createClass('used', {})
   await start('user', { className: 'used' })
-  await eventually('the class counts it', async () => (await host.client.get(classes, 'used')).status?.virtualClusters === 1) // prettier-ignore
+  await eventually(
+    'the class counts it',
+    async () => (await host.client.get(classes, 'used')).status?.virtualClusters === 1,
+  )
   await host.client.delete(classes, 'used')
   assert.match((await classIs('used', 'InUse')).message, /used by tenantry\/user;/)
   await host.create('newcomer', { spec: { className: 'used' } })
   assert.match(findCondition(await host.phase('newcomer', 'Failed'), 'Ready').message, /is being deleted/)
   assert.equal((await host.get('user')).status!.phase, 'Running')
   await host.client.delete(clusters, 'user', at)
-  await eventually('the class is gone', async () => (await host.client.list(classes)).items.every(({ metadata }) => metadata.name !== 'used')) // prettier-ignore
+  await eventually('the class is gone', async () =>
+    (await host.client.list(classes)).items.every(({ metadata }) => metadata.name !== 'used'),
+  )
 })
 
 test('the default class goes to new virtual clusters only, and stays when a client replaces the object', async () => {
@@ -210,7 +220,9 @@ test('the default class goes to new virtual clusters only, and stays when a clie
   assert.deepEqual([newer.spec.className, newer.status!.store!.limit], ['standard', '100Mi'])
   assert.equal((await start('classless', { className: '' })).status!.store!.limit, '256Mi')
 
-  const { metadata: { generation } } = await edit('older', { weight: 2 }) // prettier-ignore
+  const {
+    metadata: { generation },
+  } = await edit('older', { weight: 2 })
   await eventually('it is reconciled', async () => (await host.get('older')).status!.observedGeneration === generation)
   assert.equal((await host.get('older')).spec.className, undefined)
   await edit('newer', { className: null })
@@ -219,7 +231,10 @@ test('the default class goes to new virtual clusters only, and stays when a clie
 
 test('a namespace-scoped manager reports that it cannot use classes', async () => {
   await using other = await ManagedHost.start()
-  await using _ = await other.manager('data', { host: new MultiNamespaceClient(other.client, [at.namespace]), namespace: at.namespace }) // prettier-ignore
+  await using _ = await other.manager('data', {
+    host: new MultiNamespaceClient(other.client, [at.namespace]),
+    namespace: at.namespace,
+  })
   await other.create('a', { spec: { className: 'team', placement: 'single' } })
   assert.match(
     findCondition(await other.phase('a', 'Failed'), 'Ready').message,

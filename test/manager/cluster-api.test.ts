@@ -13,7 +13,11 @@ const at = { namespace: 'clusters' }
 
 async function start(): Promise<readonly [HostCluster, ManagementCluster]> {
   const host = await createCluster({ nodes: 1 })
-  await host.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: at.namespace } }) // prettier-ignore
+  await host.client.create(resources.namespaces, {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: at.namespace },
+  })
   await installClusterApi(host.client)
   await host.manager()
   return [host, new ManagementCluster(host.client, at.namespace)]
@@ -25,13 +29,21 @@ async function keeper(host: HostCluster): Promise<string> {
   const metadata = { name: 'keeper' }
   await host.client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata }, at)
   const rules = [
-    { apiGroups: ['tenantry.dev'], resources: ['virtualclusters'], verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'] }, // prettier-ignore
+    {
+      apiGroups: ['tenantry.dev'],
+      resources: ['virtualclusters'],
+      verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    },
     { apiGroups: [''], resources: ['secrets'], verbs: ['get', 'list', 'watch'] },
   ]
   await host.client.create(resources.roles, { apiVersion: `${group}/v1`, kind: 'Role', metadata, rules }, at)
   const roleRef = { apiGroup: group, kind: 'Role', name: 'keeper' }
   const subjects = [{ kind: 'ServiceAccount', name: 'keeper', namespace: at.namespace }]
-  await host.client.create(resources.rolebindings, { apiVersion: `${group}/v1`, kind: 'RoleBinding', metadata, roleRef, subjects }, at) // prettier-ignore
+  await host.client.create(
+    resources.rolebindings,
+    { apiVersion: `${group}/v1`, kind: 'RoleBinding', metadata, roleRef, subjects },
+    at,
+  )
   return asAccount(host.client, host.kubeconfig, at.namespace, 'keeper')
 }
 
@@ -44,7 +56,9 @@ suite('a provider of the Cluster API', () => {
   const virtualCluster = (name: string) => host.client.get<VirtualCluster>(resources.virtualclusters, name, at)
   const gone = (name: string, from = host) =>
     eventually(`${name} is gone`, async () => {
-      const lists = await Promise.all([kinds.controlPlanes, resources.virtualclusters].map((kind) => from.client.list(kind, at))) // prettier-ignore
+      const lists = await Promise.all(
+        [kinds.controlPlanes, resources.virtualclusters].map((kind) => from.client.list(kind, at)),
+      )
       const secrets = await from.client.list(resources.secrets, at)
       return ![...lists, secrets].some(({ items }) => items.some((one) => one.metadata.name!.startsWith(name)))
     })
@@ -79,12 +93,18 @@ suite('a provider of the Cluster API', () => {
   test('nothing happens before it is part of a cluster, and while that is paused', async () => {
     await management.create('still')
     await management.condition('still', 'Available', 'True')
-    const change = (weight: number) => management.change('controlPlanes', 'still', { spec: { virtualCluster: { weight } } }) // prettier-ignore
+    const change = (weight: number) =>
+      management.change('controlPlanes', 'still', { spec: { virtualCluster: { weight } } })
     await management.change('clusters', 'still', { spec: { paused: true } })
     await management.condition('still', 'Paused', 'True')
     await change(7)
     await host.client.delete(kinds.controlPlanes, 'still', at)
-    const alone = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'TenantryControlPlane', metadata: { name: 'alone' }, spec: { version: '1.37.1' } } // prettier-ignore
+    const alone = {
+      apiVersion: 'tenantry.dev/v1alpha1',
+      kind: 'TenantryControlPlane',
+      metadata: { name: 'alone' },
+      spec: { version: '1.37.1' },
+    }
     await host.client.create(kinds.controlPlanes, alone, at)
     // Objects are processed in order, so a later one being ready shows that the earlier ones were handled.
     await management.create('later')
@@ -106,12 +126,22 @@ suite('a provider of the Cluster API', () => {
   })
 
   test('a foreign virtual cluster is left unchanged until it is handed over', async () => {
-    const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'taken' }, spec: {} } // prettier-ignore
+    const object = {
+      apiVersion: 'tenantry.dev/v1alpha1',
+      kind: 'VirtualCluster',
+      metadata: { name: 'taken' },
+      spec: {},
+    }
     await host.client.create(resources.virtualclusters, object, at)
     await management.create('taken')
     const rejected = await management.condition('taken', 'Available', 'False', /exists and is not this control plane's/)
     const annotations = { 'tenantry.dev/control-plane': rejected.metadata.annotations!['tenantry.dev/control-plane'] }
-    await host.client.patch(resources.virtualclusters, 'taken', { type: 'merge', body: { metadata: { annotations } } }, at) // prettier-ignore
+    await host.client.patch(
+      resources.virtualclusters,
+      'taken',
+      { type: 'merge', body: { metadata: { annotations } } },
+      at,
+    )
     await management.condition('taken', 'Available', 'True')
   })
 
@@ -119,14 +149,20 @@ suite('a provider of the Cluster API', () => {
     const metadata = { name: 'standard', annotations: { 'tenantry.dev/is-default-class': 'true' } }
     const spec = { defaults: { isolation: { podSecurity: 'privileged', quota: { pods: 1 } } } }
     await host.client.create(resources.virtualclusterclasses, { metadata, spec })
-    await eventually('the class is ready', async () => (await host.client.get(resources.virtualclusterclasses, 'standard')).status) // prettier-ignore
+    await eventually(
+      'the class is ready',
+      async () => (await host.client.get(resources.virtualclusterclasses, 'standard')).status,
+    )
     const isolation = { quota: { pods: 100 } }
     await management.create('custom', { virtualCluster: { isolation } })
     await management.create('plain')
     for (const name of ['custom', 'plain']) await management.condition(name, 'Available', 'True')
     assert.equal((await virtualCluster('custom')).status!.class, undefined)
     assert.equal((await virtualCluster('plain')).spec.className, 'standard')
-    await host.client.patch(resources.virtualclusterclasses, 'standard', { type: 'merge', body: { metadata: { annotations: null } } }) // prettier-ignore
+    await host.client.patch(resources.virtualclusterclasses, 'standard', {
+      type: 'merge',
+      body: { metadata: { annotations: null } },
+    })
 
     const change = (virtualCluster: object) => management.change('controlPlanes', 'plain', { spec: { virtualCluster } })
     await change({ isolation })
@@ -143,20 +179,37 @@ suite('a provider of the Cluster API', () => {
   })
 
   test('rejections are reported', async () => {
-    await management.create('odd', { virtualCluster: { authenticationFrom: { secretKeyRef: { name: 'none', key: 'a' } } } }) // prettier-ignore
+    await management.create('odd', {
+      virtualCluster: { authenticationFrom: { secretKeyRef: { name: 'none', key: 'a' } } },
+    })
     await management.condition('odd', 'Available', 'False', /Secret "none" not found/)
     await management.create('far', { host: { kubeconfigSecret: 'nowhere' } })
     await management.condition('far', 'Available', 'False', /there is no Secret clusters\/nowhere/)
     const value = Buffer.from('{"users":[{"name":"a","user":{"exec":{"command":"id"}}}]}').toString('base64')
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'nowhere' }, type: 'cluster.x-k8s.io/secret', data: { value } } // prettier-ignore
+    const secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'nowhere' },
+      type: 'cluster.x-k8s.io/secret',
+      data: { value },
+    }
     await host.client.create(resources.secrets, secret, at)
     await management.condition('far', 'Available', 'False', /has exec, which refers to a file or program/)
   })
 
   test('infrastructure is ready immediately', async () => {
-    const { metadata } = await host.client.create(kinds.clusters, { apiVersion: CLUSTER_API_VERSION, kind: 'Cluster', metadata: { name: 'topology' }, spec: {} }, at) // prettier-ignore
+    const { metadata } = await host.client.create(
+      kinds.clusters,
+      { apiVersion: CLUSTER_API_VERSION, kind: 'Cluster', metadata: { name: 'topology' }, spec: {} },
+      at,
+    )
     const owner = { apiVersion: CLUSTER_API_VERSION, kind: 'Cluster', name: 'topology', uid: metadata.uid! }
-    const infrastructure = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'TenantryCluster', metadata: { name: 'topology', ownerReferences: [owner] }, spec: {} } // prettier-ignore
+    const infrastructure = {
+      apiVersion: 'tenantry.dev/v1alpha1',
+      kind: 'TenantryCluster',
+      metadata: { name: 'topology', ownerReferences: [owner] },
+      spec: {},
+    }
     await host.client.create(kinds.infrastructures, infrastructure, at)
     await eventually('the control plane is provisioned', async () => {
       const now = await host.client.get(kinds.infrastructures, 'topology', at)
@@ -187,7 +240,13 @@ suite('a provider of the Cluster API', () => {
       await other.condition('moved', 'Available', 'False', /set spec.host to the host cluster that runs it/)
       assert.deepEqual((await secondHost.client.list(resources.virtualclusters, at)).items, [])
       const value = Buffer.from(await keeper(host)).toString('base64')
-      const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'host' }, type: 'cluster.x-k8s.io/secret', data: { value } } // prettier-ignore
+      const secret = {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { name: 'host' },
+        type: 'cluster.x-k8s.io/secret',
+        data: { value },
+      }
       await secondHost.client.create(resources.secrets, secret, at)
       await other.change('controlPlanes', 'moved', { spec: { host: { kubeconfigSecret: 'host' } } })
       const there = await other.condition('moved', 'Available', 'True')

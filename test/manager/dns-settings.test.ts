@@ -48,7 +48,11 @@ test('spec.dns', async (t) => {
   async function connect(cluster: string, tlsServerName = 'kubernetes'): Promise<HttpsClient> {
     const { data } = await host.client.get(resources.secrets, `${cluster}-kubeconfig`, at)
     const connection = parseKubeconfig(Buffer.from(data.kubeconfig, 'base64').toString())
-    const client = new HttpsClient({ ...connection, server: `https://127.0.0.1:${await readPort(cluster)}`, tlsServerName }) // prettier-ignore
+    const client = new HttpsClient({
+      ...connection,
+      server: `https://127.0.0.1:${await readPort(cluster)}`,
+      tlsServerName,
+    })
     cleanup.defer(() => client.close())
     return client
   }
@@ -63,13 +67,20 @@ test('spec.dns', async (t) => {
   }
 
   const classDns = { forwarders: [publicDns.server], hosts: [{ ip: '192.0.2.9', hostnames: ['registry.example'] }] }
-  await host.client.create(resources.virtualclusterclasses, { metadata: { name: 'team' }, spec: { defaults: { dns: classDns } } }) // prettier-ignore
+  await host.client.create(resources.virtualclusterclasses, {
+    metadata: { name: 'team' },
+    spec: { defaults: { dns: classDns } },
+  })
   const specs = {
     red: { dns: { clusterDomain: 'red.test', stubZones: [{ zone: 'corp.example', servers: [corpDns.server] }] } },
     blue: { engine: 'dedicated', placement: 'single' },
   }
   for (const [name, spec] of Object.entries(specs))
-    await host.client.create(resources.virtualclusters, { metadata: { name }, spec: { className: 'team', ...spec } }, at) // prettier-ignore
+    await host.client.create(
+      resources.virtualclusters,
+      { metadata: { name }, spec: { className: 'team', ...spec } },
+      at,
+    )
   for (const name of Object.keys(specs)) await waitForCondition(name, 'DnsApplied', 'Applied')
   const [red, blue] = [await connect('red'), await connect('blue')]
   const service = { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }

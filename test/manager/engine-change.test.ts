@@ -57,14 +57,19 @@ for (const store of ['sqlite', 'postgres', 'memory'])
         const child = findChildByTitle('tenantry cluster tenantry/moving', manager.pid)
         assert.equal(child !== undefined, engine === 'dedicated')
         const { items } = await tenant.list(resources.configmaps, inDefault)
-        assert.deepEqual(acknowledged.filter((name) => !items.some(({ metadata }) => metadata.name === name)), []) // prettier-ignore
+        assert.deepEqual(
+          acknowledged.filter((name) => !items.some(({ metadata }) => metadata.name === name)),
+          [],
+        )
         await syncPods(tenant, host.client)
         assert.deepEqual(await host.listSyncedObjects(), synced)
       }
 
       await setEngine('dedicated')
       if (store === 'sqlite') {
-        await eventually('the process is starting', () => findChildByTitle('tenantry cluster tenantry/moving', manager.pid)) // prettier-ignore
+        await eventually('the process is starting', () =>
+          findChildByTitle('tenantry cluster tenantry/moving', manager.pid),
+        )
         await end(manager, 'SIGKILL')
         manager = await startManager()
       }

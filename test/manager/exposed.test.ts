@@ -23,7 +23,11 @@ async function startProxy() {
     proxy.connections++
     if (proxy.target === undefined) return void client.destroy()
     const backend = connect(proxy.target, '127.0.0.1')
-    client.on('error', () => backend.destroy()).pipe(backend).on('error', () => client.destroy()).pipe(client) // prettier-ignore
+    client
+      .on('error', () => backend.destroy())
+      .pipe(backend)
+      .on('error', () => client.destroy())
+      .pipe(client)
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   proxy.port = (server.address() as AddressInfo).port

@@ -10,7 +10,11 @@ import { resources } from '../../src/client/resources.ts'
 import { createCluster, createVirtualCluster, forkVirtualCluster } from '../../src/index.ts'
 import { VolumeCloner } from '../../src/manager/fork/volumes.ts'
 import { defaultRules } from '../../src/syncer/policy/host-rules.ts'
-import { volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
+import {
+  volumeSnapshotClasses,
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from '../../src/syncer/resources/storage/snapshot-api.ts'
 import * as library from '../../src/library/index.ts'
 import { findSource } from '../../src/manager/fork/source.ts'
 import { asAccount } from '../support/account.ts'
@@ -143,16 +147,33 @@ describe('tenantry fork', () => {
     await host.create('shop')
     await host.phase('shop', 'Running')
     const shop = await connect('shop')
-    await shop.create(resources.ingresses, { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } }, inDefault) // prettier-ignore
+    await shop.create(
+      resources.ingresses,
+      { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } },
+      inDefault,
+    )
     const containers = [{ name: 'a', image: 'a' }]
-    await shop.create(resources.pods, { metadata: { name: 'blocked' }, spec: { containers, nodeName: 'unknown' } }, inDefault) // prettier-ignore
+    await shop.create(
+      resources.pods,
+      { metadata: { name: 'blocked' }, spec: { containers, nodeName: 'unknown' } },
+      inDefault,
+    )
     await shop.create(resources.pods, { metadata: { name: 'free' }, spec: { containers } }, inDefault)
-    await eventually('a pod runs', async () => (await shop.get(resources.pods, 'free', inDefault)).status.phase === 'Running') // prettier-ignore
+    await eventually(
+      'a pod runs',
+      async () => (await shop.get(resources.pods, 'free', inDefault)).status.phase === 'Running',
+    )
 
-    assert.match(await succeed('fork shop shop-copy'), /the Ingress default\/web has host names of the source \(shop\.example\)/) // prettier-ignore
+    assert.match(
+      await succeed('fork shop shop-copy'),
+      /the Ingress default\/web has host names of the source \(shop\.example\)/,
+    )
     const copy = await connect('shop-copy')
     assert.equal((await copy.get(resources.pods, 'blocked', inDefault)).spec.nodeName, 'unknown')
-    await eventually('the other pod runs', async () => (await copy.get(resources.pods, 'free', inDefault)).status.phase === 'Running') // prettier-ignore
+    await eventually(
+      'the other pod runs',
+      async () => (await copy.get(resources.pods, 'free', inDefault)).status.phase === 'Running',
+    )
     assert.equal((await listOnHost(resources.pods, 'shop-copy')).length, 1)
   })
 
@@ -166,7 +187,9 @@ describe('tenantry fork', () => {
   it('provisions a claim from a snapshot of the source, and leaves no snapshot behind', async () => {
     const snapshotClass = { metadata: { name: 'daily' }, driver: 'simulated.tenantry.dev', deletionPolicy: 'Delete' }
     await host.client.create(volumeSnapshotClasses, snapshotClass)
-    const count = async () => (await host.client.list(volumeSnapshots)).items.length + (await host.client.list(volumeSnapshotContents)).items.length // prettier-ignore
+    const count = async () =>
+      (await host.client.list(volumeSnapshots)).items.length +
+      (await host.client.list(volumeSnapshotContents)).items.length
     for (const name of ['cloned', 'abandoned']) {
       await host.create(name, { spec: { from: { name: 'source', volumes: true }, paused: true } })
       const taken = await eventually('a snapshot', async () => (await host.client.list(volumeSnapshots)).items[0])
@@ -236,7 +259,12 @@ describe('tenantry fork', () => {
     const lacksPatch = /verb "patch" on virtualclusters "source" in namespace "tenantry"/
     await assert.rejects(create('direct', { from }), lacksPatch)
     await assert.rejects(setFrom('by-class'), lacksPatch)
-    await grant('patch', 'tenantry', { apiGroups: ['tenantry.dev'], resources: ['virtualclusters'], resourceNames: ['source'], verbs: ['patch'] }) // prettier-ignore
+    await grant('patch', 'tenantry', {
+      apiGroups: ['tenantry.dev'],
+      resources: ['virtualclusters'],
+      resourceNames: ['source'],
+      verbs: ['patch'],
+    })
     await assert.rejects(create('direct', { from }), /verb "get" on secrets "source-kubeconfig"/)
 
     // The user's own cluster claims the state of the source.
@@ -248,7 +276,12 @@ describe('tenantry fork', () => {
     await create('stolen', { from: { name: 'decoy' } })
     await waitFor('stolen', 'WaitingForSource')
 
-    await grant('get', 'tenantry', { apiGroups: [''], resources: ['secrets'], resourceNames: ['source-kubeconfig'], verbs: ['get'] }) // prettier-ignore
+    await grant('get', 'tenantry', {
+      apiGroups: [''],
+      resources: ['secrets'],
+      resourceNames: ['source-kubeconfig'],
+      verbs: ['get'],
+    })
     await assert.rejects(setFrom('running'), /spec\.from.*applies only to a new virtual cluster/)
     await setFrom('by-class')
     await waitFor('by-class', 'Serving')

@@ -76,7 +76,12 @@ suite('isolation', () => {
       /spec\.nodeSelector asks for tenantry\.dev\/virtual-cluster=somebody\.else, but .*=tenantry\.own/,
     )
     await tenant.client.create(resources.pods, pod('placed', { nodeSelector: { disk: 'ssd' } }), at)
-    await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'gvisor' }, handler: 'runsc' }) // prettier-ignore
+    await cluster.client.create(resources.runtimeclasses, {
+      apiVersion: 'node.k8s.io/v1',
+      kind: 'RuntimeClass',
+      metadata: { name: 'gvisor' },
+      handler: 'runsc',
+    })
     const { spec } = (await onHost('placed')) as KubeObject & { spec: KubeObject['spec'] }
     assert.deepEqual(spec.nodeSelector, { disk: 'ssd', 'tenantry.dev/virtual-cluster': 'tenantry.own' })
     assert.equal(spec.runtimeClassName, 'gvisor')
@@ -85,7 +90,12 @@ suite('isolation', () => {
 
   test('a pod may name another runtime class that is allowed, and no other', async () => {
     for (const name of ['kata', 'runc-plain'])
-      await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler: name }) // prettier-ignore
+      await cluster.client.create(resources.runtimeclasses, {
+        apiVersion: 'node.k8s.io/v1',
+        kind: 'RuntimeClass',
+        metadata: { name },
+        handler: name,
+      })
     await using tenant = closing(await tenantOf('choosy', { isolation: { runtimeClasses: ['kata'] } }))
     const mirrored = await eventually('the tenant sees its RuntimeClass', async () => {
       const { items } = await tenant.client.list(resources.runtimeclasses)
@@ -94,7 +104,12 @@ suite('isolation', () => {
     assert.deepEqual(mirrored, ['kata'])
     await tenant.client.create(resources.pods, pod('sandbox', { runtimeClassName: 'kata' }), at)
     assert.equal((await onHost('sandbox'))['spec'].runtimeClassName, 'kata')
-    const own = (name: string, handler: string) => ({ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler }) // prettier-ignore
+    const own = (name: string, handler: string) => ({
+      apiVersion: 'node.k8s.io/v1',
+      kind: 'RuntimeClass',
+      metadata: { name },
+      handler,
+    })
     await tenant.client.create(resources.runtimeclasses, own('runc-plain', 'runc-plain'))
     await tenant.client.create(resources.runtimeclasses, own('mine', 'kata'))
     await tenant.client.create(resources.pods, pod('weaker', { runtimeClassName: 'runc-plain' }), at)
@@ -103,7 +118,10 @@ suite('isolation', () => {
     const readCondition = async (): Promise<unknown> =>
       (await tenant.client.list(resources.events, at)).items.find((one) => one['involvedObject'].name === 'weaker')
     const event = (await eventually('the tenant gets a warning event', readCondition)) as KubeObject
-    assert.match(event['message'] as string, /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host administrator does not allow; allowed: kata \(kata\)/) // prettier-ignore
+    assert.match(
+      event['message'] as string,
+      /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host administrator does not allow; allowed: kata \(kata\)/,
+    )
     // The pod runs once the host administrator offers it.
     const body = { spec: { isolation: { runtimeClasses: ['kata', 'runc-plain'] } } }
     await cluster.client.patch(resources.virtualclusters, 'choosy', { type: 'merge', body }, host)
@@ -124,10 +142,15 @@ suite('isolation', () => {
       assert.ok(Number(metadata.resourceVersion) < Number(hostObject.metadata.resourceVersion))
 
     const allowAll = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] }
-    const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'open' }, spec: allowAll } // prettier-ignore
+    const policy = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'open' },
+      spec: allowAll,
+    }
     await tenant.client.create(resources.networkpolicies, policy, at)
     await eventually("the isolation policy leaves the pod to the tenant's policy", async () => {
-      const { metadata } = await cluster.client.get(resources.pods, hostObject.metadata.name!, within) // prettier-ignore
+      const { metadata } = await cluster.client.get(resources.pods, hostObject.metadata.name!, within)
       return metadata.labels!['tenantry.dev/policies'] === 'ingress'
     })
     const open = await eventually('the policy is on the host', async () => named('open', await policies()))
@@ -190,7 +213,12 @@ suite('isolation', () => {
         responses.find((one) => one !== 'made')!,
         /is forbidden: exceeded quota: tenantry, requested: pods=1, used: pods=20, limited: pods=20$/,
       )
-      await cluster.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { isolation: { quota: { pods: 21 } } } } }, host) // prettier-ignore
+      await cluster.client.patch(
+        resources.virtualclusters,
+        name,
+        { type: 'merge', body: { spec: { isolation: { quota: { pods: 21 } } } } },
+        host,
+      )
       const { status } = await settled(name, 'Running')
       assert.equal(status!.isolation!.quota!['pods'], '21')
       await eventually('the quota admits one more pod', async () => (await create(100)) === 'made')
@@ -226,7 +254,13 @@ suite('isolation', () => {
   })
 
   test('sandbox overhead counts against the quota; older pods keep running and get a warning', async () => {
-    await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'heavy' }, handler: 'heavy', overhead: { podFixed: { cpu: '250m' } } }) // prettier-ignore
+    await cluster.client.create(resources.runtimeclasses, {
+      apiVersion: 'node.k8s.io/v1',
+      kind: 'RuntimeClass',
+      metadata: { name: 'heavy' },
+      handler: 'heavy',
+      overhead: { podFixed: { cpu: '250m' } },
+    })
     const isolation = { quota: { 'requests.cpu': '1' } }
     await using tenant = closing(await tenantOf('heavy', { isolation }))
     const containers = [{ name: 'c', image: 'busybox', resources: { requests: { cpu: '400m' } } }]
@@ -253,7 +287,12 @@ suite('isolation', () => {
   })
 
   test('a profile that needs further settings names them', async () => {
-    const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'unsaid' }, spec: { isolation: { profile: 'sandboxed' } } } // prettier-ignore
+    const object = {
+      apiVersion: 'tenantry.dev/v1alpha1',
+      kind: 'VirtualCluster',
+      metadata: { name: 'unsaid' },
+      spec: { isolation: { profile: 'sandboxed' } },
+    }
     await cluster.client.create(resources.virtualclusters, object, host)
     const { status } = await settled('unsaid', 'Failed')
     assert.match(status!.conditions!.find(({ type }) => type === 'Ready')!.message, /needs a runtimeClass/)
@@ -263,5 +302,10 @@ suite('isolation', () => {
 const closing = (client: HttpsClient) => ({ client, [Symbol.asyncDispose]: () => client.close() })
 
 function pod(name: string, spec: object): KubeObject {
-  return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'c', image: 'busybox' }], ...spec } } // prettier-ignore
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name },
+    spec: { containers: [{ name: 'c', image: 'busybox' }], ...spec },
+  }
 }

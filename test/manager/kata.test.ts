@@ -4,7 +4,15 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, defaultRules, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  defaultRules,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -32,7 +40,12 @@ suite('Kata', () => {
     for (const [shim, [memory, cpu]] of Object.entries(SHIMS)) {
       const name = `kata-${shim}`
       const rest = { handler: name, overhead: { podFixed: { memory, cpu } }, scheduling: { nodeSelector: NODES } }
-      await host.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, ...rest }) // prettier-ignore
+      await host.client.create(resources.runtimeclasses, {
+        apiVersion: 'node.k8s.io/v1',
+        kind: 'RuntimeClass',
+        metadata: { name },
+        ...rest,
+      })
     }
     const isolation = {
       profile: 'sandboxed',
@@ -51,7 +64,11 @@ suite('Kata', () => {
   const create = (name: string, spec: object = {}, annotations: Record<string, string> = {}) => {
     const containers = [{ name: 'c', image: 'i', resources: { requests: { memory: '64Mi' } } }]
     const metadata = { name, annotations }
-    return tenant.client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers, ...spec } }, at) // prettier-ignore
+    return tenant.client.create(
+      resources.pods,
+      { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers, ...spec } },
+      at,
+    )
   }
   const onHost = (name: string): Promise<KubeObject> =>
     eventually(`${name} is on the host`, async () => {
@@ -104,7 +121,12 @@ suite('Kata', () => {
 
 test('with default rules a sandboxed pod cannot configure Kata, and its tenant is warned', async () => {
   await using host = await createCluster({ nodes: 1 })
-  await host.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'kata' }, handler: 'kata' }) // prettier-ignore
+  await host.client.create(resources.runtimeclasses, {
+    apiVersion: 'node.k8s.io/v1',
+    kind: 'RuntimeClass',
+    metadata: { name: 'kata' },
+    handler: 'kata',
+  })
   await using tenant = await createVirtualCluster({
     host,
     name: 'boxed',

@@ -84,7 +84,12 @@ suite('the manager', () => {
       const left = await host.client.get(resources.virtualclusters, name, at)
       return left.metadata.finalizers?.join() === 'example.com/other'
     })
-    await host.client.patch(resources.virtualclusters, name, { type: 'json', body: [{ op: 'remove', path: '/metadata/finalizers' }] }, at) // prettier-ignore
+    await host.client.patch(
+      resources.virtualclusters,
+      name,
+      { type: 'json', body: [{ op: 'remove', path: '/metadata/finalizers' }] },
+      at,
+    )
     await gone(name)
     await host.client.create(resources.virtualclusters, object(name), at)
     await eventually('the same name serves again', async () => {
@@ -98,10 +103,10 @@ suite('the manager', () => {
     const all = await Promise.all(names.map((name) => createVirtualCluster({ host, name })))
     const held = (finalizers: string[]) =>
       Promise.all(
-        all.map(
-          (one, i) =>
-          host.client
-            .create(resources.configmaps, {
+        all.map((one, i) =>
+          host.client.create(
+            resources.configmaps,
+            {
               apiVersion: 'v1',
               kind: 'ConfigMap',
               metadata: {
@@ -109,7 +114,9 @@ suite('the manager', () => {
                 finalizers,
                 labels: { 'tenantry.dev/managed-by': 'tenantry', 'tenantry.dev/cluster-uid': one.object.metadata.uid! },
               },
-            }, at), // prettier-ignore
+            },
+            at,
+          ),
         ),
       )
     await held(['example.com/hold'])
@@ -121,7 +128,12 @@ suite('the manager', () => {
     await using quick = await createVirtualCluster({ host, name: 'quick' })
     assert.equal(quick.object.status?.phase, 'Running')
     for (let i = 0; i < names.length; i++)
-      await host.client.patch(resources.configmaps, `held-${i}`, { type: 'json', body: [{ op: 'remove', path: '/metadata/finalizers' }] }, at) // prettier-ignore
+      await host.client.patch(
+        resources.configmaps,
+        `held-${i}`,
+        { type: 'json', body: [{ op: 'remove', path: '/metadata/finalizers' }] },
+        at,
+      )
     for (const name of names) await gone(name)
   })
 })

@@ -29,7 +29,14 @@ test(
       await host.create(name, { spec: { engine: ENGINES[name] } })
       return stack.adopt(await connectTenant(host, name), (client) => client.close())
     }
-    const [a, b, c, d, e, quiet] = await Promise.all([start('a'), start('b'), start('c'), start('d'), start('e'), start('quiet')]) // prettier-ignore
+    const [a, b, c, d, e, quiet] = await Promise.all([
+      start('a'),
+      start('b'),
+      start('c'),
+      start('d'),
+      start('e'),
+      start('quiet'),
+    ])
 
     // The first tenant reaches its own limit, and the next four share the rest of the budget.
     const first = await fill(a, { bytes: LARGE, most: 205, writers: WRITERS })
@@ -46,7 +53,9 @@ test(
     await cgroup.killAll()
     await cgroup.startTenantry(args)
     for (const [i, client] of [a, b, c, d, e].entries()) {
-      const { metadata } = await eventually('the tenant serves again', () => client.list(resources.secrets, { ...inDefault, limit: 1 })) // prettier-ignore
+      const { metadata } = await eventually('the tenant serves again', () =>
+        client.list(resources.secrets, { ...inDefault, limit: 1 }),
+      )
       assert.ok(metadata.remainingItemCount! + 1 >= [first, ...others][i]!.count, 'every accepted Secret is there')
     }
     await assert.rejects(a.create(resources.secrets, buildSecret('after', LARGE), inDefault), { code: 403 })

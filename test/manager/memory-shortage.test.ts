@@ -82,7 +82,10 @@ test('a virtual cluster with too many connections and watches gets 429, while an
   for (let i = 0; i < 30; i++) assert.equal((await get(quiet!.connect(), WATCH)).status, 200)
 
   for (const session of sessions) session.destroy()
-  await eventually('the closed watches no longer count', async () => (await get(greedy!.connect(), WATCH, padding)).status === 200) // prettier-ignore
+  await eventually(
+    'the closed watches no longer count',
+    async () => (await get(greedy!.connect(), WATCH, padding)).status === 200,
+  )
 })
 
 test('when memory is short, a watch whose client does not read is aborted, and a watch that is read continues', async (t) => {

@@ -1,7 +1,13 @@
 /** A virtual cluster with some host nodes to itself, which also uses the shared nodes. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -15,7 +21,10 @@ suite('some nodes for itself', () => {
   let other: TestVirtualCluster
   before(async () => {
     host = await createCluster({ nodes: 2 })
-    const body = { metadata: { labels: { [KEY]: VALUE } }, spec: { taints: [{ key: KEY, value: VALUE, effect: 'NoSchedule' }] } } // prettier-ignore
+    const body = {
+      metadata: { labels: { [KEY]: VALUE } },
+      spec: { taints: [{ key: KEY, value: VALUE, effect: 'NoSchedule' }] },
+    }
     await eventually('the node exists', () =>
       host.client.patch(resources.nodes, OWN!, { type: 'merge', body }).catch(() => undefined),
     )
@@ -30,10 +39,17 @@ suite('some nodes for itself', () => {
   })
 
   const run = ({ client }: TestVirtualCluster, name: string, spec: object) =>
-    client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } }, at) // prettier-ignore
+    client.create(
+      resources.pods,
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } },
+      at,
+    )
   const statusOf = async ({ client }: TestVirtualCluster, name: string) => {
     const { spec, status } = await client.get(resources.pods, name, at)
-    return { node: spec.nodeName as string | undefined, ...(status as { phase: string; conditions?: readonly { message?: string }[] }) } // prettier-ignore
+    return {
+      node: spec.nodeName as string | undefined,
+      ...(status as { phase: string; conditions?: readonly { message?: string }[] }),
+    }
   }
 
   test('its pods run on both', async () => {

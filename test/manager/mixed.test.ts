@@ -5,7 +5,14 @@ import { silentLog } from '../../src/cluster/log.ts'
 import { ControllerEngine } from '../../src/controllers/engine.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { joiningNodes } from '../../src/controllers/controller-sets.ts'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import {
+  createCluster,
+  createVirtualCluster,
+  resources,
+  type HostCluster,
+  type KubeObject,
+  type TestVirtualCluster,
+} from '../../src/index.ts'
 import { at, podOf } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
@@ -83,7 +90,12 @@ suite('nodes of the host and others', () => {
     const labels = { app: 'agent' }
     const { containers } = podOf('x')['spec']
     const template = { metadata: { labels }, spec: { containers, tolerations: [{ operator: 'Exists' }] } }
-    const set = { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'agent' }, spec: { selector: { matchLabels: labels }, template } } // prettier-ignore
+    const set = {
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
+      metadata: { name: 'agent' },
+      spec: { selector: { matchLabels: labels }, template },
+    }
     await tenant.client.create(workloads.daemonsets, set, at)
     await eventually('both DaemonSet pods are ready', async () => {
       const { status } = await tenant.client.get(workloads.daemonsets, 'agent', at)
@@ -108,17 +120,33 @@ suite('nodes of the host and others', () => {
     await create(podOf('web-home', HOME, { labels }))
     await Promise.all(['web-shared', 'web-home'].map(runs))
     const slices = await eventually('both pods are in an EndpointSlice', async () => {
-      const { items } = await tenant.client.list(resources.endpointslices, { ...at, labelSelector: 'kubernetes.io/service-name=web' }) // prettier-ignore
+      const { items } = await tenant.client.list(resources.endpointslices, {
+        ...at,
+        labelSelector: 'kubernetes.io/service-name=web',
+      })
       return items.length === 2 && items.every((one) => one['endpoints'].length === 1) && items
     })
-    const routed = slices.map(({ metadata, endpoints }) => [endpoints[0].targetRef.name, metadata.labels!['service.kubernetes.io/headless']]) // prettier-ignore
+    const routed = slices.map(({ metadata, endpoints }) => [
+      endpoints[0].targetRef.name,
+      metadata.labels!['service.kubernetes.io/headless'],
+    ])
     assert.deepEqual(Object.fromEntries(routed), { 'web-home': undefined, 'web-shared': '' })
   })
 
   test('no machine joins under a name that the host has', async () => {
-    const reviews = { group: 'authorization.k8s.io', version: 'v1', resource: 'subjectaccessreviews', kind: 'SubjectAccessReview', namespaced: false } // prettier-ignore
+    const reviews = {
+      group: 'authorization.k8s.io',
+      version: 'v1',
+      resource: 'subjectaccessreviews',
+      kind: 'SubjectAccessReview',
+      namespaced: false,
+    }
     const requestsOf = async (node: string) => {
-      const spec = { user: `system:node:${node}`, groups: ['system:nodes'], resourceAttributes: { verb: 'create', resource: 'pods' } } // prettier-ignore
+      const spec = {
+        user: `system:node:${node}`,
+        groups: ['system:nodes'],
+        resourceAttributes: { verb: 'create', resource: 'pods' },
+      }
       const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: {}, spec }
       return (await tenant.client.create(reviews, review))['status'] as { allowed: boolean; reason?: string }
     }

@@ -42,7 +42,11 @@ interface Level {
 /** Creates a virtual cluster with a manager that runs on `host`. */
 async function level(host: Client, manager: Manager, name: string, isolation: object): Promise<Level> {
   const kind = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster' }
-  const created = await host.create<VirtualCluster>(resources.virtualclusters, { ...kind, metadata: { name }, spec: { isolation } }, installed) // prettier-ignore
+  const created = await host.create<VirtualCluster>(
+    resources.virtualclusters,
+    { ...kind, metadata: { name }, spec: { isolation } },
+    installed,
+  )
   await eventually(`${name} runs`, async () => {
     const { status } = await host.get<VirtualCluster>(resources.virtualclusters, name, installed)
     return status?.phase === 'Running'
@@ -65,7 +69,10 @@ suite('tenants of tenants', () => {
     writeFileSync(file, kubeconfig, { mode: 0o600 })
     const { code, stderr } = await cli.run(`install --image ${IMAGE} --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
-    const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir: '' }) }), (one) => one.close()) // prettier-ignore
+    const runtime = ends.adopt(
+      new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir: '' }) }),
+      (one) => one.close(),
+    )
     // Containers do not run on simulated nodes, so this process acts as the installed manager, with its permissions.
     const connection = parseKubeconfig(await asAccount(client, kubeconfig, installed.namespace, 'tenantry'))
     const nestedClient = ends.adopt(new HttpsClient(connection), (one) => one.close())
@@ -124,7 +131,11 @@ suite('tenants of tenants', () => {
     const labels = { app: 'web' }
     const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'web' }] } }
     const spec = { replicas: 2, selector: { matchLabels: labels }, template }
-    await inner.client.create(resources.deployments, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: DEPLOYMENT }, spec }, at) // prettier-ignore
+    await inner.client.create(
+      resources.deployments,
+      { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: DEPLOYMENT }, spec },
+      at,
+    )
     await eventually('the virtual cluster is available', async () => {
       const { status } = await inner.client.get(resources.deployments, DEPLOYMENT, at)
       return (status as { availableReplicas?: number }).availableReplicas === 2
@@ -139,7 +150,11 @@ suite('tenants of tenants', () => {
   test('the isolation of outer clusters applies to inner clusters', async () => {
     for (const { spec } of await synced()) assert.equal(spec.runtimeClassName, 'gvisor')
     const containers = [{ name: 'c', image: 'i', securityContext: { privileged: true } }]
-    await inner.client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'root' }, spec: { containers } }, at) // prettier-ignore
+    await inner.client.create(
+      resources.pods,
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'root' }, spec: { containers } },
+      at,
+    )
     await waitForMessage('root', /privileged/)
     assert.equal((await synced()).length, 2)
     await inner.client.delete(resources.pods, 'root', at)

@@ -54,9 +54,13 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
       child.stderr!.on('data', (piece) => (log += piece))
       return cleanup.adopt(child, async () => void (await end(child, 'SIGTERM')))
     }
-    const migrate = (to: string, directory: string) => cli.run(`migrate-store --to ${to} --data-dir ${host.path(directory)}`) // prettier-ignore
+    const migrate = (to: string, directory: string) =>
+      cli.run(`migrate-store --to ${to} --data-dir ${host.path(directory)}`)
     const getPort = (slice: string) =>
-      eventually(`${slice} has a port`, async () => (await host.client.get(resources.endpointslices, slice, at))['ports'][0].port as number) // prettier-ignore
+      eventually(
+        `${slice} has a port`,
+        async () => (await host.client.get(resources.endpointslices, slice, at))['ports'][0].port as number,
+      )
 
     let manager = await startManager('first', 'sqlite')
     const tenants = await Promise.all(
@@ -69,7 +73,18 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
     const [synced, written] = [await host.listSyncedObjects(), [] as string[]]
     const writeSecrets = async (name: string) => {
       const secret = { metadata: { name }, stringData: { value: 'confidential' } }
-      await Promise.all(tenants.map((tenant) => eventually(`${name} is written`, () => tenant.patch(resources.secrets, name, { type: 'apply', body: { apiVersion: 'v1', kind: 'Secret', ...secret } }, { ...inDefault, fieldManager: 'test' })))) // prettier-ignore
+      await Promise.all(
+        tenants.map((tenant) =>
+          eventually(`${name} is written`, () =>
+            tenant.patch(
+              resources.secrets,
+              name,
+              { type: 'apply', body: { apiVersion: 'v1', kind: 'Secret', ...secret } },
+              { ...inDefault, fieldManager: 'test' },
+            ),
+          ),
+        ),
+      )
       written.push(name)
     }
     /** The clients keep their first kubeconfigs throughout. */
@@ -77,7 +92,10 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
       for (const tenant of tenants) {
         await running(tenant, 2)
         const { items } = await tenant.list(resources.secrets, inDefault)
-        assert.deepEqual(items.map(({ metadata }) => metadata.name), written.toSorted()) // prettier-ignore
+        assert.deepEqual(
+          items.map(({ metadata }) => metadata.name),
+          written.toSorted(),
+        )
       }
       assert.deepEqual(await host.listSyncedObjects(), synced)
     }
@@ -123,7 +141,9 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
     await end(manager, 'SIGKILL')
     cli.env['TENANTRY_ENCRYPTION_KEYS'] = `${newKey},${oldKey}`
     manager = await startManager('second', 'postgres')
-    await eventually('the old key is unused', async () => (await PostgresBackend.open({ url, encryptionKeys: newKey })).close().then(() => true)) // prettier-ignore
+    await eventually('the old key is unused', async () =>
+      (await PostgresBackend.open({ url, encryptionKeys: newKey })).close().then(() => true),
+    )
     await checkTenants()
     await end(manager, 'SIGTERM')
 
@@ -165,7 +185,9 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
 
     const thief = await PostgresBackend.open({ url })
     await takeRange(thief, `virtual/${(await host.get('packed')).metadata.uid!}`)
-    await eventually('a write succeeds', () => tenant.create(resources.configmaps, { metadata: { generateName: 'x' } }, inDefault)) // prettier-ignore
+    await eventually('a write succeeds', () =>
+      tenant.create(resources.configmaps, { metadata: { generateName: 'x' } }, inDefault),
+    )
     assert.match(log, /is no longer held by this process; joining the replicas again/)
     await Promise.all([thief.close(), tenant.close()])
     await runtime.close()
@@ -189,7 +211,11 @@ describe('a manager on PostgreSQL', { skip: skipWithoutPostgres() }, () => {
       using send = createRawSender(await createTenant(host, engine))
       const path = '/api/v1/namespaces/default/configmaps'
       const create = (name: string) =>
-        send(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ metadata: { name } }) }) // prettier-ignore
+        send(path, {
+          method: 'POST',
+          headers: { 'content-type': 'application/json' },
+          body: JSON.stringify({ metadata: { name } }),
+        })
       let attempts = 0
       // A controller's write may be the one that is sent, and then the request gets 503.
       const unconfirmed = await eventually('a write is unconfirmed', async () => {

@@ -24,7 +24,10 @@ test('the second virtual cluster gets the prewarmed process, without any earlier
     assert.equal(findChildByTitle('tenantry cluster tenantry/second'), waiting)
     const at = { namespace: 'default' }
     const { items } = await second.client.list(resources.configmaps, at)
-    assert.deepEqual(items.map(({ metadata }) => metadata.name), ['kube-root-ca.crt']) // prettier-ignore
+    assert.deepEqual(
+      items.map(({ metadata }) => metadata.name),
+      ['kube-root-ca.crt'],
+    )
     const spec = { containers: [{ name: 'c', image: 'web:1' }] }
     await second.client.create(resources.pods, { metadata: { name: 'web' }, spec }, at)
     await eventually('the pod runs', async () =>

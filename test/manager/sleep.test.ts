@@ -190,7 +190,12 @@ suite('spec.sleep', () => {
     await using local = await createCluster({ store: 'memory' })
     await local.manager()
     const spec = { defaults: { sleep: { afterIdle: '10m' } } }
-    await local.client.create(resources.virtualclusterclasses, { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualClusterClass', metadata: { name: 'drowsy' }, spec }) // prettier-ignore
+    await local.client.create(resources.virtualclusterclasses, {
+      apiVersion: 'tenantry.dev/v1alpha1',
+      kind: 'VirtualClusterClass',
+      metadata: { name: 'drowsy' },
+      spec,
+    })
     for (const options of [
       { name: 'own', ...spec.defaults },
       { name: 'classed', className: 'drowsy' },
@@ -242,7 +247,8 @@ suite('spec.sleep', () => {
   test('the retries of a failing spec.init do not keep a cluster awake', async () => {
     const init = { manifests: [{ inline: '{apiVersion: example.com/v1, kind: Widget, metadata: {name: a}}' }] }
     await host.create('failing', { spec: { init, sleep: { afterIdle: '8m' } } })
-    const getInitReason = async () => (await host.get('failing')).status?.conditions?.find(({ type }) => type === 'Initialized')?.reason // prettier-ignore
+    const getInitReason = async () =>
+      (await host.get('failing')).status?.conditions?.find(({ type }) => type === 'Initialized')?.reason
     await eventually('it has failed', async () => (await getInitReason()) === 'InitFailed')
     await eventually('it is asleep', async () => (clock.jump(60_000), (await getPhase('failing')) === 'Sleeping'))
     await remove('failing')

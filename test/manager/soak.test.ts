@@ -60,7 +60,8 @@ test(`${DAYS} days without a restart`, async () => {
   const clock = new JumpingClock(Date.now() - BEFORE - DAYS * DAY - HOUR)
   const now = () => clock.now()
   const loggedErrors: string[] = []
-  const recordError = (msg: string, fields?: object) => void loggedErrors.push(`${new Date(now()).toISOString()} ${msg} ${JSON.stringify(fields)}`) // prettier-ignore
+  const recordError = (msg: string, fields?: object) =>
+    void loggedErrors.push(`${new Date(now()).toISOString()} ${msg} ${JSON.stringify(fields)}`)
   const log: Log = { debug() {}, info() {}, warn: recordError, error: recordError }
   const choice = { store: 'sqlite', dataDir } as const
   const store = await openStore(choice, now)
@@ -163,7 +164,13 @@ test(`${DAYS} days without a restart`, async () => {
       const { server, ca } = parseKubeconfig(kubeconfig)
       const inside = new HttpsClient({ server, ca: ca!, token })
       const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview', metadata: {} }
-      const tokenReviews = { group: 'authentication.k8s.io', version: 'v1', resource: 'selfsubjectreviews', kind: 'SelfSubjectReview', namespaced: false } // prettier-ignore
+      const tokenReviews = {
+        group: 'authentication.k8s.io',
+        version: 'v1',
+        resource: 'selfsubjectreviews',
+        kind: 'SelfSubjectReview',
+        namespaced: false,
+      }
       const { status } = (await inside.create(tokenReviews, review)) as KubeObject
       assert.equal(status.userInfo.username, 'system:serviceaccount:default:default')
       const { exp } = JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as { exp: number }
@@ -186,7 +193,7 @@ test(`${DAYS} days without a restart`, async () => {
         ({ metadata }) =>
           metadata.annotations?.['tenantry.dev/token'] !== undefined &&
           metadata.annotations['tenantry.dev/cluster'] === `${at.namespace}/${name}`,
-      ) // prettier-ignore
+      )
       .flatMap(({ data }) => Object.values(data as Record<string, string>))
       .map((text) => Buffer.from(text, 'base64').toString())
   }

@@ -51,7 +51,10 @@ describe('spec.storeLimit', { concurrency: true }, () => {
       await red.patch(resources.deployments, 'web', merge({ spec: { replicas: 1 } }), inDefault)
       await running(red, 1)
       await red.delete(resources.namespaces, 'bulk')
-      await eventually('the Secret with a finalizer is left', async () => (await red.list(resources.secrets, bulk)).items.length === 1) // prettier-ignore
+      await eventually(
+        'the Secret with a finalizer is left',
+        async () => (await red.list(resources.secrets, bulk)).items.length === 1,
+      )
       await red.patch(resources.secrets, 'held', merge({ metadata: { finalizers: null } }), bulk)
       await waitForPressure(host, 'red', undefined)
       await red.create(resources.secrets, buildSecret('again', MIB), inDefault)

@@ -50,7 +50,13 @@ suite('unloading', () => {
       spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'busybox', command: ['true'] }] },
     }
     const spec = { schedule, timeZone: 'UTC', jobTemplate: { spec: { template } } }
-    await (await getPlane(name)).admin.create(workloads.cronjobs, { apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'report' }, spec }, inDefault) // prettier-ignore
+    await (
+      await getPlane(name)
+    ).admin.create(
+      workloads.cronjobs,
+      { apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'report' }, spec },
+      inDefault,
+    )
   }
   /** Nothing but the host is read, so only the manager's timer can have loaded the cluster. */
   const expectPodAt = async (name: string, due: number) => {
@@ -89,7 +95,12 @@ suite('unloading', () => {
     const responses = await Promise.all([send(admin, `${MAPS}/kept`), send(admin, `${MAPS}/kept`)])
     for (const { body } of responses) assert.deepEqual(JSON.parse(body), created)
     await leave('idle')
-    const storageClass = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'late' }, provisioner: 'example.com/late' } // prettier-ignore
+    const storageClass = {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'late' },
+      provisioner: 'example.com/late',
+    }
     await host.client.create(resources.storageclasses, storageClass)
     await eventually('the class is mirrored', () => tenant.get(resources.storageclasses, 'late'))
     await deploy(tenant)
@@ -195,7 +206,13 @@ suite('unloading', () => {
     await Promise.all(
       names.map(async (name) => {
         await host.create(name)
-        await (await getPlane(name)).admin.create(resources.configmaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'data' }, data }, inDefault) // prettier-ignore
+        await (
+          await getPlane(name)
+        ).admin.create(
+          resources.configmaps,
+          { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'data' }, data },
+          inDefault,
+        )
       }),
     )
     const due = getMinute(DAY)

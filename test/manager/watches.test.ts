@@ -10,7 +10,9 @@ test('a referenced configuration is watched only while its virtual cluster exist
   await using gateway = new Gateway(host.kubeconfig)
   await gateway.start()
   await using _ = await host.manager('state', { route: gateway.kubeconfig })
-  const data = { 'config.yaml': JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration' }) } // prettier-ignore
+  const data = {
+    'config.yaml': JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration' }),
+  }
   await host.client.create(resources.configmaps, { metadata: { name: 'auth' }, data }, at)
   const spec = { authenticationFrom: { configMapKeyRef: { name: 'auth', key: 'config.yaml' } } }
   const following = () =>

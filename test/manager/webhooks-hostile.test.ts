@@ -107,7 +107,9 @@ suite('hostile webhooks', () => {
     }
     const alone = await measure('alone')
     let ended = 0
-    const hanging = Array.from({ length: 200 }, (_, i) => hostile('POST', MAPS, map(`hung-${i}`)).finally(() => ended++)) // prettier-ignore
+    const hanging = Array.from({ length: 200 }, (_, i) =>
+      hostile('POST', MAPS, map(`hung-${i}`)).finally(() => ended++),
+    )
     // All calls are in flight and hold their connections.
     await eventually('all webhook calls hang', () => {
       const { running, waiting } = runtime.dials.load
@@ -125,7 +127,8 @@ suite('hostile webhooks', () => {
     const responses = await Promise.all(hanging)
     clearInterval(ending)
     const texts = responses.map(({ code, body }) => `${code} ${body.reason} ${body.message}`)
-    const failed = /^500 InternalError .*: (?:EOF|read: connection reset by peer|write: broken pipe|context deadline exceeded)$/ // prettier-ignore
+    const failed =
+      /^500 InternalError .*: (?:EOF|read: connection reset by peer|write: broken pipe|context deadline exceeded)$/
     assert.deepEqual(
       texts.filter((text) => !failed.test(text)),
       [],

@@ -32,7 +32,9 @@ const DEDICATED = toStateId(randomUUID())
 
 async function fill(store: Store, id: string, entries: number): Promise<void> {
   const range = await store.open(id, { base: shared })
-  await range.write(Array.from({ length: entries }, (_, i) => put(`core/secrets/d/${i}`, randomBytes(500).toString('hex')))) // prettier-ignore
+  await range.write(
+    Array.from({ length: entries }, (_, i) => put(`core/secrets/d/${i}`, randomBytes(500).toString('hex'))),
+  )
   // No entry has the latest revision.
   await range.write([del('core/roles//deleted'), del('core/secrets/d/0')])
 }

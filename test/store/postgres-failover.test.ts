@@ -25,7 +25,10 @@ async function startPair() {
   const open = async (options: Partial<PostgresOptions> = {}) => {
     const both = url.replace(/@[^/]*/, `$&,127.0.0.1:${standby.port}`)
     const quiet = { onError: () => undefined, ...options }
-    const store = durableStore(await eventually('the store opens', () => PostgresBackend.open({ url: both, ...quiet })), quiet) // prettier-ignore
+    const store = durableStore(
+      await eventually('the store opens', () => PostgresBackend.open({ url: both, ...quiet })),
+      quiet,
+    )
     return resources.adopt(store, () => store.close())
   }
   return { url, primary, standby, open, [Symbol.asyncDispose]: () => resources.disposeAsync() }
@@ -65,7 +68,10 @@ describe('PostgresBackend with a synchronous standby', { skip: skipWithoutPostgr
         for (const [i, count] of own) assert.equal(readText(stored, KEY + i), String(count))
         const writes = own.reduce((sum, [, count]) => sum + count, 0)
         assert.equal(stored.revision, 1 + writes)
-        assert.deepEqual(events[r], Array.from({ length: writes }, (_, i) => i + 2)) // prettier-ignore
+        assert.deepEqual(
+          events[r],
+          Array.from({ length: writes }, (_, i) => i + 2),
+        )
       }
     })
   }
@@ -120,7 +126,10 @@ describe('PostgresBackend with a synchronous standby', { skip: skipWithoutPostgr
     await eventually('a write succeeds', () => range.write([put(KEY, 'after')]))
     assert.deepEqual([...new Set(seen)], ['sent', 'after'])
     const stored = await (await pair.open()).open('one')
-    assert.deepEqual([readText(stored), stored.revision, { ...stored.usage }], ['after', range.revision, { ...range.usage }]) // prettier-ignore
+    assert.deepEqual(
+      [readText(stored), stored.revision, { ...stored.usage }],
+      ['after', range.revision, { ...range.usage }],
+    )
   })
 
   it('stops writing to a keyspace whose acknowledged writes an asynchronous standby has lost', async () => {

@@ -21,7 +21,8 @@ import { closedPort } from '../support/processes.ts'
 import { Relay } from '../support/relay.ts'
 
 const createKey = () => randomBytes(32).toString('base64')
-const dump = (range: Range) => range.list('').entries.map((e) => `${e.key}=${e.bytes.toString()} ${e.revision}/${e.created}`) // prettier-ignore
+const dump = (range: Range) =>
+  range.list('').entries.map((e) => `${e.key}=${e.bytes.toString()} ${e.revision}/${e.created}`)
 const KEY = 'core/configmaps/d/a'
 const SECRET = 'core/secrets/d/a'
 /** Parts of the statements that commit and drop. */
@@ -50,7 +51,9 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
   before(async () => void (server = await PostgresServer.start()))
   after(() => server[Symbol.asyncDispose]())
 
-  contractSuite('PostgreSQL', async (options) => open(await server.createDatabase(), { ...options, encryptionKeys: createKey() })) // prettier-ignore
+  contractSuite('PostgreSQL', async (options) =>
+    open(await server.createDatabase(), { ...options, encryptionKeys: createKey() }),
+  )
 
   describe('behind PgBouncer in transaction mode', { skip: skipWithoutPostgres('pgbouncer') }, () => {
     let pooler: Awaited<ReturnType<PostgresServer['startPgBouncer']>>
@@ -91,7 +94,8 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
     await (await store.open('two')).write(Array.from({ length: 1200 }, (_, i) => put(`core/pods/d/${i}`, '')))
     await store.drop('two')
     await store.backend.collectGarbage()
-    const counts = 'SELECT (SELECT count(*) FROM tenantry.entries)::int AS entries, count(*)::int AS dropped FROM tenantry.dropped' // prettier-ignore
+    const counts =
+      'SELECT (SELECT count(*) FROM tenantry.entries)::int AS entries, count(*)::int AS dropped FROM tenantry.dropped'
     assert.deepEqual(await query(url, counts), [{ entries: 1, dropped: 0 }])
   })
 
@@ -105,7 +109,10 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
       await one.write([put(KEY, 'first')])
       const taken = await second.open('one')
       const results = await Promise.allSettled([one.write([put(KEY, 'late')]), two.write([put(KEY, 'other')])])
-      assert.deepEqual(results.map((result) => result.status === 'rejected' && result.reason.code), ['fenced', false]) // prettier-ignore
+      assert.deepEqual(
+        results.map((result) => result.status === 'rejected' && result.reason.code),
+        ['fenced', false],
+      )
       assert.match(fenced.join(), /keyspace one is no longer held by this process/)
       await assert.rejects(one.write([put(KEY, 'later')]), { code: 'fenced' })
       await taken.write([put(KEY, 'second')])
@@ -121,7 +128,10 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
       await other.run('BEGIN')
       await lock('two')
       const written = Promise.all(ranges.map((range) => range.write([put(KEY, 'once')])))
-      await eventually('the commit waits', async () => (await query(url, 'SELECT FROM pg_locks WHERE NOT granted')).length > 0) // prettier-ignore
+      await eventually(
+        'the commit waits',
+        async () => (await query(url, 'SELECT FROM pg_locks WHERE NOT granted')).length > 0,
+      )
       // The server rolls back the commit, which has waited longer, unless this line comes over a second late.
       await lock('one').catch((error) => assert.equal(error.code, '40P01'))
       await other.close()
@@ -240,7 +250,11 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
       await query(url, readFileSync(join(import.meta.dirname, 'postgres-schema-1.sql'), 'utf8'))
       await using store = await open(url, { encryptionKeys: Buffer.alloc(32, 1).toString('base64') })
       const range = await store.open('one', { base: base('core/roles//deleted') })
-      assert.deepEqual(range.identity, { id: 'one', seed: '00112233445566778899aabbccddeeff', createdAt: 1_700_000_000_000 }) // prettier-ignore
+      assert.deepEqual(range.identity, {
+        id: 'one',
+        seed: '00112233445566778899aabbccddeeff',
+        createdAt: 1_700_000_000_000,
+      })
       await range.write([put(KEY, 'new')])
       assert.deepEqual(dump(range), [`${KEY}=new 5/2`, `${SECRET}=confidential 3/3`])
     })

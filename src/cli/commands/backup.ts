@@ -46,7 +46,11 @@ export const command: Command = {
       )
     const url = input.words.find((word) => word.includes('://'))
     if (url !== undefined)
-      throw new CliError(`"${url}" is not the name of a virtual cluster`, exitCodes.usage, 'Write the backup to a file with -o FILE, or pipe it to a program that uploads it.') // prettier-ignore
+      throw new CliError(
+        `"${url}" is not the name of a virtual cluster`,
+        exitCodes.usage,
+        'Write the backup to a file with -o FILE, or pipe it to a program that uploads it.',
+      )
     const file = getOutputFile(input)
     const timeout = readSeconds(input, 'timeout') ?? 60
     await using host = await openHost(input)

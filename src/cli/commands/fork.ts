@@ -67,7 +67,9 @@ export const command: Command = {
     const fork = await waitUntilForked(host, object, seconds)
     const { phase, endpoint } = fork.status!
     const state = phase === 'Paused' ? 'is paused' : `is ready at ${endpoint!}`
-    printMessage(`virtual cluster "${name}" is a fork of "${sourceWord}" and ${state} (${Math.round(performance.now() - started)} ms)`) // prettier-ignore
+    printMessage(
+      `virtual cluster "${name}" is a fork of "${sourceWord}" and ${state} (${Math.round(performance.now() - started)} ms)`,
+    )
     for (const line of await describeFork(host, fork, source)) printMessage(line)
     printExpiryNotice(host, fork)
     print(readString(input, 'output'), summarizeCluster(fork), () => `${name}\n`)

@@ -36,7 +36,11 @@ export const command: Command = {
   async run(input) {
     const to = readString(input, 'to') as keyof typeof STORE_NAMES | undefined
     if (to === undefined)
-      throw new CliError('--to is missing; it must be postgres or sqlite', exitCodes.usage, 'See "tenantry help migrate-store".') // prettier-ignore
+      throw new CliError(
+        '--to is missing; it must be postgres or sqlite',
+        exitCodes.usage,
+        'See "tenantry help migrate-store".',
+      )
     const database = takeDatabaseSettings(input)
     const dataDir = resolve(readString(input, 'data-dir') ?? defaultDataDir())
     const { migrateToPostgres, migrateToSqlite } = await import('../../manager/backup/store-migration.ts')

@@ -154,8 +154,15 @@ function parseHeader(value: unknown): BackupHeader {
     )
   const { virtualCluster: of, state, taken } = head
   const isValid =
-    isNonEmptyString(of?.namespace) && isNonEmptyString(of.name) && typeof of.spec === 'object' && isNonEmptyString(taken) && isNonEmptyString(state?.id) &&
-    /^[0-9a-f]{32}$/.test(state.seed) && Number.isSafeInteger(state.createdAt) && Number.isSafeInteger(state.revision) && state.revision < MAX_REVISION // prettier-ignore
+    isNonEmptyString(of?.namespace) &&
+    isNonEmptyString(of.name) &&
+    typeof of.spec === 'object' &&
+    isNonEmptyString(taken) &&
+    isNonEmptyString(state?.id) &&
+    /^[0-9a-f]{32}$/.test(state.seed) &&
+    Number.isSafeInteger(state.createdAt) &&
+    Number.isSafeInteger(state.revision) &&
+    state.revision < MAX_REVISION
   if (!isValid) throw corruptBackupError('a field of its header is missing or invalid')
   return head as BackupHeader
 }

@@ -19,6 +19,11 @@ export async function requestRotation(
 ): Promise<{ readonly version: string; readonly generation: number }> {
   const version = randomUUID()
   const body = { metadata: { uid }, spec: { credentialsVersion: version } }
-  const { metadata } = await client.patch(resources.virtualclusters, name!, { type: 'merge', body }, { namespace: namespace! }) // prettier-ignore
+  const { metadata } = await client.patch(
+    resources.virtualclusters,
+    name!,
+    { type: 'merge', body },
+    { namespace: namespace! },
+  )
   return { version, generation: metadata.generation! }
 }

@@ -58,7 +58,10 @@ const chart = {
   required: ['name'],
   properties: {
     name: text('The name of the release.', { maxLength: 53, pattern: LABEL_PATTERN }),
-    namespace: text('The namespace of the release, which is created. Defaults to default.', { maxLength: 63, pattern: LABEL_PATTERN }), // prettier-ignore
+    namespace: text('The namespace of the release, which is created. Defaults to default.', {
+      maxLength: 63,
+      pattern: LABEL_PATTERN,
+    }),
     chart: text('The name of a chart in repo, an oci:// reference, or the URL of a packaged chart.', {
       maxLength: 1024,
       pattern: `^([a-zA-Z0-9][-_.a-zA-Z0-9]*|(https?|oci)${URL_PATTERN})$`,
@@ -77,7 +80,9 @@ const chart = {
     },
     insecure: { type: 'boolean', description: "Skips the verification of the repository's certificate." },
     wait: { type: 'boolean', description: 'Waits until the resources of the release are ready.' },
-    timeout: text(`How long Helm waits for hooks and resources, at most 1h. Defaults to ${DEFAULT_CHART_TIMEOUT}.`, { maxLength: 32 }), // prettier-ignore
+    timeout: text(`How long Helm waits for hooks and resources, at most 1h. Defaults to ${DEFAULT_CHART_TIMEOUT}.`, {
+      maxLength: 32,
+    }),
   },
 }
 
@@ -96,7 +101,10 @@ export const INIT_SCHEMA = {
       },
     },
     charts: { type: 'array', maxItems: MAX_INIT_ENTRIES, description: 'Helm releases, in order.', items: chart },
-    helmImage: text(`The image of the Job that runs Helm. Defaults to ${DEFAULT_HELM_IMAGE}.`, { minLength: 1, maxLength: 512 }), // prettier-ignore
+    helmImage: text(`The image of the Job that runs Helm. Defaults to ${DEFAULT_HELM_IMAGE}.`, {
+      minLength: 1,
+      maxLength: 512,
+    }),
   },
 }
 

@@ -8,12 +8,29 @@ import type { HostRules as AllHostRules } from '../../syncer/policy/host-rules.t
 import type { VirtualClusterClassSpec, VirtualClusterClassStatus } from './class.ts'
 import type { VirtualClusterSpec as InternalSpec, VirtualClusterStatus } from './virtual-cluster.ts'
 
-// prettier-ignore
 type RequiredRule =
-  | 'annotations' | 'reservedLabels' | 'reservedTaints' | 'runtimeClasses' | 'nodeLabels' | 'schedulers' | 'csiDrivers'
-  | 'volumes' | 'endpoints' | 'ingressClasses' | 'gatewayClasses' | 'gateways' | 'storageClasses'
-  | 'volumeAttributesClasses' | 'volumeSnapshotClasses' | 'deviceClasses' | 'priorityClasses' | 'preemption'
-  | 'customResources' | 'fromHost' | 'exclusiveHosts' | 'serviceAccount'
+  | 'annotations'
+  | 'reservedLabels'
+  | 'reservedTaints'
+  | 'runtimeClasses'
+  | 'nodeLabels'
+  | 'schedulers'
+  | 'csiDrivers'
+  | 'volumes'
+  | 'endpoints'
+  | 'ingressClasses'
+  | 'gatewayClasses'
+  | 'gateways'
+  | 'storageClasses'
+  | 'volumeAttributesClasses'
+  | 'volumeSnapshotClasses'
+  | 'deviceClasses'
+  | 'priorityClasses'
+  | 'preemption'
+  | 'customResources'
+  | 'fromHost'
+  | 'exclusiveHosts'
+  | 'serviceAccount'
 
 /** The policy for what virtual clusters may sync to the host. Rules that were added later are optional. */
 export type HostRules = Pick<AllHostRules, RequiredRule> & Partial<Omit<AllHostRules, RequiredRule>>

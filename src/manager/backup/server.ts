@@ -169,7 +169,8 @@ export class BackupServer {
   #reject(error: unknown, transfer: ExpectedTransfer | undefined, response: ServerResponse): void {
     const message = error instanceof Error ? error.message : String(error)
     const known = error instanceof TransferError || error instanceof BackupError
-    if (transfer !== undefined) this.#options.log.warn(`a ${transfer.verb} of virtual cluster ${transfer.of} failed`, { error: message }) // prettier-ignore
+    if (transfer !== undefined)
+      this.#options.log.warn(`a ${transfer.verb} of virtual cluster ${transfer.of} failed`, { error: message })
     // A client that has received part of a file must see that the transfer was aborted.
     if (response.headersSent || response.destroyed) return void response.destroy()
     response.writeHead(error instanceof TransferError ? error.code : known ? 422 : 500, { connection: 'close' })

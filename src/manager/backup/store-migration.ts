@@ -158,7 +158,9 @@ function createForeignDatabaseError({ label }: PostgresBackend, dataDir: string)
 }
 
 function createOtherMoveError({ label }: PostgresBackend, dataDir: string): Error {
-  return new StoreMismatchError(`the current data of ${label} is in another data directory than ${dataDir}; check --data-dir`) // prettier-ignore
+  return new StoreMismatchError(
+    `the current data of ${label} is in another data directory than ${dataDir}; check --data-dir`,
+  )
 }
 
 /** Makes the keyspaces of the manager's process equal. The registry comes first, because it names the installation. */

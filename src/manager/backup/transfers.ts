@@ -331,7 +331,11 @@ export class Transfers {
   ) {
     const place = this.#pendingRestores.createUploadPath()
     try {
-      await pipeline(file, (bytes: AsyncIterable<Uint8Array>) => checkSpaceWhileWriting(bytes, place), createWriteStream(place, { mode: 0o600 })) // prettier-ignore
+      await pipeline(
+        file,
+        (bytes: AsyncIterable<Uint8Array>) => checkSpaceWhileWriting(bytes, place),
+        createWriteStream(place, { mode: 0o600 }),
+      )
       const { copies, markers } = this.#options
       const target = await findTarget()
       const { id } = target

@@ -73,7 +73,10 @@ export class ControlPlaneReconciler {
       if (isReason(error, 'Conflict')) throw error
       const message = error instanceof Error ? error.message : String(error)
       const reason = error instanceof ControlPlaneError ? error.reason : 'Failed'
-      await this.#updateStatus(object, {}, [['Available', false, reason, message], ['Paused', false, 'NotPaused']]) // prettier-ignore
+      await this.#updateStatus(object, {}, [
+        ['Available', false, reason, message],
+        ['Paused', false, 'NotPaused'],
+      ])
       if (!(error instanceof ControlPlaneError)) throw error
     }
   }
@@ -87,7 +90,9 @@ export class ControlPlaneReconciler {
     // An adopted VirtualCluster still has its Secret under the old name at first.
     const known = virtualCluster.status?.kubeconfigSecret === kubeconfigSecretName(virtualCluster.metadata)
     if (known && endpoint !== undefined) {
-      const secret = await host.get(resources.secrets, kubeconfigSecretName(virtualCluster.metadata), { namespace: virtualCluster.metadata.namespace! }) // prettier-ignore
+      const secret = await host.get(resources.secrets, kubeconfigSecretName(virtualCluster.metadata), {
+        namespace: virtualCluster.metadata.namespace!,
+      })
       const text = Buffer.from((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '', 'base64').toString()
       await writeKubeconfig(client, current, cluster, text)
       if (!equalJson(current.spec.controlPlaneEndpoint, endpoint))
@@ -230,7 +235,12 @@ export class ControlPlaneReconciler {
     body: { readonly metadata?: object; readonly spec?: object },
   ): Promise<ControlPlane> {
     const whole = { ...body, metadata: { uid: metadata.uid, ...body.metadata } }
-    return this.#options.client.patch<ControlPlane>(kinds.controlPlanes, metadata.name!, { type: 'merge', body: whole }, { namespace: metadata.namespace! }) // prettier-ignore
+    return this.#options.client.patch<ControlPlane>(
+      kinds.controlPlanes,
+      metadata.name!,
+      { type: 'merge', body: whole },
+      { namespace: metadata.namespace! },
+    )
   }
 
   async #updateStatus(
@@ -245,7 +255,12 @@ export class ControlPlaneReconciler {
     if (equalJson(status, before)) return
     const body = { metadata: { uid: metadata.uid }, status }
     await found(
-      this.#options.client.patch(kinds.controlPlanes, metadata.name!, { type: 'merge', body }, { namespace: metadata.namespace!, subresource: 'status' }), // prettier-ignore
+      this.#options.client.patch(
+        kinds.controlPlanes,
+        metadata.name!,
+        { type: 'merge', body },
+        { namespace: metadata.namespace!, subresource: 'status' },
+      ),
     )
   }
 }

@@ -23,5 +23,10 @@ export async function reconcileInfrastructure(
   const status = { ...before, ...(updates.length > 1 && { initialization: { provisioned: true } }), conditions }
   if (equalJson(status, before)) return
   const body = { metadata: { uid: metadata.uid }, status }
-  await client.patch(kinds.infrastructures, metadata.name!, { type: 'merge', body }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
+  await client.patch(
+    kinds.infrastructures,
+    metadata.name!,
+    { type: 'merge', body },
+    { namespace: metadata.namespace!, subresource: 'status' },
+  )
 }

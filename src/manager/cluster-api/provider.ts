@@ -66,7 +66,9 @@ export class Provider {
   start(): void {
     const { clock } = this.#options
     const check = (): void => {
-      this.#discover(stop).catch((error: unknown) => this.#options.log.debug('cannot discover the Cluster API CRDs', { error: String(error) })) // prettier-ignore
+      this.#discover(stop).catch((error: unknown) =>
+        this.#options.log.debug('cannot discover the Cluster API CRDs', { error: String(error) }),
+      )
     }
     const stop = every(clock, DISCOVERY_INTERVAL_MS, check)
     this.#stops.push(stop)

@@ -6,7 +6,11 @@ import type { ControlPlaneSpec, ControlPlaneStatus } from './contract.ts'
 
 /** Returns the numbers of a version such as `v1.37.1`, ignoring a distribution's suffix. */
 function parseVersion(version: string): readonly number[] {
-  return version.replace(/^v/, '').replace(/[-+].*$/, '').split('.').map(Number) // prettier-ignore
+  return version
+    .replace(/^v/, '')
+    .replace(/[-+].*$/, '')
+    .split('.')
+    .map(Number)
 }
 
 export function isOlder(version: string, than: string): boolean {

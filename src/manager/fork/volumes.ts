@@ -114,7 +114,9 @@ export class VolumeCloner {
       const snapshot = snapshots.get(getName(this.#id, volume.uid, 'source'))
       if (snapshot === undefined || snapshot.metadata.deletionTimestamp !== undefined) {
         const isMoved = (await this.#findContent(getName(this.#id, volume.uid, 'fork'))) !== undefined
-        return isMoved ? { ...volume, phase: 'Cloning' } : { ...volume, phase: 'Empty', message: 'its snapshot was deleted on the host' } // prettier-ignore
+        return isMoved
+          ? { ...volume, phase: 'Cloning' }
+          : { ...volume, phase: 'Empty', message: 'its snapshot was deleted on the host' }
       }
       return this.#collect(volume, snapshot, now)
     }

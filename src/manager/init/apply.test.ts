@@ -110,7 +110,12 @@ test("applyContent keeps the values from a Secret out of Helm's messages", async
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const messages = []
   const target = buildTarget(t, cluster, { onWait: (cause) => messages.push(cause) })
-  const chart = { name: 'db', archive: 'H4sI', valuesFrom: { secretKeyRef: { name: 'db', key: 'a' } }, credentialsSecret: 'repo' } // prettier-ignore
+  const chart = {
+    name: 'db',
+    archive: 'H4sI',
+    valuesFrom: { secretKeyRef: { name: 'db', key: 'a' } },
+    credentialsSecret: 'repo',
+  }
   async function apply(values, message) {
     const texts = { a: values, username: 'robot', password: 'open.sesame' }
     const content = await resolveContent({ charts: [chart] }, async ({ secretKeyRef }) => texts[secretKeyRef.key])

@@ -155,7 +155,10 @@ export class MemoryBudget implements Totals {
     const shortage = this.explainShortage(stateId, engine, usage)
     if (shortage !== undefined) {
       this.#waiting.set(stateId, { cluster: { stateId, namespace, name }, engine, usage })
-      throw new RecoveryRequiredError('InsufficientMemory', `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`) // prettier-ignore
+      throw new RecoveryRequiredError(
+        'InsufficientMemory',
+        `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`,
+      )
     }
     this.#waiting.delete(stateId)
     if (this.#accounts.get(stateId)?.engine !== engine) this.release(stateId)

@@ -40,7 +40,10 @@ export function describeStore({ storedBytes, limitBytes, budgetShare }: StoreFac
   if (limitBytes - storedBytes < Math.min(FULL_BYTES, limitBytes / 20))
     return report('LimitReached', `${usage}; writes that add data are rejected. ${raiseLimit}`)
   if (budgetShare >= 1)
-    return report('BudgetExhausted', `${usage}, but the manager's memory budget is used up; writes that add data are rejected. ${raiseMemory}`) // prettier-ignore
+    return report(
+      'BudgetExhausted',
+      `${usage}, but the manager's memory budget is used up; writes that add data are rejected. ${raiseMemory}`,
+    )
   if (storedBytes >= limitBytes * WARNING_SHARE)
     return report('NearLimit', `${usage}; at the limit, writes that add data are rejected. ${raiseLimit}`)
   if (budgetShare >= WARNING_SHARE)
@@ -57,7 +60,6 @@ function formatExactly(bytes: number): string {
     ['M', 1e6],
     ['Ki', 1024],
   ] as const)
-    // prettier-ignore
     if (bytes > 0 && bytes % size === 0) return `${bytes / size}${unit}`
   return String(bytes)
 }

@@ -77,7 +77,9 @@ test('checkDnsServer needs --allow-calls for a private address while the pod net
 })
 
 test("checkDnsServer applies the tenant's network isolation", () => {
-  const allow = (...ports: object[]) => ({ isolation: { egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/24' } }], ports }] } }) // prettier-ignore
+  const allow = (...ports: object[]) => ({
+    isolation: { egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/24' } }], ports }] },
+  })
   assert.equal(check('192.0.2.53', { isolation: {} }), '')
   for (const policy of [allow(), allow({ protocol: 'UDP', port: 53 })]) assert.equal(check('10.0.0.53', policy), '')
   for (const policy of [{ isolation: {} }, allow({ port: 53 }), allow({ protocol: 'UDP', port: 54 })])

@@ -14,7 +14,11 @@ suite('expose', () => {
   let services: ControlPlaneServices
   before(async () => {
     host = await createCluster({ nodes: 1 })
-    await host.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: at.namespace } }) // prettier-ignore
+    await host.client.create(resources.namespaces, {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: at.namespace },
+    })
     services = new ControlPlaneServices(host.client, ['10.244.0.5'])
     await services.ready()
   })
@@ -43,7 +47,13 @@ suite('expose', () => {
   })
 
   test('expose uses the address of a load balancer as the endpoint once it is assigned', async () => {
-    const requested = { loadBalancer: { class: 'example.com/lb', annotations: { 'example.com/size': 'small' }, sourceRanges: ['192.0.2.0/24'] } } // prettier-ignore
+    const requested = {
+      loadBalancer: {
+        class: 'example.com/lb',
+        annotations: { 'example.com/size': 'small' },
+        sourceRanges: ['192.0.2.0/24'],
+      },
+    }
     const first = await exposeCluster('lb', requested)
     assert.equal(first?.reason, 'Waiting')
     const now = await service('lb')
@@ -51,7 +61,12 @@ suite('expose', () => {
     assert.equal(now['spec'].loadBalancerClass, 'example.com/lb')
     assert.equal(now.metadata.annotations!['example.com/size'], 'small')
     const status = { loadBalancer: { ingress: [{ ip: '198.51.100.7' }] } }
-    await host.client.patch(resources.services, 'lb', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore
+    await host.client.patch(
+      resources.services,
+      'lb',
+      { type: 'merge', body: { status } },
+      { ...at, subresource: 'status' },
+    )
     await settled('lb')
     assert.deepEqual(await exposeCluster('lb', requested), {
       endpoint: 'https://198.51.100.7:443',
@@ -128,9 +143,18 @@ suite('expose', () => {
       )
     await admit('mutatingadmissionpolicies', 'MutatingAdmissionPolicy', {
       reinvocationPolicy: 'Never',
-      matchConstraints: { resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['services'], operations: ['CREATE'] }] }, // prettier-ignore
+      matchConstraints: {
+        resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['services'], operations: ['CREATE'] }],
+      },
       matchConditions: [{ name: 'balancers', expression: "object.spec.type == 'LoadBalancer'" }],
-      mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression: "[JSONPatch{op: 'add', path: '/spec/loadBalancerClass', value: 'example.com/nlb'}]" } }], // prettier-ignore
+      mutations: [
+        {
+          patchType: 'JSONPatch',
+          jsonPatch: {
+            expression: "[JSONPatch{op: 'add', path: '/spec/loadBalancerClass', value: 'example.com/nlb'}]",
+          },
+        },
+      ],
     })
     await admit('mutatingadmissionpolicybindings', 'MutatingAdmissionPolicyBinding', { policyName: 'default-class' })
     await eventually('the policy is in force', async () => {
@@ -161,7 +185,12 @@ suite('expose', () => {
   })
 
   test('expose leaves an unrelated Ingress unchanged', async () => {
-    const theirs = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } } } // prettier-ignore
+    const theirs = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { name: 'web' },
+      spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
+    }
     await host.client.create(resources.ingresses, theirs, at)
     await assert.rejects(exposeCluster('web', { ingress: { host: 'web.example' } }), ExposeError)
     assert.deepEqual((await host.client.get(resources.ingresses, 'web', at))['spec'], theirs.spec)

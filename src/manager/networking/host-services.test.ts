@@ -10,7 +10,11 @@ suite('ControlPlaneServices', () => {
   let host: HostCluster
   before(async () => {
     host = await createCluster({ nodes: 0 })
-    await host.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }) // prettier-ignore
+    await host.client.create(resources.namespaces, {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: namespace },
+    })
   })
   after(() => host[Symbol.asyncDispose]())
 
@@ -20,7 +24,9 @@ suite('ControlPlaneServices', () => {
     return services
   }
   const ports = async (name: string) =>
-    (await host.client.get(resources.endpointslices, `${name}-ipv4`, where))['ports'].map((p: { port: number }) => p.port) // prettier-ignore
+    (await host.client.get(resources.endpointslices, `${name}-ipv4`, where))['ports'].map(
+      (p: { port: number }) => p.port,
+    )
 
   test('keeps the cluster IP when the manager returns at another address', async () => {
     const owner = { namespace, name: 'team-a' }
@@ -102,6 +108,9 @@ suite('ControlPlaneServices', () => {
     assert.equal(services.reachable, false)
     const owner = { namespace, name: 'local' }
     await services.setEndpoints(owner, await services.ensure(owner, 'api'), 'api', { https: 40_001 })
-    assert.equal((await host.client.list(resources.endpointslices, where)).items.some((s) => s.metadata.name === 'local-ipv4'), false) // prettier-ignore
+    assert.equal(
+      (await host.client.list(resources.endpointslices, where)).items.some((s) => s.metadata.name === 'local-ipv4'),
+      false,
+    )
   })
 })

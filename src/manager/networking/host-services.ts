@@ -433,7 +433,9 @@ const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
 
 function ownerOf({ metadata }: KubeObject): Owner | undefined {
   const [namespace, name, ...rest] = metadata.annotations?.[CLUSTER_ANNOTATION]?.split('/') ?? []
-  return name === undefined || rest.length > 0 || namespace !== metadata.namespace ? undefined : { namespace: namespace!, name } // prettier-ignore
+  return name === undefined || rest.length > 0 || namespace !== metadata.namespace
+    ? undefined
+    : { namespace: namespace!, name }
 }
 
 function belongsTo(service: KubeObject, { name }: Owner, role: ServiceRole): boolean {

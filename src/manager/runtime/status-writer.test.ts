@@ -17,7 +17,10 @@ test('StatusWriter writes the right status however late the informer is, and sen
   const host = cluster.client
   await installCrd(host, silentLog)
   const at = { namespace: 'default' }
-  const first = await host.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'a', ...at }, spec: {} } as VirtualCluster) // prettier-ignore
+  const first = await host.create<VirtualCluster>(resources.virtualclusters, {
+    metadata: { name: 'a', ...at },
+    spec: {},
+  } as VirtualCluster)
   let reported = first
   const ownership = { identity: 'default' } as ClusterOwnership
   const statusWriter = new StatusWriter({ host, ownership, virtualClusters: { get: () => reported }, now: () => 0 })
@@ -34,8 +37,14 @@ test('StatusWriter writes the right status however late the informer is, and sen
   await update(reported, READY)
   const last = await now()
   const { phase, endpoint, used, outdatedPods, conditions } = last.status!
-  assert.deepEqual({ phase, endpoint, used, outdatedPods }, { phase: 'Running', endpoint: 'https://a', used: { pods: '1' }, outdatedPods: 2 }) // prettier-ignore
-  assert.deepEqual(conditions?.map(({ type, status }) => [type, status]), [['Ready', 'True']]) // prettier-ignore
+  assert.deepEqual(
+    { phase, endpoint, used, outdatedPods },
+    { phase: 'Running', endpoint: 'https://a', used: { pods: '1' }, outdatedPods: 2 },
+  )
+  assert.deepEqual(
+    conditions?.map(({ type, status }) => [type, status]),
+    [['Ready', 'True']],
+  )
 
   await update(first, READY)
   await statusWriter.updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })

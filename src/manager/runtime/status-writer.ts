@@ -186,7 +186,12 @@ export class StatusWriter {
     const { name, namespace, uid } = object.metadata
     const body = { metadata: { uid, ...(resourceVersion !== undefined && { resourceVersion }) }, status: change }
     const where = { namespace: namespace!, subresource: 'status' }
-    const written = await this.#options.host.patch<VirtualCluster>(resources.virtualclusters, name!, { type: 'merge', body }, where) // prettier-ignore
+    const written = await this.#options.host.patch<VirtualCluster>(
+      resources.virtualclusters,
+      name!,
+      { type: 'merge', body },
+      where,
+    )
     this.#remember(written)
   }
 

@@ -57,7 +57,9 @@ async function checkUsable(backend: PostgresBackend, dataDir: string): Promise<v
   const { installation, isUsed } = await describeDatabase(backend)
   const marker = readMovedMarker(dataDir)
   if (marker !== undefined && marker.installation !== installation)
-    throw new StoreMismatchError(`the data of ${dataDir} was moved to another database than ${backend.label}; check the URL`) // prettier-ignore
+    throw new StoreMismatchError(
+      `the data of ${dataDir} was moved to another database than ${backend.label}; check the URL`,
+    )
   if (marker === undefined && !isUsed && existsSync(join(dataDir, STORE_FILE)))
     throw new StoreMismatchError(
       `${backend.label} is empty, and ${dataDir} has a SQLite store; run "tenantry migrate-store --to postgres" first, or choose another --data-dir`,

@@ -50,7 +50,11 @@ export async function selectBackups(
     )
   const wanted = names.length === 0 ? all : all.filter(({ head }) => names.includes(head.virtualCluster.name))
   if (as !== undefined && wanted.length > 1)
-    throw new CliError('--as requires exactly one virtual cluster', exitCodes.usage, `Name one after the file: ${has.join(', ')}.`) // prettier-ignore
+    throw new CliError(
+      '--as requires exactly one virtual cluster',
+      exitCodes.usage,
+      `Name one after the file: ${has.join(', ')}.`,
+    )
   return wanted
 }
 
@@ -104,7 +108,9 @@ export async function restoreBackup(
   }
   const now = await waitUntilRestored(host, namespace, name, own, timeoutSeconds)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
-  host.notify(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects - skipped.union(new Set(strayKeys)).size} objects`) // prettier-ignore
+  host.notify(
+    `virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects - skipped.union(new Set(strayKeys)).size} objects`,
+  )
   for (const key of strayKeys)
     host.notify(
       `warning: ${key} was not restored, because its apiVersion or kind is not that of the built-in resource; create it again if you need it`,
@@ -244,7 +250,11 @@ function waitUntilRestored(
       const isServing = phase === 'Running' || (now !== undefined && isServingPreviousSpec(now))
       // The manager retries every other failure, which may also be the reason for the restore.
       if (!isServing && ready?.reason === 'Invalid')
-        throw new CliError(`virtual cluster "${name}" failed: ${ready.message}`, exitCodes.failed, `See "${host.again(`status ${name}`)}" for details.`) // prettier-ignore
+        throw new CliError(
+          `virtual cluster "${name}" failed: ${ready.message}`,
+          exitCodes.failed,
+          `See "${host.again(`status ${name}`)}" for details.`,
+        )
       const waits = now?.metadata.annotations?.[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true
       return (isServing || phase === 'Paused' || phase === 'Pausing') && !waits ? now : undefined
     },

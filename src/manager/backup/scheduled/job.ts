@@ -122,5 +122,7 @@ async function getCredentials(
   const data = (secret['data'] ?? {}) as Readonly<Record<string, string>>
   const credentials = readCredentials((key) => Buffer.from(data[key] ?? '', 'base64').toString())
   if (credentials !== undefined) return credentials
-  throw new Error(`${field}: the Secret ${namespace}/${name} needs valid values for AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`) // prettier-ignore
+  throw new Error(
+    `${field}: the Secret ${namespace}/${name} needs valid values for AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
+  )
 }

@@ -106,7 +106,10 @@ async function findVersion(
   const found = await classes.find(name)
   const inForce = status?.class?.name === name ? status.class : undefined
   if (found === undefined)
-    return { reason: 'ClassNotFound', message: `there is no VirtualClusterClass "${name}"; create it, or choose one from "kubectl get virtualclusterclasses"` } // prettier-ignore
+    return {
+      reason: 'ClassNotFound',
+      message: `there is no VirtualClusterClass "${name}"; create it, or choose one from "kubectl get virtualclusterclasses"`,
+    }
   if (found.metadata.deletionTimestamp !== undefined && inForce === undefined)
     return { reason: 'ClassNotFound', message: `the class "${name}" is being deleted; choose another class` }
   if (!(await classes.selects(found, metadata.namespace!))) {

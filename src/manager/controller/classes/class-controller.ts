@@ -126,7 +126,10 @@ export class ClassController {
     if (object.metadata.deletionTimestamp !== undefined && users.length > 0) {
       const more = users.length > MAX_LISTED_NAMES ? ` and ${users.length - MAX_LISTED_NAMES} more` : ''
       const names = users.toSorted().slice(0, MAX_LISTED_NAMES).join(', ') + more
-      return ['InUse', `the class cannot be deleted while it is used by ${names}; delete them or change their spec.className`] // prettier-ignore
+      return [
+        'InUse',
+        `the class cannot be deleted while it is used by ${names}; delete them or change their spec.className`,
+      ]
     }
     const problem = this.#options.catalog.getProblem(object)
     if (problem !== undefined) return ['Invalid', problem]

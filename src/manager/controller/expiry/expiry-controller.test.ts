@@ -33,7 +33,16 @@ test('ExpiryController follows jumps of both wall clocks, also while it is stopp
   await installCrd(host, silentLog)
   const virtualClusters = host.informer(resources.virtualclusters)
   const uptime = new UptimeCounter(new KeyspaceEntries(await runtime.store.open('registry')), hostClock)
-  const createController = () => new ExpiryController({ host, virtualClusters, identity: 'own', uptime, classes: { informer: undefined }, clock: { ...hostClock, after }, log: silentLog }) // prettier-ignore
+  const createController = () =>
+    new ExpiryController({
+      host,
+      virtualClusters,
+      identity: 'own',
+      uptime,
+      classes: { informer: undefined },
+      clock: { ...hostClock, after },
+      log: silentLog,
+    })
   let controller = createController()
   parts.defer(() => controller.stop())
   controller.start()
@@ -42,13 +51,21 @@ test('ExpiryController follows jumps of both wall clocks, also while it is stopp
     ['b', 'own', '72h'],
     ['foreign', 'other', '1s'],
   ]) {
-    await host.create(resources.virtualclusters, { metadata: { name, annotations: { [MANAGER_ANNOTATION]: manager } }, spec: { ttl } }, at) // prettier-ignore
+    await host.create(
+      resources.virtualclusters,
+      { metadata: { name, annotations: { [MANAGER_ANNOTATION]: manager } }, spec: { ttl } },
+      at,
+    )
     const body = { status: { phase: 'Running' } }
     await host.patch(resources.virtualclusters, name, { type: 'merge', body }, { ...at, subresource: 'status' })
   }
-  const getHoursLeft = (name) => Math.round((Date.parse(virtualClusters.get('default', name)?.status.expiry?.time) - hostClock.now()) / HOUR) // prettier-ignore
+  const getHoursLeft = (name) =>
+    Math.round((Date.parse(virtualClusters.get('default', name)?.status.expiry?.time) - hostClock.now()) / HOUR)
   const waitForHoursLeft = (hours) =>
-    eventually(`${hours} hours are left`, async () => getHoursLeft('a') === hours && getHoursLeft('b') === hours && timers.size === 1) // prettier-ignore
+    eventually(
+      `${hours} hours are left`,
+      async () => getHoursLeft('a') === hours && getHoursLeft('b') === hours && timers.size === 1,
+    )
   await waitForHoursLeft(72)
 
   error = 1000 * HOUR

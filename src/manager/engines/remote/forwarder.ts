@@ -33,7 +33,10 @@ export class Forwarder implements ProxiedConnections {
     void callPeer(this.#pod, { type: 'forward', cluster: '', client, from }, TIMEOUTS).then((upstream) => {
       if (upstream === undefined) return void socket.destroy()
       // The pod cannot know that this replica was evicted, so the check applies to each piece of a request.
-      socket.on('data', () => (this.#link.connected && this.#proxy.mayServe()) || (socket.destroy(), upstream.destroy())) // prettier-ignore
+      socket.on(
+        'data',
+        () => (this.#link.connected && this.#proxy.mayServe()) || (socket.destroy(), upstream.destroy()),
+      )
       splice(socket, upstream)
     })
   }

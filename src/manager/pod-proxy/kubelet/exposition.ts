@@ -7,9 +7,10 @@ const POD_FAMILY = /^(?:container|pod)_/
 /** Other file system families describe the node's disk, which all tenants fill. */
 const OWN_FS_FAMILY = /^container_fs_(?:usage_bytes|(?:reads|writes)(?:_bytes)?_total)$/
 /** Labels whose values name nothing on the host. Values of unknown labels are hashed, which keeps their series distinct. */
+// prettier-ignore
 const PLAIN_LABELS: ReadonlySet<string> = new Set([
   'container', 'image', 'cpu', 'interface', 'major', 'minor', 'operation', 'failure_type', 'scope', 'state', 'ulimit', 'le',
-]) // prettier-ignore
+])
 /** Values that are kept for these labels. Others can contain host names, such as mount paths and CRI-O's container names. */
 const PLAIN_VALUES: ReadonlyMap<string, RegExp> = new Map([
   ['device', /^\/dev\/[a-z0-9-]+$/],

@@ -89,7 +89,10 @@ test("SummaryFilter keeps a tenant's pods and claims, and no figure of the node"
     cpu,
     network,
     containers: [{ name: 'c', cpu, rootfs: disk, accelerators: [{ id: 'gpu' }] }],
-    volume: [{ name: 'tmp', ...disk }, { name: 'data', ...disk, pvcRef: { namespace, name: 'data-0123' } }], // prettier-ignore
+    volume: [
+      { name: 'tmp', ...disk },
+      { name: 'data', ...disk, pvcRef: { namespace, name: 'data-0123' } },
+    ],
     'ephemeral-storage': disk,
   })
   const pods = [pod('tc-a', '1111-aaaa'), pod('tc-a', 'earlier'), pod('tc-b', '2222-bbbb'), pod('kube-system', 'x')]
@@ -104,7 +107,10 @@ test("SummaryFilter keeps a tenant's pods and claims, and no figure of the node"
         cpu,
         network,
         containers: [{ name: 'c', cpu, rootfs: { usedBytes: 1 } }],
-        volume: [{ name: 'tmp', usedBytes: 1 }, { name: 'data', ...disk, pvcRef: { name: 'data', namespace: 'shop' } }], // prettier-ignore
+        volume: [
+          { name: 'tmp', usedBytes: 1 },
+          { name: 'data', ...disk, pvcRef: { name: 'data', namespace: 'shop' } },
+        ],
         'ephemeral-storage': { usedBytes: 1 },
       },
     ],

@@ -31,7 +31,10 @@ test('KubeconfigExports adopts, updates and deletes a stored Secret', async () =
 
   await exports.write(owner, { ...secret, labels: {}, annotations: {} })
   const { uid, labels, annotations } = (await read()).metadata
-  assert.deepEqual([uid, labels.stage, labels.theirs, annotations.note], [stored.metadata.uid, undefined, 'x', undefined]) // prettier-ignore
+  assert.deepEqual(
+    [uid, labels.stage, labels.theirs, annotations.note],
+    [stored.metadata.uid, undefined, 'x', undefined],
+  )
 
   await exports.deleteAll(owner)
   await assert.rejects(read(), /not found/)

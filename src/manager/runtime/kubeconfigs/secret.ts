@@ -41,7 +41,10 @@ export async function writeKubeconfig(
   }
   const metadata = { name, namespace: where.namespace, ownerReferences: [owner] }
   // A cluster that has run before has its Secret, and a get costs the host less than a rejected create.
-  let existing = object.status?.kubeconfigSecret === undefined ? undefined : await ignoreNotFound(host.get(resources.secrets, name, where)) // prettier-ignore
+  let existing =
+    object.status?.kubeconfigSecret === undefined
+      ? undefined
+      : await ignoreNotFound(host.get(resources.secrets, name, where))
   if (existing === undefined) {
     try {
       await host.create(
@@ -106,7 +109,10 @@ export function watchKubeconfigs(
   const notify = ({ metadata }: KubeObject, data?: string): void => {
     const name = metadata.ownerReferences?.find(({ kind }) => kind === 'VirtualCluster')?.name
     if (name === undefined) return
-    onChange({ namespace: metadata.namespace!, name }, data === undefined ? undefined : Buffer.from(data, 'base64').toString()) // prettier-ignore
+    onChange(
+      { namespace: metadata.namespace!, name },
+      data === undefined ? undefined : Buffer.from(data, 'base64').toString(),
+    )
   }
   const put = (secret: KubeObject): void =>
     notify(secret, (secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')

@@ -233,7 +233,8 @@ function setPriorityClass(
  * responders do not exist there, and a tenant must not refer to the host's. The overhead comes from the host's runtime
  * class.
  */
+// prettier-ignore
 const DROPPED_FIELDS = [
   'serviceAccountName', 'serviceAccount', 'priority', 'priorityClassName', 'preemptionPolicy',
   'overhead', 'workloadRef', 'schedulingGroup', 'evictionResponders',
-] as const // prettier-ignore
+] as const

@@ -56,7 +56,10 @@ test('ProcessPool starts a spare only after the first process is taken', async (
   assert.equal(started.length, 1)
   pass(SPARE_DELAY_MS)
   assert.equal(await take('b'), started[1]!.child)
-  assert.deepEqual(started.map(({ ahead }) => ahead), [false, true]) // prettier-ignore
+  assert.deepEqual(
+    started.map(({ ahead }) => ahead),
+    [false, true],
+  )
 })
 
 test('ProcessPool starts one spare after the last of several starts', async (t) => {
@@ -64,7 +67,10 @@ test('ProcessPool starts one spare after the last of several starts', async (t) 
   await Promise.all([take('a'), take('b'), take('c')])
   pass(SPARE_DELAY_MS)
   pass(SPARE_LINGER_MS)
-  assert.deepEqual(started.map(({ ahead }) => ahead), [false, false, false, true]) // prettier-ignore
+  assert.deepEqual(
+    started.map(({ ahead }) => ahead),
+    [false, false, false, true],
+  )
   assert.equal(started[3]!.child.killed, false)
 })
 
@@ -113,5 +119,8 @@ test('ProcessPool keeps and starts no spare after close', async (t) => {
   processes.close()
   processes.prepare()
   pass(SPARE_LINGER_MS)
-  assert.deepEqual(started.map(({ child }) => child.killed), [false, true]) // prettier-ignore
+  assert.deepEqual(
+    started.map(({ child }) => child.killed),
+    [false, true],
+  )
 })

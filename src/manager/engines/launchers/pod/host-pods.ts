@@ -74,7 +74,8 @@ export class HostPods {
     this.#templates = host.informer(resources.podtemplates, { namespace, fieldSelector })
     this.#unsubscribe = [
       this.#pods.onEvent(({ type, object: pod }) => {
-        if (this.#created.get(getStateId(pod))?.pod.metadata.uid === pod.metadata.uid) this.#created.delete(getStateId(pod)) // prettier-ignore
+        if (this.#created.get(getStateId(pod))?.pod.metadata.uid === pod.metadata.uid)
+          this.#created.delete(getStateId(pod))
         if (type === 'delete') {
           this.#notes.get(pod.metadata.name!)?.onGone?.()
           this.#notes.delete(pod.metadata.name!)
@@ -117,7 +118,8 @@ export class HostPods {
     let problem: string | undefined
     try {
       wanted = await this.#ensureWanted(settings)
-      if (wanted.metadata.name !== serving) problem = isReady(wanted) ? await this.#probe(wanted) : explainBlockedPod(wanted) // prettier-ignore
+      if (wanted.metadata.name !== serving)
+        problem = isReady(wanted) ? await this.#probe(wanted) : explainBlockedPod(wanted)
     } catch (error) {
       problem = (error as Error).message
     }
@@ -129,7 +131,8 @@ export class HostPods {
     if (isRunning)
       return { pod, condition: ['ControlPlanePod', 'True', 'Running', `${subject} runs the control plane`] }
     this.#retryLater(settings)
-    if (problem === undefined) return { pod, condition: ['ControlPlanePod', 'False', 'Starting', `${subject} is starting`] } // prettier-ignore
+    if (problem === undefined)
+      return { pod, condition: ['ControlPlanePod', 'False', 'Starting', `${subject} is starting`] }
     return { pod, condition: ['ControlPlanePod', 'False', 'Blocked', `${subject} cannot start: ${problem}`] }
   }
 
@@ -153,7 +156,9 @@ export class HostPods {
   async #ensureWanted(settings: PodSettings): Promise<Pod> {
     const { namespace, clock } = this.#options
     if (!this.#pods.synced || !this.#templates.synced)
-      throw new Error(`the manager cannot list pods and podtemplates in namespace ${namespace}. Check its RBAC permissions`) // prettier-ignore
+      throw new Error(
+        `the manager cannot list pods and podtemplates in namespace ${namespace}. Check its RBAC permissions`,
+      )
     const template = this.#templates.get(namespace, POD_TEMPLATE_NAME)
     if (template === undefined)
       throw new Error(`the PodTemplate ${namespace}/${POD_TEMPLATE_NAME} is missing. Run the installation again`)
@@ -163,15 +168,24 @@ export class HostPods {
     if (pod === undefined) {
       pod = await this.#host.create<Pod>(resources.pods, desired, this.#where).catch((error: unknown) => {
         // Without the random name, the message stays the same from one attempt to the next.
-        throw new Error(`the host has rejected it: ${(error as Error).message.replaceAll(` "${desired.metadata.name!}"`, '')}`) // prettier-ignore
+        throw new Error(
+          `the host has rejected it: ${(error as Error).message.replaceAll(` "${desired.metadata.name!}"`, '')}`,
+        )
       })
       this.#created.set(settings.stateId, { pod, until: clock.steady() + CREATED_TIMEOUT_MS })
     }
     const notes = this.#getNotes(pod)
     // An earlier holder may have stopped between the two objects. A pod that has started has its Secret.
     if (notes.hasSecret === true || (!isNew && pod.status?.phase === 'Running')) return pod
-    if (isNew || (await ignoreNotFound(this.#host.get(resources.secrets, pod.metadata.name!, this.#where))) === undefined)
-      await this.#host.create(resources.secrets, buildSecret(pod, issueIdentity(settings.stateId, clock.now())), this.#where) // prettier-ignore
+    if (
+      isNew ||
+      (await ignoreNotFound(this.#host.get(resources.secrets, pod.metadata.name!, this.#where))) === undefined
+    )
+      await this.#host.create(
+        resources.secrets,
+        buildSecret(pod, issueIdentity(settings.stateId, clock.now())),
+        this.#where,
+      )
     notes.hasSecret = true
     return pod
   }

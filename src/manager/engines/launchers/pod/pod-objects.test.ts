@@ -24,7 +24,10 @@ test('buildPod replaces single amounts, and only a change of the settings outdat
 test('explainBlockedPod names the cause and the fix, and nothing during a normal start', () => {
   const explain = (container: object) => explainBlockedPod(withContainer(container))
   assert.equal(explain({ state: { waiting: { reason: 'ContainerCreating' } } }), undefined)
-  assert.match(explain({ state: { waiting: { reason: 'ErrImagePull', message: 'not found' } } })!, /^ErrImagePull: not found\. Check/) // prettier-ignore
+  assert.match(
+    explain({ state: { waiting: { reason: 'ErrImagePull', message: 'not found' } } })!,
+    /^ErrImagePull: not found\. Check/,
+  )
   assert.match(
     explain({ lastState: { terminated: { reason: 'OOMKilled' } } })!,
     /controlPlaneResources\.limits\.memory/,
