@@ -315,6 +315,7 @@ export class Manager {
       }),
     )
     const backups = createBackupScheduler({
+      store,
       host: this.#host,
       transfers: this.#transfers,
       backupDir: this.#options.backupDir,

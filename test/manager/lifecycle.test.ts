@@ -1,6 +1,6 @@
 /** The states of a virtual cluster hold through invalid edits, stuck pods and lost data. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { cpSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import { resources } from '../../src/client/resources.ts'
@@ -166,4 +166,25 @@ test('lost data shows in every state, and neither an earlier discard nor its ret
   assert.ok(await isDisarmed())
   await restart()
   assert.deepEqual(await Promise.all(['armed', 'paused', 'asleep'].map(getPhase)), ['Running', 'Paused', 'Sleeping'])
+})
+
+test('an older copy of the store is outdated for a cluster that was paused, asleep or backed up since', async () => {
+  const specs = {
+    held: { paused: true },
+    idle: { sleep },
+    saved: { backup: { schedule: '0 * * * *', storage: { type: 'volume' } } },
+  }
+  for (const name in specs) await create(name)
+  await restart('data', () => cpSync(host.path('data'), host.path('older'), { recursive: true }))
+  for (const [name, spec] of Object.entries(specs)) {
+    await (
+      await connect(name)
+    ).create(resources.configmaps, { metadata: { name: 'precious' } }, { namespace: 'default' })
+    await patch(name, { spec })
+  }
+  await host.phase('held', 'Paused')
+  await waitForReason(host, 'saved', 'Succeeded', 'BackedUp')
+  await fallAsleep('idle')
+  await restart('older')
+  for (const name in specs) await waitForReason(host, name, 'StateOutdated', 'Ready')
 })

@@ -10,8 +10,11 @@ import { keyOf } from '../state/registry.ts'
 import type { RunIfHeld } from './queue.ts'
 import type { StatusWriter } from '../runtime/status-writer.ts'
 import type { Runtimes } from '../runtime/runtimes.ts'
+import type { Store } from '../../store/contract.ts'
+import { describeStoredState } from '../state/outdated.ts'
 
 export interface ScheduledBackupsOptions extends Omit<BackupJobOptions, 'now'> {
+  readonly store: Store
   readonly runtimes: Runtimes
   readonly statusWriter: StatusWriter
   /** The value of MANAGER_ANNOTATION on the virtual clusters of this manager. */
@@ -54,8 +57,11 @@ async function takeBackup(
   const runtime = runtimes.findByUid(getUid(object))
   // A start interrupts a backup that is read from the store.
   if (runtime === undefined || runtime.state === 'Starting' || runtime.state === 'Restoring') return undefined
-  if (runtime.hasCurrentData && !transfers.hasUpload(runtime.id))
+  if (runtime.hasCurrentData && !transfers.hasUpload(runtime.id)) {
+    // After a rollback of the store, the backups of the older data would otherwise displace this one.
+    await statusWriter.raiseRevision(object, await describeStoredState(options.store, object, runtime.id))
     return runBackup({ ...options, now: () => clock.now() }, { object, stateId: runtime.id, backup, signal })
+  }
   const isNeverStarted = runtime.state === 'Paused' && !transfers.hasUpload(runtime.id)
   if (runtime.state !== 'Blocked' && !isNeverStarted) return undefined
   throw new Error(

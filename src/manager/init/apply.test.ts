@@ -159,15 +159,17 @@ test('applyContent deletes the Job of a chart that was removed during its instal
 test('ensureInit starts no work for the content that a stored status describes', async () => {
   const context = {
     statusWriter: { getLatest: (object) => object },
+  }
+  const runtime = {
     initializer: {
-      resolve: (_id, _object, init) => resolveContent(init, read),
-      has: () => false,
+      resolve: (_object, init) => resolveContent(init, read),
+      hasRun: false,
       ensure: () => ({ reason: 'Initializing', message: '' }),
     },
   }
   async function getReason(init) {
-    const current = { object: { spec: { init }, status: STORED_STATUS }, state: { id: 'a', state: 'kept' } }
-    return (await ensureInit(context, current, {}, buildPlane('first'), false)).conditions[0][2]
+    const current = { object: { spec: { init }, status: STORED_STATUS }, runtime }
+    return (await ensureInit(context, current, {}, {}, buildPlane('first'))).conditions[0][2]
   }
   assert.equal(await getReason(INIT), 'Applied')
   assert.equal(await getReason({ ...INIT, charts: [] }), 'Initializing')

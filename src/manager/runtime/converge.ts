@@ -12,6 +12,7 @@ import { serve } from './actions/serve.ts'
 import { keepAsleep } from './actions/sleep.ts'
 import { unload } from './actions/unload.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from './context.ts'
+import { describeStoredState } from '../state/outdated.ts'
 
 /**
  * Returns undefined if there is nothing to report, as when a copy or a drain is complete and the next plan differs.
@@ -76,7 +77,11 @@ async function act(
       runtime.enter(state)
       // The restored data must be observed, or scheduled backups would not save it.
       if (await restoreStopped(context, object, runtime.id)) return undefined
-      return { state, terminating: await describeStuckPods(context, runtime) }
+      return {
+        state,
+        terminating: await describeStuckPods(context, runtime),
+        fields: { state: await describeStoredState(context.store, object, runtime.id) },
+      }
     case 'Asleep':
       return keepAsleep(context, current, settings!)
     case 'Unloaded':

@@ -146,6 +146,12 @@ export class StatusWriter {
     await this.#write(object, { ...status!, ...(backup && { backup }), conditions }, metadata.resourceVersion)
   }
 
+  async raiseRevision(object: VirtualCluster, state: VirtualClusterStatus['state']): Promise<void> {
+    const { status } = this.getLatest(object)
+    if (state !== undefined && state.revision > (status?.state?.revision ?? Infinity))
+      await this.#write(object, { ...status!, state })
+  }
+
   async updateFork(object: VirtualCluster, fork: ForkStatus): Promise<void> {
     await this.#write(object, { phase: 'Pending', ...this.getLatest(object).status, fork })
   }

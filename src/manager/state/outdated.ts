@@ -3,7 +3,7 @@ import { StaleStateError } from '../../cluster/storage/revision-check.ts'
 import type { Store } from '../../store/contract.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 import type { StateId } from '../api/ids.ts'
-import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { LOST_STATE_ANNOTATION, type VirtualCluster, type VirtualClusterStatus } from '../api/virtual-cluster.ts'
 import { getKeyspaceId } from './keyspaces.ts'
 
 export interface RevisionSources {
@@ -36,4 +36,15 @@ export async function explainOutdated(
 /** Returns the error message of a backup or a fork. @param cause the result of {@link explainOutdated} */
 export function describeOutdatedCopy(cluster: string, cause: string): string {
   return `the data of ${cluster} is outdated: ${cause}. Bring the newer data back first, for example with "tenantry restore", or accept the older data with the annotation ${LOST_STATE_ANNOTATION}=discard; see its condition Ready`
+}
+
+/** Returns `status.state` with the stored revision, so that a copy of the store from before this call counts as outdated. */
+export async function describeStoredState(
+  store: RevisionSources['store'],
+  { status }: VirtualCluster,
+  id: StateId,
+): Promise<VirtualClusterStatus['state']> {
+  const known = status?.state
+  if (known === undefined || known.volatile === true) return known
+  return { revision: Math.max(known.revision, (await store.describe(getKeyspaceId(id)))?.revision ?? 0) }
 }

@@ -10,6 +10,7 @@ import { describeStuckPods } from './drain.ts'
 import { exposeApiServer, listHostNames, publishEndpoint } from './expose.ts'
 import { exportKubeconfigs } from './kubeconfig-secrets.ts'
 import { shutDown } from './release.ts'
+import { describeStoredState } from '../../state/outdated.ts'
 
 const RENEWAL_CHECK_MS = 24 * 3_600_000
 
@@ -55,7 +56,10 @@ export async function keepAsleep(
   return {
     state: 'Asleep',
     terminating: await describeStuckPods(context, runtime),
-    fields: { endpoint: publication.endpoint },
+    fields: {
+      endpoint: publication.endpoint,
+      state: await describeStoredState(context.store, current.object, runtime.id),
+    },
     conditions: exported ? [exported] : [],
   }
 }

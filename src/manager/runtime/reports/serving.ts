@@ -41,6 +41,9 @@ export async function describeServing(
     )
 
   const observed = { revision: await plane.revision(), ...(context.volatile && { volatile: true }) }
+  // Following every revision would cost a write in each reconciliation.
+  const isKnown =
+    status?.state !== undefined && status.state.volatile === observed.volatile && !current.runtime.isDataReplaced
   const { store, findings } = plane.describeStore()
   const { credentialsVersion } = plane
   const customRules = getNonDefaultRules(rules)
@@ -58,7 +61,7 @@ export async function describeServing(
       version: KUBERNETES_VERSION,
       kubeconfigSecret: secret.name,
       ...(credentialsVersion !== undefined && { credentialsVersion }),
-      state: status?.state !== undefined && status.state.volatile === observed.volatile ? status.state : observed,
+      ...(!isKnown && { state: observed }),
     },
     conditions: [
       ['Ready', 'True', 'Serving', `the API server is serving at ${endpoint}${caveat}`],
