@@ -42,7 +42,6 @@ import type { Coordinator } from './replicas/coordinator.ts'
 import { Replica } from './replicas/replica.ts'
 import { RestoreMarkers } from './replicas/restore-markers.ts'
 import { ShardWorkload } from './controller/workload.ts'
-import { WAKE_ANNOTATION } from './api/sleep.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
 import { createBackupScheduler } from './controller/scheduled-backups.ts'
 import { SharedUploads } from './backup/shared-uploads.ts'
@@ -51,13 +50,7 @@ import { measureFreeBytes } from './backup/free-space.ts'
 import { Transfers } from './backup/transfers.ts'
 import { StatusWriter } from './runtime/status-writer.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
-import {
-  LOST_STATE_ANNOTATION,
-  MANAGER_ANNOTATION,
-  STATE_ANNOTATION,
-  TRANSFER_ANNOTATION,
-  type VirtualCluster,
-} from './api/virtual-cluster.ts'
+import { MANAGER_ANNOTATION, type VirtualCluster } from './api/virtual-cluster.ts'
 import { getUid } from './api/ids.ts'
 import { readHostId } from './state/host-id.ts'
 import { serveOrphanRequests } from './state/orphan-requests.ts'
@@ -335,17 +328,9 @@ export class Manager {
       statusWriter.observe(event.object)
       backups.observe(event)
       if (isReplaying) return
-      const own = {
-        [STATE_ANNOTATION]: this.#runtimes.findByUid(getUid(event.object))?.id,
-        [MANAGER_ANNOTATION]: this.#leadership.namespace,
-        [LOST_STATE_ANNOTATION]: undefined,
-        [TRANSFER_ANNOTATION]: undefined,
-        [WAKE_ANNOTATION]: undefined,
-      }
-      // The last status update of the previous holder may arrive after the first reconciliation here.
-      const namesOtherReplica = (event.object.status?.replica ?? coordinator.name) !== coordinator.name
-      if (event.type === 'update' && !namesOtherReplica && !needsReconcile(event.old, event.object, own)) return
-      this.enqueue(toOwner(event.object))
+      const stateId = this.#runtimes.findByUid(getUid(event.object))?.id
+      const writer = { stateId, identity: this.#leadership.namespace, replica: coordinator.name }
+      if (needsReconcile(event, writer)) this.enqueue(toOwner(event.object))
     })
     isReplaying = false
     this.#unsubscribe.push(

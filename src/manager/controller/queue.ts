@@ -1,12 +1,20 @@
 /** The work queue of VirtualClusters, and the workers that pass them to the reconciler. */
-import type { Informer } from '../../client/contract.ts'
+import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { FairQueue, Taken } from '../../client/queue.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { isDeletionConfirmed } from '../api/deletion.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
-import { CLUSTER_NAME_LABEL, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { WAKE_ANNOTATION } from '../api/sleep.ts'
+import {
+  CLUSTER_NAME_LABEL,
+  LOST_STATE_ANNOTATION,
+  MANAGER_ANNOTATION,
+  STATE_ANNOTATION,
+  TRANSFER_ANNOTATION,
+  type VirtualCluster,
+} from '../api/virtual-cluster.ts'
 import type { Reconciler } from './reconciler.ts'
 
 /**
@@ -139,16 +147,25 @@ export class ReconcileQueue {
   }
 }
 
-/**
- * Whether an update needs a reconciliation. This manager's own writes and the status updates of other managers do not.
- *
- * @param own the values that the annotations have when this manager wrote them
- */
-export function needsReconcile(
-  old: VirtualCluster,
-  now: VirtualCluster,
-  own: Readonly<Record<string, string | undefined>>,
-): boolean {
+/** The values that this manager writes to the annotations of a VirtualCluster and to `status.replica`. */
+interface Writer {
+  readonly stateId: string | undefined
+  readonly identity: string
+  readonly replica: string | undefined
+}
+
+/** Whether an event needs a reconciliation. This manager's own writes and the status updates of other managers do not. */
+export function needsReconcile(event: InformerEvent<VirtualCluster>, { stateId, identity, replica }: Writer): boolean {
+  // The last status update of the previous holder may arrive after the first reconciliation here.
+  if (event.type !== 'update' || (event.object.status?.replica ?? replica) !== replica) return true
+  const { old, object: now } = event
+  const own: Readonly<Record<string, string | undefined>> = {
+    [STATE_ANNOTATION]: stateId,
+    [MANAGER_ANNOTATION]: identity,
+    [LOST_STATE_ANNOTATION]: undefined,
+    [TRANSFER_ANNOTATION]: undefined,
+    [WAKE_ANNOTATION]: undefined,
+  }
   const [before, after] = [old.metadata.annotations, now.metadata.annotations]
   const defaults = now.status?.class?.defaults
   return (
