@@ -16,6 +16,7 @@ import {
 } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import type { StateId } from '../../api/ids.ts'
+import { readStop } from '../../api/lifecycle.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 import type { AppliedClass, VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { IdentifiedState } from '../../state/identify.ts'
@@ -131,6 +132,8 @@ async function findVersion(
 /** Whether a virtual cluster has never run and starts empty. Existing data fixes the fields that it was created with. */
 export function isNew({ transfers }: ControllerContext, object: VirtualCluster, { state }: IdentifiedState): boolean {
   const phase = object.status?.phase ?? 'Pending'
+  // A pause has ended the creation, also if the resume fails.
+  if (readStop(object.status) !== undefined) return false
   return state === 'new' && (phase === 'Pending' || phase === 'Failed') && !transfers.isRestoreRequested(object)
 }
 
