@@ -13,7 +13,7 @@ import type { SettingsChoice } from './desired.ts'
 import { observe, observeIdleness } from './observe.ts'
 
 /** For a cluster that no plan starts, whatever its spec says. */
-export const UNREAD: SettingsChoice = { spec: 'current', problem: undefined }
+export const UNREAD: SettingsChoice = { spec: 'unread', problem: undefined }
 /** Covers a copy, a drain, a start and another drain. A cluster that needs more goes to the back of the queue. */
 const MAX_ROUNDS = 6
 

@@ -12,8 +12,11 @@ export interface Desired {
   readonly generation: number
   /** The value of LOST_STATE_ANNOTATION. */
   readonly decision: string | undefined
-  /** Which spec can be applied. `unbound`: none, and a new cluster has yet to get the fields that its class fixes. */
-  readonly spec: 'current' | 'previous' | 'none' | 'unbound'
+  /**
+   * Which spec can be applied. `unbound`: none, and a new cluster has yet to get the fields that its class fixes. `unread`:
+   * unknown, for a cluster that does not start anyway.
+   */
+  readonly spec: 'current' | 'previous' | 'none' | 'unbound' | 'unread'
   /** Why the current spec cannot. */
   readonly problem: string | undefined
 }
