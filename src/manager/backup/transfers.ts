@@ -110,12 +110,16 @@ export class Transfers {
       if (upload === undefined) return
       await restore(upload)
       // In this order, a retry after any failure still has the upload, and so reports the end.
-      if (this.isRestoreRequested(object))
-        await replaceAnnotations(this.#options.host, resources.virtualclusters, object, TRANSFER_ANNOTATION, {
-          [BACKUP_ENDPOINT_ANNOTATION]: null,
-        })
+      await this.reportRestored(object)
       await upload.done!()
     })
+  }
+
+  /** Tells the client that the store has its backup. */
+  async reportRestored(object: VirtualCluster): Promise<void> {
+    if (!this.isRestoreRequested(object)) return
+    const changes = { [BACKUP_ENDPOINT_ANNOTATION]: null }
+    await replaceAnnotations(this.#options.host, resources.virtualclusters, object, TRANSFER_ANNOTATION, changes)
   }
 
   async #finishRestore(id: StateId, upload: PendingRestore): Promise<void> {

@@ -102,6 +102,11 @@ export class StateRegistry {
     for (const id of await this.#options.listStoredIds()) this.#stored.add(id)
   }
 
+  /** For a state whose data this process has just written. */
+  markStored(id: StateId): void {
+    this.#stored.add(id)
+  }
+
   #apply(key: string, value: string | undefined): void {
     if (key.startsWith(RECORD_PREFIX)) {
       const of = key.slice(RECORD_PREFIX.length)

@@ -1,6 +1,7 @@
 /** The states Restoring and Serving: starts what does not run yet, and applies the settings to the rest. */
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import { BACKUP_ENDPOINT_ANNOTATION, LOST_STATE_ANNOTATION, TRANSFER_ANNOTATION } from '../../api/virtual-cluster.ts'
+import type { PendingRestore } from '../../backup/pending-restores.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
 import { attributeSteps, type ReconcileContext, type Reconciliation, type ResolvedSettings } from '../context.ts'
 import { describeServing } from '../reports/serving.ts'
@@ -76,10 +77,21 @@ async function prepareData(context: ReconcileContext, current: Reconciliation): 
   if (discards || state.state === 'lost') await states.replaceDataId(state.id)
   if (pending !== undefined || discards || state.state !== 'kept' || (volatile && !runtime.isReconciled))
     runtime.isDataReplaced = true
-  const backup = pending && { ...pending, running: keepsPods }
+  const backup = pending && { ...pending, running: keepsPods, done: () => finishRestore(context, current, pending) }
   await requireRoomForCopy(context, current, backup)
   if (backup === undefined) prewarmControlPlane(context, current)
   return backup
+}
+
+/** The upload goes last, so that a retry after any failure finds the data, or restores it and reports the end again. */
+async function finishRestore(
+  { states, transfers }: ReconcileContext,
+  { object, state }: Reconciliation,
+  upload: PendingRestore,
+): Promise<void> {
+  states.markStored(state.id)
+  await transfers.reportRestored(object)
+  await upload.done?.()
 }
 
 /** Binds the durable state to the VirtualCluster, then removes the annotations that the start has fulfilled. */
@@ -90,11 +102,10 @@ async function recordState(
 ): Promise<void> {
   await kept
   await states.record(object, runtime.id)
-  // An earlier process may have finished the restore. Any other request still waits for its upload.
-  const mayBeRestored = runtime.isDataReplaced || !runtime.isReconciled
-  const isRestored = mayBeRestored && transfers.isRestoreRequested(object) && !transfers.hasUpload(runtime.id)
+  if (plan.decision !== 'apply') return
+  const isRestoreAbandoned = transfers.isRestoreRequested(object) && !transfers.hasUpload(runtime.id)
   await statusWriter.removeAnnotations(object, [
-    ...(plan.decision === 'apply' ? [LOST_STATE_ANNOTATION] : []),
-    ...(isRestored ? [TRANSFER_ANNOTATION, BACKUP_ENDPOINT_ANNOTATION] : []),
+    LOST_STATE_ANNOTATION,
+    ...(isRestoreAbandoned ? [TRANSFER_ANNOTATION, BACKUP_ENDPOINT_ANNOTATION] : []),
   ])
 }
