@@ -85,7 +85,7 @@ async function resolvePrevious(
   resolve: Resolve,
   problem: string,
 ): Promise<SettingsChoice> {
-  const valid = specs.find(runtime.id, runtime.uid)
+  const valid = runtime.unsavedSpec ?? specs.find(runtime.id, runtime.uid)
   if (valid === undefined) return { spec: 'none', problem }
   const { className = '' } = valid.spec
   const version = classes.informer?.get('', className)
@@ -111,5 +111,5 @@ async function resolvePrevious(
     settings = await resolve({ ...spec, authentication: { ...valid.authentication, ...revoked } })
   }
   if (settings instanceof Error) return { spec: 'none', problem }
-  return { spec: 'previous', problem, settings: { ...settings, isPrevious: true } }
+  return { spec: 'previous', problem, settings: { ...settings, isPrevious: true }, valid }
 }

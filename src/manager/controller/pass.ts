@@ -7,8 +7,9 @@ import { listEvents } from '../lifecycle/events.ts'
 import { plan, type Desired, type Plan } from '../lifecycle/plan.ts'
 import { computeStatus, type Outcome } from '../lifecycle/status.ts'
 import { describeQuarantine } from '../quarantine/condition.ts'
-import { attributeSteps, type ReconcileContext, type Subject } from '../runtime/context.ts'
+import { attributeSteps, settle, type ReconcileContext, type Subject } from '../runtime/context.ts'
 import { converge } from '../runtime/converge.ts'
+import type { ValidSpec } from '../state/valid-specs.ts'
 import type { SettingsChoice } from './desired.ts'
 import { observe, observeIdleness } from './observe.ts'
 
@@ -74,12 +75,10 @@ export class Pass {
     this.#unreported = next
     // The commit overlaps with the start. A cluster without data would leave its entry behind.
     const hasData = runtime.hasCurrentData || next.state === 'Serving' || next.state === 'Restoring'
-    const saved = valid && hasData ? context.specs.write(runtime.id, valid) : undefined
-    saved?.catch(() => undefined)
+    const saved = valid && hasData ? this.#saveSpec(valid) : Promise.resolve()
     const spec = next.state === 'Copying' ? object.spec : (settings?.spec ?? object.spec)
     const current = { ...this.subject, object: { ...object, spec }, plan: next, signal: this.#signal }
-    const outcome = await converge(context, current, settings)
-    await saved
+    const [outcome] = await settle(converge(context, current, settings), saved)
     if (outcome !== undefined) await this.#report(next, outcome)
     return outcome
   }
@@ -96,6 +95,14 @@ export class Pass {
     const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), incident: readIncident(status) }
     const message = error instanceof Error ? error.message : String(error)
     await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
+  }
+
+  async #saveSpec(valid: ValidSpec): Promise<void> {
+    const { runtime } = this.subject
+    const isInDoubt = runtime.unsavedSpec !== undefined
+    runtime.unsavedSpec = valid
+    await this.#context.specs.write(runtime.id, valid, isInDoubt)
+    runtime.unsavedSpec = undefined
   }
 
   /** Takes in this pass's own writes. Returns false if somebody else has changed what the settings were chosen for. */

@@ -18,6 +18,7 @@ import type { Route } from '../ports/router.ts'
 import type { Standby } from '../ports/standby.ts'
 import type { TrialRecord } from '../quarantine/trials.ts'
 import type { Coordinator } from '../replicas/coordinator.ts'
+import type { ValidSpec } from '../state/valid-specs.ts'
 import type { IdleProcess } from './idle.ts'
 import { Initializer, type InitializerOptions } from './initializer.ts'
 import { ConfigReferences } from './settings/config-references.ts'
@@ -82,6 +83,8 @@ export class ClusterRuntime {
   isDataReplaced = false
   /** Whether the host may have a newer status than this process knows, as after a write without a response. */
   isStatusUncertain = false
+  /** The last valid spec, until its commit has succeeded. */
+  unsavedSpec: ValidSpec | undefined
   /** Whether a reconciliation of this runtime has succeeded. */
   isReconciled = false
 

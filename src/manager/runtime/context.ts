@@ -98,3 +98,9 @@ export function attributeSteps(
   begin()
   return (step) => step.finally(begin)
 }
+
+/** Like `Promise.all`, but nothing is still in progress when the reconciliation fails. */
+export async function settle<A, B>(first: Promise<A>, second: Promise<B>): Promise<[A, B]> {
+  await Promise.allSettled([first, second])
+  return [await first, await second]
+}

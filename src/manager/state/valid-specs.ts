@@ -39,9 +39,12 @@ export class ValidSpecs {
     return found?.uid === uid ? found : undefined
   }
 
-  /** Replaces the entry of a state, or deletes it. An unchanged entry costs no write. */
-  async write(id: StateId, valid: ValidSpec | undefined): Promise<void> {
+  /**
+   * Replaces the entry of a state, or deletes it. An unchanged entry costs no write.
+   * @param isInDoubt whether a failed write may have changed the entry
+   */
+  async write(id: StateId, valid: ValidSpec | undefined, isInDoubt = false): Promise<void> {
     const text = valid && JSON.stringify(valid)
-    if (text !== this.#texts.get(PREFIX + id)) await this.#entries.write([[PREFIX + id, text]])
+    if (isInDoubt || text !== this.#texts.get(PREFIX + id)) await this.#entries.write([[PREFIX + id, text]])
   }
 }

@@ -3,7 +3,13 @@ import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import { BACKUP_ENDPOINT_ANNOTATION, LOST_STATE_ANNOTATION, TRANSFER_ANNOTATION } from '../../api/virtual-cluster.ts'
 import type { PendingRestore } from '../../backup/pending-restores.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
-import { attributeSteps, type ReconcileContext, type Reconciliation, type ResolvedSettings } from '../context.ts'
+import {
+  attributeSteps,
+  settle,
+  type ReconcileContext,
+  type Reconciliation,
+  type ResolvedSettings,
+} from '../context.ts'
 import { describeServing } from '../reports/serving.ts'
 import { ensureControlPlane, openPort, prewarmControlPlane } from './control-plane.ts'
 import { requireRoomForCopy } from './copy.ts'
@@ -55,12 +61,6 @@ export async function serve(
     fields: { ...fields, init: init.status },
     conditions: [...conditions, ...init.conditions, exported, podCondition].filter((one) => one !== undefined),
   }
-}
-
-/** Like `Promise.all`, but nothing is still in progress when the reconciliation fails. */
-async function settle<A, B>(first: Promise<A>, second: Promise<B>): Promise<[A, B]> {
-  await Promise.allSettled([first, second])
-  return [await first, await second]
 }
 
 /** Stops a control plane whose data must change first. Returns the backup to restore, if there is one. */
