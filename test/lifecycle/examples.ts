@@ -1,0 +1,68 @@
+/** Sequences that have failed. Add the shrunk sequence of each new failure. */
+import type { Step } from './commands.ts'
+
+type Examples = Readonly<Record<string, readonly Step[]>>
+
+/** These also run on real processes. */
+export const COMMON_EXAMPLES: Examples = {
+  'a cluster with an invalid edit serves after a restart': [
+    ['create', 'a'],
+    ['addPod', 'a'],
+    ['invalidate', 'a'],
+    ['restart', 'a'],
+    ['write', 'a'],
+  ],
+  'a sleeping cluster with an invalid edit wakes for a request': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['idle', 'a'],
+    ['invalidate', 'a', { after: 30, hasty: true }],
+    ['write', 'a'],
+  ],
+  'a cluster stays asleep when its ConfigMap is recreated': [
+    ['create', 'a', { traits: ['sleep', 'config'] }],
+    ['addPod', 'a'],
+    ['idle', 'a'],
+    ['deleteConfig', 'a'],
+    ['recreateConfig', 'a'],
+  ],
+  'a cluster stays asleep when its lost state returns': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['idle', 'a'],
+    ['loseState', 'a'],
+    ['returnState', 'a'],
+  ],
+}
+
+export const EXAMPLES: Examples = {
+  ...COMMON_EXAMPLES,
+  'a suspicion does not wake a cluster with an invalid edit': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['idle', 'a'],
+    ['invalidate', 'a'],
+    ['suspect', 'a'],
+  ],
+  'a new holder does not report a restore that is still being uploaded': [
+    ['create', 'a'],
+    ['backUp', 'a'],
+    ['write', 'a'],
+    ['restore', 'a', { fault: 'kill' }],
+  ],
+  'a restored state does not count as lost after a failed start': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['addPod', 'a'],
+    ['backUp', 'a'],
+    ['loseState', 'a'],
+    ['restore', 'a', { fault: 'loseCommitResponse', after: 17 }],
+  ],
+  'the last valid spec is right after a commit without a response': [
+    ['create', 'a'],
+    ['changeEngine', 'a', { fault: 'loseCommitResponse', hasty: true }],
+    ['invalidate', 'a'],
+  ],
+  'a failed resume does not bind a cluster to its class as if it were new': [
+    ['create', 'a', { traits: ['paused'] }],
+    ['invalidate', 'a'],
+    ['joinClass', 'a'],
+    ['resume', 'a'],
+  ],
+}

@@ -1,0 +1,49 @@
+/** Lets each fault hit each transition at every point of its progress. Random sequences rarely find a window of one turn. */
+import { test } from 'node:test'
+import { inspect } from 'node:util'
+import { finish, runSteps, type Step } from './commands.ts'
+import { Model } from './model.ts'
+import type { OperationName } from './operations.ts'
+import { Simulation } from './simulation/simulation.ts'
+import { FAULTS } from './system.ts'
+
+const MAX_TURNS = 48
+
+/** The fault hits the operation with a `!`, and the next one follows at once. Each starts from a cluster with a pod. */
+const TRANSITIONS = [
+  'backUp write restore!',
+  'backUp loseState restore!',
+  'backUp write pause restore! resume',
+  'backUp idle restore!',
+  'loseState discard!',
+  'outdateState discard!',
+  'fork!',
+  'delete!',
+  'recreate!',
+  'pause! resume',
+  'pause resume! pause',
+  'idle! write',
+  'idle write! pause',
+  'changeEngine! invalidate',
+  'strike! liftQuarantine',
+]
+
+for (const transition of TRANSITIONS)
+  test(`the manager survives every fault in "${transition}"`, async () => {
+    for (const [i, fault] of FAULTS.entries())
+      for (let after = 0; after < MAX_TURNS; after++) {
+        const traits = (i + after) % 3 === 0 ? (['sleep', 'dedicated'] as const) : (['sleep'] as const)
+        const steps = `create addPod ${transition}`.split(' ').map((word): Step => {
+          const options = { traits, ...(word.endsWith('!') && { fault, after, hasty: true }) }
+          return [word.replace('!', '') as OperationName, word === 'fork!' ? 'b' : 'a', options]
+        })
+        const model = new Model()
+        const simulation = new Simulation(model, 0)
+        try {
+          await runSteps(model, simulation, steps)
+          await finish(model, simulation)
+        } catch (cause) {
+          throw new Error(inspect(steps, { depth: 3, breakLength: Infinity, compact: true }), { cause })
+        }
+      }
+  })

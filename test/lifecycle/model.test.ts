@@ -1,0 +1,37 @@
+/**
+ * Drives the real controller through operations and faults in virtual time, and compares it with model.ts. A failure
+ * prints the seed, the number of the I/O schedule and the shrunk sequence.
+ */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { STATES } from '../../src/manager/lifecycle/states.ts'
+import { readSeed } from '../support/seed.ts'
+import { coverage, finish, runSteps } from './commands.ts'
+import { EXAMPLES } from './examples.ts'
+import { Model } from './model.ts'
+import { OPERATIONS } from './operations.ts'
+import { createProperty } from './simulation/property.ts'
+import { Simulation } from './simulation/simulation.ts'
+import { FAULTS } from './system.ts'
+
+/** Another seed needs more sequences to be sure of reaching the rarest operation. */
+const SEQUENCES = Number(process.env['TENANTRY_LIFECYCLE_SEQUENCES'] ?? (readSeed(undefined) === undefined ? 35 : 500))
+const SCHEDULES = 5
+
+test('the manager follows the model through every operation, fault and state', async (t) => {
+  await fc.assert(createProperty(), { seed: readSeed(1), numRuns: SEQUENCES })
+  t.diagnostic(`${SEQUENCES} sequences, ${coverage.get('steps')} steps`)
+  const unreached = [...Object.keys({ ...STATES, ...OPERATIONS }), ...FAULTS].filter((one) => !coverage.has(one))
+  assert.deepEqual(unreached, [])
+})
+
+for (const [title, steps] of Object.entries(EXAMPLES))
+  test(title, async () => {
+    for (let schedule = 0; schedule < SCHEDULES; schedule++) {
+      const model = new Model()
+      const simulation = new Simulation(model, schedule)
+      await runSteps(model, simulation, steps)
+      await finish(model, simulation)
+    }
+  })

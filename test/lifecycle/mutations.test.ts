@@ -1,0 +1,52 @@
+/** Shows that the sequences of model.test.ts notice the loss of any row of the plan, and of any disposer of a runtime. */
+import assert from 'node:assert/strict'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { getCallSites } from 'node:util'
+import fc from 'fast-check'
+import { ROWS } from '../../src/manager/lifecycle/plan.ts'
+import { createProperty } from './simulation/property.ts'
+
+const RUNTIME = join(import.meta.dirname, '../../src/manager/runtime')
+
+/** Uses the sequences that pass in the gate. */
+async function assertFailure(t: TestContext): Promise<void> {
+  const { failed, errorInstance, numRuns } = await fc.check(createProperty(), {
+    seed: 1,
+    numRuns: 35,
+    endOnFailure: true,
+  })
+  assert.ok(failed, 'no sequence has noticed the mutation')
+  assert.ok(errorInstance instanceof assert.AssertionError, errorInstance as Error)
+  t.diagnostic(`sequence ${numRuns}: ${errorInstance.message.replaceAll(/\s+/g, ' ').slice(0, 140)}`)
+}
+
+for (const row of Object.keys(ROWS))
+  test(`the model test fails without the row "${row}"`, (t) => {
+    t.mock.method(ROWS, row, () => false)
+    return assertFailure(t)
+  })
+
+const disposers = globSync('**/*.ts', { cwd: RUNTIME, exclude: ['**/*.test.ts'] }).flatMap((file) =>
+  readFileSync(join(RUNTIME, file), 'utf8')
+    .split('\n')
+    .flatMap((text, i) => {
+      const method = /(?:scope|held)\.(use|defer|adopt)\(/.exec(text)?.[1]
+      return method === undefined ? [] : [{ file, line: i + 1, method: method as 'use' }]
+    }),
+)
+assert.notEqual(disposers.length, 0)
+
+for (const { file, line, method } of disposers)
+  test(`the model test fails without the disposer at ${file}:${line}`, (t) => {
+    for (const { prototype } of [DisposableStack, AsyncDisposableStack]) {
+      const register = Reflect.get(prototype, method) as (...given: unknown[]) => unknown
+      t.after(() => Reflect.set(prototype, method, register))
+      Reflect.set(prototype, method, function (this: unknown, ...given: unknown[]) {
+        const { scriptName, lineNumber } = getCallSites(2)[1]!
+        return scriptName.endsWith(file) && lineNumber === line ? given[0] : register.apply(this, given)
+      })
+    }
+    return assertFailure(t)
+  })

@@ -1,0 +1,213 @@
+/** An installation in virtual time, as its users see it. */
+import assert from 'node:assert/strict'
+import { TRANSFER_ANNOTATION } from '../../../src/manager/api/virtual-cluster.ts'
+import type { Model } from '../model.ts'
+import { CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type View } from '../system.ts'
+import { FakePlane, FakeStandby } from './engines.ts'
+import { Fleet, toKey } from './fleet.ts'
+import { CLUSTERS, NAMESPACE } from './host.ts'
+import { Invariants, readStateId } from './invariants.ts'
+import { Loop } from './loop.ts'
+import { World, type Keyspace } from './world.ts'
+
+/** Covers an eviction, a suspicion and the wait for a stuck pod. */
+const SETTLE_MS = 90_000
+/** Longer than all other steps of a sequence together. */
+const IDLE_HOURS = 10
+const UPLOAD_MS = 50
+const HOUR_MS = 3_600_000
+
+export class Simulation implements SimulatedSystem {
+  readonly sleep = { afterIdle: `${IDLE_HOURS}h` }
+  readonly #loop: Loop
+  readonly #world: World
+  readonly #fleet: Fleet
+  readonly #invariants: Invariants
+  readonly #backups = new Map<Name, readonly string[]>()
+  readonly #lost = new Map<Name, Keyspace>()
+  /** The newest revision that a client has seen of each state. */
+  readonly #revisions = new Map<string, number>()
+  #countdown: { turns: number; readonly name: Name; readonly fault: Fault | undefined } | undefined
+  #lastName: Name = 'a'
+
+  constructor(model: Model, schedule: number) {
+    this.#loop = new Loop(schedule, () => {
+      if (this.#countdown !== undefined && this.#countdown.turns-- === 0) this.#injectFault()
+      this.#fleet.balance()
+      this.#invariants.checkTurn()
+    })
+    this.#world = new World(this.#loop, model)
+    this.#fleet = new Fleet(this.#world)
+    this.#invariants = new Invariants(this.#world, this.#fleet)
+    this.#fleet.balance()
+    void this.setClass({ storeLimit: model.storeLimit })
+  }
+
+  now(): number {
+    return this.#loop.now()
+  }
+
+  async create(name: Name, spec: object): Promise<void> {
+    if (this.#world.host.findCluster(name) !== undefined) await this.waitForDeletion(name)
+    const defaults = { placement: 'namespaces', nodes: 'shared', weight: 1 }
+    this.#world.host.create(CLUSTERS, { metadata: { name }, spec: { ...defaults, ...spec } })
+  }
+
+  async patch(name: Name, body: object): Promise<void> {
+    this.#world.host.patch(CLUSTERS, name, body)
+  }
+
+  async delete(name: Name): Promise<void> {
+    this.#world.host.delete(CLUSTERS, name)
+  }
+
+  async waitForDeletion(name: Name): Promise<void> {
+    assert.ok(await this.#loop.run(HOUR_MS, () => !this.#world.host.findCluster(name)), `${name} is never deleted`)
+  }
+
+  async setClass(defaults: object): Promise<void> {
+    const generation = this.#world.class.metadata.generation + 1
+    this.#world.class = { metadata: { name: CLASS_NAME, uid: 'class', generation }, spec: { defaults } }
+    this.#world.changes.emit('class')
+  }
+
+  async setConfig(name: Name, exists: boolean): Promise<void> {
+    this.#world.configs[exists ? 'add' : 'delete'](name)
+    this.#world.changes.emit('config')
+  }
+
+  /** Like a client, it connects again after the end of a process. */
+  async request(name: Name, key?: string): Promise<boolean> {
+    const woken = new Set<FakeStandby>()
+    let isServed = false
+    const hasEnded = await this.#loop.run(SETTLE_MS, () => {
+      const holder = this.#fleet.findHolder(name)
+      if (holder === undefined || holder.process.stalled.all > this.#loop.elapsedMs) return false
+      const route = holder.shards.workload.route(toKey(name))
+      const plane: unknown = route.to === 'local' && route.plane
+      if (plane instanceof FakeStandby && !woken.has(plane) && woken.add(plane)) plane.wake()
+      if (!(plane instanceof FakePlane && plane.isRunning)) return route.to === 'nowhere'
+      plane.serve(key)
+      const [id, { revision }] = [plane.spec.stateId, plane.keyspace]
+      assert.ok(revision >= (this.#revisions.get(id) ?? 0), `the revision of ${name} has decreased`)
+      this.#revisions.set(id, revision)
+      return (isServed = true)
+    })
+    assert.ok(hasEnded, `a request to ${name} gets neither a response nor an error`)
+    return isServed
+  }
+
+  async setStuck(name: Name, isStuck: boolean): Promise<void> {
+    for (const pod of this.#world.hostPods) if (pod.cluster === name) this.#world.reap(Object.assign(pod, { isStuck }))
+  }
+
+  async backUp(name: Name): Promise<void> {
+    this.#backups.set(name, this.#view(name).keys!)
+  }
+
+  async restore(name: Name): Promise<void> {
+    const { host, uploads } = this.#world
+    const isRequested = (): boolean => TRANSFER_ANNOTATION in host.findCluster(name)!.metadata.annotations!
+    const request = `restore:${this.now()}`
+    await this.patch(name, { metadata: { annotations: { [TRANSFER_ANNOTATION]: request } } })
+    const isAccepted = (): boolean => this.#fleet.findHolder(name)?.acceptedTransfers.has(request) === true
+    assert.ok(await this.#loop.run(SETTLE_MS, isAccepted), `no manager accepts the backup of ${name}`)
+    const receiver = this.#fleet.findHolder(name)
+    await this.#loop.run(UPLOAD_MS)
+    // The upload has failed, and the user runs the command again.
+    if (this.#fleet.findHolder(name) !== receiver) return this.restore(name)
+    uploads.set(readStateId(this.#world, name), this.#backups.get(name)!)
+    this.#enqueue(name)
+    assert.ok(await this.#loop.run(SETTLE_MS, () => !isRequested()), `the restore of ${name} never ends`)
+    assert.deepEqual(this.#view(name).keys, this.#backups.get(name), `the restore of ${name} is reported too early`)
+  }
+
+  async setLost(name: Name, isLost: boolean): Promise<void> {
+    const { keyspaces } = this.#world
+    const id = readStateId(this.#world, name)
+    this.#fleet.killAll()
+    if (!isLost) return void keyspaces.set(id, this.#lost.get(name)!)
+    this.#lost.set(name, keyspaces.get(id)!)
+    keyspaces.delete(id)
+    this.#revisions.delete(id)
+  }
+
+  async outdate(name: Name): Promise<void> {
+    await this.setLost(name, true)
+    this.#world.keyspaces.set(readStateId(this.#world, name), { revision: 1, keys: new Map() })
+  }
+
+  async orphan(name: Name): Promise<string> {
+    const { host, services, controlPlanePods, hostPods } = this.#world
+    const [id, { spec }] = [readStateId(this.#world, name), host.findCluster(name)!]
+    this.#fleet.killAll()
+    host.objects.delete(`${CLUSTERS}/${name}`)
+    host.objects.delete(`secrets/${name}-kubeconfig`)
+    services.delete(name)
+    controlPlanePods.delete(id)
+    for (const pod of this.#world.listPods(id)) hostPods.delete(pod)
+    await this.create(name, spec)
+    return id
+  }
+
+  async setReplicas(count: number): Promise<void> {
+    this.#fleet.size = count
+  }
+
+  async restart(): Promise<void> {
+    this.#fleet.killAll()
+  }
+
+  async idle(): Promise<void> {
+    this.#loop.elapsedMs += IDLE_HOURS * HOUR_MS
+  }
+
+  async shiftClock(byMs: number): Promise<void> {
+    this.#world.clockShiftMs = byMs
+    await this.#loop.run(SETTLE_MS / 6)
+    this.#world.clockShiftMs = 0
+  }
+
+  async interrupt(operation: () => Promise<void>, name: Name, turns: number, fault: Fault | undefined): Promise<void> {
+    this.#countdown = { turns, name, fault }
+    this.#lastName = name
+    await operation()
+    await this.#loop.run(1000, () => this.#countdown === undefined)
+    this.#injectFault()
+  }
+
+  async settle(check: (name: Name, view: View) => void): Promise<void> {
+    await this.#loop.run(SETTLE_MS)
+    for (const name of NAMES) check(name, this.#view(name))
+    this.#invariants.checkSettled()
+    this.#fleet.tidy()
+    const name = this.#lastName
+    // A reconciliation loads an unloaded cluster.
+    if (this.#fleet.findRuntime(name)?.state === 'Unloaded') return
+    const { process } = this.#fleet.findHolder(name)!
+    const { writes } = process
+    this.#enqueue(name)
+    await this.#loop.run(0)
+    assert.equal(process.writes, writes, `a further reconciliation of ${name} writes`)
+  }
+
+  #enqueue(name: Name): void {
+    this.#fleet.findHolder(name)!.context.enqueue({ namespace: NAMESPACE, name })
+  }
+
+  #injectFault(): void {
+    if (this.#countdown?.fault !== undefined) this.#fleet.inject(this.#countdown.fault, this.#countdown.name)
+    this.#countdown = undefined
+  }
+
+  #view(name: Name): View {
+    const { host, keyspaces, hostPods } = this.#world
+    const pods = [...hostPods].filter(({ cluster }) => cluster === name)
+    return {
+      object: host.findCluster(name),
+      keys: [...(keyspaces.get(readStateId(this.#world, name))?.keys.keys() ?? [])],
+      hostPods: pods.map((pod) => ({ name: pod.name, isTerminating: pod.endsAt !== undefined })),
+      running: this.#fleet.findPlane(name)?.spec,
+    }
+  }
+}

@@ -1,0 +1,81 @@
+/** Everything that outlasts a manager's process: the host, the database and the pods. */
+import { EventEmitter } from 'node:events'
+import type { Model } from '../model.ts'
+import type { Name } from '../system.ts'
+import { Host } from './host.ts'
+import type { Loop } from './loop.ts'
+
+const GRACE_MS = 300
+
+export interface Keyspace {
+  revision: number
+  /** For a Pod, whether it is bound to a host pod. */
+  readonly keys: Map<string, boolean>
+}
+
+export interface HostPod {
+  readonly id: string
+  readonly cluster: Name
+  readonly name: string
+  /** The revision of the keyspace from which it was synced. */
+  readonly revision: number
+  isStuck: boolean
+  endsAt?: number
+}
+
+export class World {
+  readonly loop: Loop
+  readonly model: Model
+  readonly host: Host
+  readonly changes = new EventEmitter<{ pods: [id: string]; class: []; config: []; registry: [] }>().setMaxListeners(0)
+  /** The registry as the list of its changes. */
+  readonly registryLog: (readonly [key: string, value: string | undefined])[] = []
+  /** By state id, like the next four. */
+  readonly keyspaces = new Map<string, Keyspace>()
+  readonly uploads = new Map<string, readonly string[]>()
+  /** When each pod is ready. */
+  readonly controlPlanePods = new Map<string, number>()
+  /** The process that may commit, and the one that syncs. */
+  readonly writers = new Map<string, { readonly isDead: boolean }>()
+  readonly syncers = new Map<string, { readonly isDead: boolean }>()
+  readonly hostPods = new Set<HostPod>()
+  /** By cluster name, with the port of the endpoints. */
+  readonly services = new Map<string, number | undefined>()
+  readonly configs = new Set<string>()
+  class = { metadata: { name: '', uid: 'class', generation: 0 }, spec: {} }
+  /** The error of the managers' wall clocks. */
+  clockShiftMs = 0
+  /** The manager would catch an exception, so the loop throws this after the turn. */
+  violation: string | undefined
+
+  constructor(loop: Loop, model: Model) {
+    this.loop = loop
+    this.model = model
+    this.host = new Host(() => loop.now())
+  }
+
+  require(isTrue: boolean, violation: string): void {
+    if (!isTrue) this.violation ??= violation
+  }
+
+  listPods(id: string): HostPod[] {
+    return [...this.hostPods].filter((pod) => pod.id === id)
+  }
+
+  terminate(pod: HostPod): void {
+    if (pod.endsAt !== undefined) return
+    pod.endsAt = this.loop.now() + GRACE_MS
+    this.loop.after(GRACE_MS, () => this.reap(pod))
+  }
+
+  reap(pod: HostPod): void {
+    if (!pod.isStuck && pod.endsAt !== undefined && this.hostPods.delete(pod)) this.changes.emit('pods', pod.id)
+  }
+
+  /** @param keepsPods whether the Pods that run now stay bound */
+  restore(id: string, seenRevision: number, keepsPods: boolean): void {
+    const before = this.keyspaces.get(id)
+    const keys = new Map(this.uploads.get(id)!.map((key) => [key, keepsPods && before?.keys.get(key) === true]))
+    this.keyspaces.set(id, { keys, revision: Math.max(before?.revision ?? 0, seenRevision) + 1 })
+  }
+}

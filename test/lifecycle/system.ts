@@ -1,0 +1,69 @@
+/** What the commands need from an installation. simulation/ and processes/ implement it. */
+import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
+
+export const NAMES = ['a', 'b', 'c'] as const
+export type Name = (typeof NAMES)[number]
+export const CLASS_NAME = 'standard'
+export const AUTHENTICATION = '{"apiVersion":"apiserver.config.k8s.io/v1","kind":"AuthenticationConfiguration"}'
+
+export const FAULTS = [
+  'kill',
+  'freeze',
+  'evict',
+  'handOver',
+  'endEngine',
+  'failHost',
+  'delayHost',
+  'loseHostResponse',
+  'loseCommitResponse',
+  'delayInformer',
+  'fillMemory',
+] as const
+export type Fault = (typeof FAULTS)[number]
+
+/** A field is undefined if the system cannot see it without changing the cluster's state. */
+export interface View {
+  readonly object: VirtualCluster | undefined
+  /** The names of the tenant's ConfigMaps and Pods. */
+  readonly keys?: readonly string[] | undefined
+  readonly hostPods: readonly { readonly name: string; readonly isTerminating: boolean }[]
+  readonly running?: { readonly engine: string; readonly storeLimit?: string | undefined } | undefined
+}
+
+export interface System {
+  /** A `spec.sleep` that is due after {@link idle}, and never otherwise. */
+  readonly sleep: object
+  create(name: Name, spec: object): Promise<void>
+  patch(name: Name, body: object, subresource?: 'status'): Promise<void>
+  delete(name: Name): Promise<void>
+  setClass(defaults: object): Promise<void>
+  /** Creates or deletes the ConfigMap of `spec.authenticationFrom`, which has the cluster's name. */
+  setConfig(name: Name, exists: boolean): Promise<void>
+  /** Reads, or creates the ConfigMap `map-N` or the Pod `pod-N`. Resolves with whether the request has succeeded. */
+  request(name: Name, key?: string): Promise<boolean>
+  /** Keeps the cluster's present host pods from terminating, or lets them go. */
+  setStuck(name: Name, isStuck: boolean): Promise<void>
+  backUp(name: Name): Promise<void>
+  restore(name: Name): Promise<void>
+  /** Restarts the managers with a store that lacks the cluster's data, or has it again. */
+  setLost(name: Name, isLost: boolean): Promise<void>
+  setReplicas(count: 1 | 2): Promise<void>
+  restart(): Promise<void>
+  idle(): Promise<void>
+  now(): number
+  /** Starts `operation`, and lets the fault hit the cluster's holder after this many units of progress. */
+  interrupt(operation: () => Promise<void>, name: Name, after: number, fault: Fault | undefined): Promise<void>
+  /** Ends the faults and lets the managers finish. `check` must pass then. */
+  settle(check: (name: Name, view: View) => void): Promise<void>
+}
+
+/** The operations that only the simulation has. */
+export interface SimulatedSystem extends System {
+  /** Restarts the managers with an older copy of the cluster's data. */
+  outdate(name: Name): Promise<void>
+  /** Recreates the VirtualCluster as if a restore of the store had brought deleted data back. Returns that data's id. */
+  orphan(name: Name): Promise<string>
+  /** Sets the managers' wall clock wrong for a while. */
+  shiftClock(byMs: number): Promise<void>
+  waitForDeletion(name: Name): Promise<void>
+}
