@@ -55,9 +55,17 @@ export const EXAMPLES: Examples = {
     ['restore', 'a', { fault: 'loseCommitResponse', after: 17 }],
   ],
   'the last valid spec is right after a commit without a response': [
-    ['create', 'a'],
-    ['changeEngine', 'a', { fault: 'loseCommitResponse', hasty: true }],
-    ['invalidate', 'a'],
+    ['create', 'a', { traits: ['sleep'] }],
+    ['addPod', 'a'],
+    ['pause', 'a', { fault: 'loseCommitResponse', hasty: true }],
+    ['resume', 'a'],
+  ],
+  'an edit wakes a cluster once its spec is valid': [
+    ['create', 'a', { traits: ['sleep', 'config'] }],
+    ['idle', 'a'],
+    ['changeEngine', 'a', { fault: 'evict', hasty: true }],
+    ['deleteConfig', 'a'],
+    ['recreateConfig', 'a'],
   ],
   'a failed resume does not bind a cluster to its class as if it were new': [
     ['create', 'a', { traits: ['paused'] }],

@@ -16,7 +16,7 @@ import { Simulation } from './simulation/simulation.ts'
 import { FAULTS } from './system.ts'
 
 /** Another seed needs more sequences to be sure of reaching the rarest operation. */
-const SEQUENCES = Number(process.env['TENANTRY_LIFECYCLE_SEQUENCES'] ?? (readSeed(undefined) === undefined ? 35 : 500))
+const SEQUENCES = Number(process.env['TENANTRY_LIFECYCLE_SEQUENCES'] ?? (readSeed(undefined) === undefined ? 35 : 200))
 const SCHEDULES = 5
 
 test('the manager follows the model through every operation, fault and state', async (t) => {

@@ -105,7 +105,7 @@ export class ClusterModel {
   setAsleep(isAsleep: boolean, cause: 'edit' | 'activity'): void {
     if (isAsleep === this.isAsleep) return
     this.isAsleep = isAsleep
-    this.isEditedInSleep = false
+    if (isAsleep) this.isEditedInSleep = false
     this.sleepChange = cause
   }
 
