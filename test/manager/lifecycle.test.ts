@@ -188,3 +188,17 @@ test('an older copy of the store is outdated for a cluster that was paused, asle
   await restart('older')
   for (const name in specs) await waitForReason(host, name, 'StateOutdated', 'Ready')
 })
+
+test('a paused cluster follows its class, so that a new deletionProtection rejects its deletion', async () => {
+  const classes = resources.virtualclusterclasses
+  await host.client.create(classes, { metadata: { name: 'guarded' }, spec: {} })
+  await create('resting', { className: 'guarded' })
+  await patch('resting', { spec: { paused: true } })
+  await host.phase('resting', 'Paused')
+  await host.client.patch(classes, 'guarded', {
+    type: 'merge',
+    body: { spec: { defaults: { deletionProtection: true } } },
+  })
+  await eventually('the class is in force', async () => (await host.get('resting')).status.class.generation === 2)
+  await assert.rejects(host.client.delete(resources.virtualclusters, 'resting', at), /has deletionProtection/)
+})

@@ -144,7 +144,10 @@ export class Pass {
     const isServing = outcome.state === 'Serving' && outcome.blocker === undefined
     const fields = { ...outcome.fields, class: classReport?.applied }
     const conditions = [...(outcome.conditions ?? []), ...(classReport ? [classReport.condition] : [])]
-    await this.#write(carriedOut, isServing && spec === 'current' ? { ...outcome, fields, conditions } : outcome)
+    // Scheduled backups and the protection from deletion follow `status.class` in a stopped cluster too.
+    const isStopped = outcome.state === 'Paused' || outcome.state === 'Asleep'
+    const appliesClass = isServing ? spec === 'current' : isStopped && classReport !== undefined
+    await this.#write(carriedOut, appliesClass ? { ...outcome, fields, conditions } : outcome)
     this.#unreported = undefined
     if (!isServing) return
     runtime.isWakeRequested = runtime.isDataReplaced = false
