@@ -1,4 +1,5 @@
 /** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
+import { isReason } from '../../machinery/status.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
@@ -17,6 +18,7 @@ import { observe, observeIdleness } from './observe.ts'
 export const UNREAD: SettingsChoice = { spec: 'unread', problem: undefined }
 /** Covers a copy, a drain, a start and another drain. A cluster that needs more goes to the back of the queue. */
 const MAX_ROUNDS = 6
+const MAX_WRITE_ATTEMPTS = 5
 
 export function describeDesired({ metadata, spec }: VirtualCluster, choice: SettingsChoice): Desired {
   return {
@@ -154,7 +156,17 @@ export class Pass {
     await this.#context.statusWriter.removeAnnotations(object, [WAKE_ANNOTATION])
   }
 
+  /** Expiry, backups and transfers write the object too, which does not outdate the outcome. */
   async #write(carriedOut: Plan, outcome: Outcome): Promise<void> {
+    for (let attempt = 1; ; attempt++)
+      try {
+        return await this.#writeOnce(carriedOut, outcome)
+      } catch (error) {
+        if (!isReason(error, 'Conflict') || attempt === MAX_WRITE_ATTEMPTS) throw error
+      }
+  }
+
+  async #writeOnce(carriedOut: Plan, outcome: Outcome): Promise<void> {
     const context = this.#context
     const { statusWriter, coordinator, transfers } = context
     const { object, runtime } = this.subject

@@ -52,4 +52,7 @@ test('StatusWriter writes the right status however late the informer is, and sen
   await statusWriter.updateUsage(first, { used: { pods: '0' } })
   const { outdatedPods: _gone, ...rest } = last.status!
   assert.deepEqual((await now()).status, { ...rest, used: { pods: '0' } })
+
+  const evicted = new StatusWriter({ host, ownership, virtualClusters: { get: () => first }, now: () => 0 })
+  await assert.rejects(evicted.updateStatus(first, BROKEN), { reason: 'Conflict' })
 })

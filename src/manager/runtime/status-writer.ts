@@ -97,9 +97,12 @@ export class StatusWriter {
     await this.#patch(object, { annotations: Object.fromEntries(fulfilled.map((name) => [name, null])) })
   }
 
-  /** Replaces the status with one that was computed from {@link getLatest} in this tick. */
+  /**
+   * Replaces the status with one that was computed from {@link getLatest} in this tick.
+   * @throws Conflict, so that a patch that reaches the host after a takeover cannot erase a later stop
+   */
   updateStatus(object: VirtualCluster, status: VirtualClusterStatus): Promise<void> {
-    return this.#write(object, status)
+    return this.#write(object, status, this.getLatest(object).metadata.resourceVersion)
   }
 
   /** Replaces the usage fields. A field that is absent is removed. */
