@@ -357,7 +357,7 @@ export class Manager {
         services: this.#services,
         transfers: this.#transfers,
         reopenPort: (object) => reopenPort(object, this.#services, coordinator),
-        resume: (selects) => void resume(selects),
+        resume,
         startSingletons: () => this.#startSingletons(informer, uptime, history),
         stopSingletons: () => this.#stopSingletons(),
       }),

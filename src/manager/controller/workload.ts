@@ -24,7 +24,7 @@ export interface ShardWorkloadOptions {
   readonly services: ControlPlaneServices
   readonly transfers: Transfers
   /** Finishes what earlier holders of the selected clusters left behind. */
-  resume(selects: (cluster: string) => boolean): void
+  resume(selects: (cluster: string) => boolean): Promise<void>
   reopenPort(object: VirtualCluster): Promise<void>
   startSingletons(): void
   stopSingletons(): Promise<void>
@@ -48,11 +48,11 @@ export class ShardWorkload implements Workload {
     await Promise.all(shards.flatMap((shard) => virtualClusters.byIndex(SHARD_INDEX, String(shard))).map(reopenPort))
   }
 
-  start(shards: readonly number[]): void {
+  start(shards: readonly number[]): Promise<void> {
     const { services, queue } = this.#options
     enqueueExisting(queue, services, shards.flatMap((shard) => this.listClusters(shard)).map(parseOwner))
-    this.#options.resume((cluster) => shards.includes(getShard(cluster)))
     if (shards.includes(FIRST_SHARD)) this.#options.startSingletons()
+    return this.#options.resume((cluster) => shards.includes(getShard(cluster)))
   }
 
   enqueue(cluster: string): void {

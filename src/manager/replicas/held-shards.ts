@@ -17,7 +17,8 @@ export interface Workload {
   listClusters(shard: number): readonly string[]
   /** Reads what the previous holders of shards have stored, and listens on their ports. */
   load(shards: readonly number[]): Promise<void>
-  start(shards: readonly number[]): void
+  /** Queues the clusters. Resolves when no stopped one has an earlier holder's address. Never rejects. */
+  start(shards: readonly number[]): Promise<void>
   enqueue(cluster: string): void
   /** Resolves when no reconciliation of the cluster is due or in progress. */
   settled(cluster: string): Promise<void>
@@ -128,7 +129,7 @@ export class HeldShards {
       try {
         await this.workload.load(shards)
         for (const shard of shards) this.#held.get(shard)!.phase = 'running'
-        if (!signal.aborted) this.workload.start(shards)
+        if (!signal.aborted) await this.workload.start(shards)
         return
       } catch (error) {
         if (!signal.aborted) log.warn('cannot take over virtual clusters yet', { error: String(error) })
