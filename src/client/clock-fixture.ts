@@ -7,7 +7,7 @@ const realClock: Clock = { ...systemClock }
 export class JumpingClock implements Clock {
   #ahead: number
   #jumped = 0
-  readonly #waiting = new Set<{ readonly due: number; readonly run: () => void }>()
+  readonly #waiting = new Set<{ readonly due: number; readonly run: () => void; stop: () => void }>()
 
   /** @param start milliseconds since the epoch */
   constructor(start: number) {
@@ -25,7 +25,7 @@ export class JumpingClock implements Clock {
   after(delay: number, run: () => void): () => void {
     const cancel = (): void => {
       this.#waiting.delete(one)
-      stop()
+      one.stop()
     }
     const one = {
       due: this.now() + delay,
@@ -33,8 +33,8 @@ export class JumpingClock implements Clock {
         cancel()
         run()
       },
+      stop: realClock.after(delay, (): void => one.run()),
     }
-    const stop = realClock.after(delay, one.run)
     this.#waiting.add(one)
     return cancel
   }
@@ -55,6 +55,11 @@ export class JumpingClock implements Clock {
     this.#jumped += milliseconds
     const now = this.now()
     const due = [...this.#waiting].filter((one) => one.due <= now).sort((a, b) => a.due - b.due)
+    // The other timers wait only for the time that remains.
+    for (const one of this.#waiting) {
+      one.stop()
+      if (one.due > now) one.stop = realClock.after(one.due - now, one.run)
+    }
     for (const one of due) if (this.#waiting.has(one)) one.run()
   }
 }

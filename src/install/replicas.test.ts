@@ -65,7 +65,7 @@ test('the alerts and the dashboard are optional, and query only metrics that the
   ]
   const reference = readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8')
   for (const { expr } of queries) {
-    const names = [...expr.matchAll(/(\w+?)(?:_bucket)?\{job="tenantry-manager",namespace="(?:here|\$namespace)"\}/g)]
+    const names = [...expr.matchAll(/(\w+?)(?:_bucket)?\{job="tenantry-manager",namespace="(?:here|\$namespace)"[,}]/g)]
     assert.ok(names.length > 0, expr)
     for (const [, name] of names) assert.ok(name === 'up' || reference.includes(`\`${name}\``), name)
   }

@@ -12,7 +12,7 @@ import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
-const VALUES = join(import.meta.dirname, '../../src/cli/vcluster/testdata/vcluster.yaml')
+const VALUES = join(import.meta.dirname, '../../src/operations/vcluster/testdata/vcluster.yaml')
 const RBAC = 'rbac.authorization.k8s.io'
 const at = { namespace: 'tenantry' }
 const cleanup = new AsyncDisposableStack()

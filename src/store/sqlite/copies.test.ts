@@ -15,7 +15,8 @@ for (const interruption of ['the process ends', 'the source is dropped']) {
     t.after(() => rmSync(dir, { recursive: true }))
     const options = { file: join(dir, 'store'), maxBytes: undefined, maxLogBytes: 1 << 30 }
     let database = new Database(options)
-    const { number: range } = database.commit([{ id: 'source', seed: 'a', createdAt: 0 }], Buffer.alloc(0), [])[0]!
+    const { number: range } = database.commit([{ id: 'source', seed: 'a', createdAt: 0 }], Buffer.alloc(0), [])
+      .opened[0]!
     const value = Buffer.alloc(1 << 20)
     const rows = [2, 3, 4, 5].map((revision) => ({
       range,
