@@ -13,7 +13,7 @@ import { setInto, type Values } from '../../src/install/set.ts'
 import { resolveOptions, mergeSources } from '../../src/install/values.ts'
 import { decodeYaml } from '../../src/machinery/codec/yaml/read.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
-import { skipWithout } from '../support/kubernetes.ts'
+import { SKIP_VARIANT, skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
 
 const chart = join(import.meta.dirname, '../../charts/tenantry')
@@ -102,7 +102,7 @@ const WORDS = [
 
 for (const name of ['helm3', 'helm4'] as const) {
   const program = goProgram(name)
-  describe(name, { skip: skipWithout(program, name) }, () => {
+  describe(name, { skip: (name === 'helm3' && SKIP_VARIANT) || skipWithout(program, name) }, () => {
     const dir = mkdtempSync(join(tmpdir(), 'tenantry-chart-'))
     after(() => rmSync(dir, { recursive: true, force: true }))
     const template = (path: string, ...words: readonly string[]) =>

@@ -10,11 +10,12 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { resources, type VirtualCluster } from '../../src/index.ts'
 import { at, deploy, ManagedHost, running, web, type RunningManager } from '../support/managers.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 
 const reasonOf = ({ status }: VirtualCluster) => status!.conditions!.find((c) => c.type === 'Ready')!.reason
 
 for (const placement of ['namespaces', 'single'] as const) {
-  suite(`placement ${placement}`, () => {
+  suite(`placement ${placement}`, { skip: placement === 'single' && SKIP_VARIANT }, () => {
     let host: ManagedHost
     before(async () => {
       host = await ManagedHost.start()

@@ -12,7 +12,7 @@ import Reporter from './reporter.ts'
 
 const DURATIONS_FILE = 'test/durations.txt'
 /** Tests wait for about half of their time. The upper bound limits their memory. */
-const CONCURRENCY = Math.min(2 * availableParallelism(), 8)
+const CONCURRENCY = Math.min(2 * availableParallelism() + 1, 8)
 
 const flag = process.argv.slice(2).join(' ') || (process.env['CI'] === 'true' ? '--gate' : '--quick')
 const scope =
