@@ -60,6 +60,7 @@ const FAILURES = `✖ ends.ts ended with exit code 3
 `
 
 const SUMMARY = `slowest: FILE N s, FILE N s
+failed: ends.ts, fails.ts:5
 2 failed, 1 passed; 2 files in M:SS
 `
 

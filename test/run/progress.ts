@@ -42,6 +42,8 @@ export class Progress {
   readonly #failed = new Map<string, File>()
   readonly durations: { file: string; ms: number }[] = []
   readonly #failures: string[] = []
+  /** Each is a file, with the line of the test if it is known. */
+  readonly #failedPlaces = new Set<string>()
   /** How many were skipped, by reason. */
   readonly #skipped = new Map<string, number>()
   #files = 0
@@ -99,6 +101,7 @@ export class Progress {
     for (const [reason, count] of this.#skipped) lines.push(`skipped: ${count}, ${reason}`)
     const slowest = this.durations.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST)
     lines.push(`slowest: ${slowest.map(({ file, ms }) => `${file} ${Math.round(ms / 1000)} s`).join(', ')}`)
+    if (this.#failedPlaces.size > 0) lines.push(`failed: ${[...this.#failedPlaces].join(', ')}`)
     lines.push(`${this.#counts()}; ${this.durations.length} files in ${clock(now - this.#options.start)}`)
     return this.#whole(`${lines.join('\n')}\n`)
   }
@@ -128,7 +131,7 @@ export class Progress {
     if (failureType(error) === 'subtestsFailed') return ''
     if (running !== undefined) running.failures++
     const place = data.line === undefined ? file : `${this.#name(data.file ?? file)}:${data.line}`
-    return this.#fail(`✖ ${path}\n  ${place}`, reasonOf(error))
+    return this.#fail(place, `✖ ${path}\n  ${place}`, reasonOf(error))
   }
 
   #fileEnded(data: Data<'test:complete'>): string {
@@ -157,7 +160,7 @@ export class Progress {
     const how = signal ? `signal ${signal}` : `exit code ${exitCode ?? 'unknown'}`
     const output = this.#failed.get(name)?.output ?? ''
     this.#failed.delete(name)
-    return this.#fail(`✖ ${name} ended with ${how}`, output.trimEnd())
+    return this.#fail(name, `✖ ${name} ended with ${how}`, output.trimEnd())
   }
 
   /** The runner has delivered all events of a file, whose process may not have exited yet. */
@@ -171,11 +174,12 @@ export class Progress {
 
   #output(name: string, { failures, output }: File): string {
     const text = output.trimEnd()
-    if (failures === 0) return this.#fail(`✖ ${name} failed`, text)
+    if (failures === 0) return this.#fail(name, `✖ ${name} failed`, text)
     return text === '' ? '' : this.#whole(`${name} wrote:\n${indent(text)}\n\n`)
   }
 
-  #fail(head: string, reason: string): string {
+  #fail(place: string, head: string, reason: string): string {
+    this.#failedPlaces.add(place)
     const text = `${head}\n${reason === '' ? '' : `${indent(reason)}\n`}`
     this.#failures.push(text)
     return this.#whole(`${text}\n`)
