@@ -1,9 +1,8 @@
 /** Waits for the manager to finish a fork. */
-import { resources } from '../client/resources.ts'
-import { isReason } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from './errors.ts'
 import { hasAdoptedState } from './orphans.ts'
+import { undoCreation } from './undo-creation.ts'
 import { waitFor, type Host } from './virtual-clusters.ts'
 
 /** Deletes a fork that the manager has rejected, so that the command can be repeated. @throws CliError */
@@ -23,7 +22,9 @@ export async function waitUntilForked(
   const subject = `virtual cluster "${name}"`
   const done = (now: VirtualCluster | undefined) => (now !== undefined && isSettled(now) ? now : undefined)
   const fork = await waitFor(host, { namespace, name, seconds, subject, done }).finally(cancelNotice)
-  const { reason, message } = findReady(fork)!
+  // The condition Ready of a paused fork does not show an invalid spec.
+  const invalid = fork.status?.conditions?.find(({ type, reason }) => type === 'SpecValid' && reason === 'Invalid')
+  const { reason, message } = invalid ?? findReady(fork)!
   if (hasAdoptedState(fork))
     throw new CliError(
       `virtual cluster "${name}" is not a fork: it continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
@@ -31,11 +32,7 @@ export async function waitUntilForked(
       `Choose another name, or delete that data with "${host.again(`delete ${name}`)}" and fork again.`,
     )
   if (!rejections.includes(reason)) return fork
-  const preconditions = { uid: fork.metadata.uid! }
-  const isDeleted = await host.client.delete(resources.virtualclusters, name, { namespace, preconditions }).then(
-    () => true,
-    (error: unknown) => isReason(error, 'NotFound'),
-  )
+  const isDeleted = await undoCreation(host, fork)
   const hint = isDeleted ? 'The fork was deleted.' : `To remove it, run "${host.again(`delete ${name}`)}".`
   throw new CliError(`virtual cluster "${name}" failed: ${message}`, exitCodes.failed, hint)
 }

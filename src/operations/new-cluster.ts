@@ -10,6 +10,7 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from './errors.ts'
 import { createInitSecret, planInitSecret, reportInitSecret } from './init-secret.ts'
 import { warnIfExposed } from './init-secret-content.ts'
+import { undoCreation } from './undo-creation.ts'
 import { createUnknownFieldsError, parseUnknownFields } from './unknown-fields.ts'
 import type { Host } from './virtual-clusters.ts'
 
@@ -33,11 +34,9 @@ export async function createOnHost(host: Host, wanted: VirtualCluster, seconds: 
   try {
     if (secret !== undefined) await retryUntil(host, until, () => createInitSecret(host, secret, created))
   } catch (error) {
-    const preconditions = { uid: created.metadata.uid! }
-    const hint = await host.client.delete(resources.virtualclusters, name, { namespace, preconditions }).then(
-      () => 'The virtual cluster was deleted.',
-      () => `To remove the virtual cluster, run "${host.again(`delete ${name}`)}".`,
-    )
+    const hint = (await undoCreation(host, created))
+      ? 'The virtual cluster was deleted.'
+      : `The virtual cluster was kept; see "${host.again(`status ${name}`)}".`
     const problem = `cannot create the Secret for spec.init of virtual cluster "${name}": ${(error as Error).message}`
     throw new CliError(problem, exitCodes.failed, hint)
   }

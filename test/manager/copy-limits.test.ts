@@ -61,6 +61,16 @@ test('a fork and a restore are rejected if they exceed the quota of the class', 
   assert.equal((await (await connect('packed')).list(resources.pods)).items.length, 2)
 
   const file = await saveBackup()
+  const protectedDefaults = { ...defaults, deletionProtection: true }
+  await host.client.create(resources.virtualclusterclasses, {
+    metadata: { name: 'kept' },
+    spec: { defaults: protectedDefaults },
+  })
+  assert.match((await run('fork source forked --class kept')).stderr, /pods: 2 of 1[^]*The fork was deleted/)
+  assert.match((await run(`restore ${file} --as restored --set className=kept`)).stderr, exceeded)
+  await eventually('the rejected copies are gone despite their deletionProtection', async () =>
+    (await host.client.list(resources.virtualclusters)).items.every(({ spec }) => spec.className !== 'kept'),
+  )
   await source.deleteCollection(resources.pods, inDefault)
   await setSpec('source', { className: 'small' })
   assert.match((await run(`restore ${file}`)).stderr, exceeded)

@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import { loadCommand } from '../../src/cli/commands.ts'
+import { createTicket } from '../../src/operations/backup/client.ts'
 import { listOrphans } from '../../src/operations/orphans.ts'
 import { waitForBackup } from '../support/backups.ts'
 import { eventually } from '../support/eventually.ts'
@@ -165,6 +166,28 @@ test('the restore of a paused cluster is in the store when the command returns',
     await run(`resume ${name}`)
     await running(await connect(name), 2)
   }
+})
+
+test('a cluster that waits for its backup does not start empty when its request is replaced or removed', async () => {
+  await create('a')
+  await run('backup a', { output: host.path('a.backup') })
+  await host.create('b', { metadata: { annotations: createTicket('restore').annotations } })
+  await waitForReason('b', 'Restoring')
+  await assert.rejects(run('backup b', { output: host.path('b.backup') }))
+  await restart('data')
+  await current.manager.settled(at.namespace, 'b')
+  assert.equal((await host.get('b')).status.phase, 'Waiting')
+  await run(`restore ${host.path('a.backup')}`, { as: 'b' })
+  await (await connect('b')).get(configmaps, 'precious', inDefault)
+})
+
+test('a paused fork that a restored store lacks is lost, and is not copied again', async () => {
+  await create('a')
+  await copyStore()
+  await host.create('b', { spec: { from: { name: 'a' }, paused: true } })
+  await waitForReason('b', 'Paused')
+  await restart('copy')
+  await waitForReason('b', 'StateLost')
 })
 
 test('a new cluster waits while the store has a deleted namesake, until that data is deleted or adopted', async () => {

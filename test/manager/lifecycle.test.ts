@@ -65,6 +65,14 @@ test('the backup of a fork that has never started needs the permission to read S
   assert.equal(code, 0, stderr)
 })
 
+test('a paused fork with an invalid spec is rejected like a running one', async () => {
+  const { code, stderr } = await run(
+    'fork source invalid --paused --set sleep.schedule=@daily --set sleep.timeZone=Europe/Berln',
+  )
+  assert.equal(code, 1)
+  assert.match(stderr, /spec\.sleep\.timeZone[^]*The fork was deleted/)
+})
+
 test('a quarantined cluster is not forked, and its resume says that no pod starts', async () => {
   await create('guilty')
   await patch('guilty', { spec: { paused: true } })

@@ -93,7 +93,9 @@ async function findIncident(context: ReconcileContext, { object, state }: Subjec
     const message = `the backup to restore was uploaded to another replica, which did not finish the restore. Run the restore again, or ${discard} to start with the data that is present.`
     return { reason: 'Restoring', message }
   }
-  if (state.state !== 'kept' && transfers.isRestoreRequested(object)) {
+  // A backup request replaces the annotation, and a failed attempt removes it. Neither is a decision to start empty.
+  const wasWaiting = state.state === 'new' && readIncident(object.status) === 'Restoring'
+  if (wasWaiting || (state.state !== 'kept' && transfers.isRestoreRequested(object))) {
     const message = `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or ${discard} to start without the backup.`
     return { reason: 'Restoring', message }
   }

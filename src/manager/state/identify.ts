@@ -14,7 +14,7 @@ export interface Evidence {
   readonly recorded: StateId | undefined
   /** The ids on host objects that name this virtual cluster as their owner. */
   readonly onHost: readonly StateId[]
-  /** Whether the status shows that the cluster has run before. */
+  /** Whether the status shows that the cluster has had data: it has run, or was restored or forked. */
   readonly ran: boolean
   /** Whether the recorded state seems to be that of a deleted cluster, which a restore of the store has brought back. */
   readonly isRecordObsolete: boolean

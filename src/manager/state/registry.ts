@@ -155,7 +155,7 @@ export class StateRegistry {
       named: object.metadata.annotations?.[STATE_ANNOTATION] as StateId | undefined,
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
-      ran: object.status?.endpoint !== undefined || object.status?.state !== undefined,
+      ran: (object.status?.endpoint ?? object.status?.state ?? object.status?.fork) !== undefined,
       isRecordObsolete: this.#isRecordObsolete(object),
       kept: (id) => (this.#stored.has(id) || this.#options.arrived(id)) && !this.#tombstones.has(id),
       deleted: (id) => this.#deleted.has(id),

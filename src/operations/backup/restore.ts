@@ -9,11 +9,12 @@ import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virt
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
 import { recreateOnHost } from '../new-cluster.ts'
+import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
 import { readSummaries, type Summary } from './summary.ts'
-import { isServingPreviousSpec } from '../../manager/api/lifecycle.ts'
+import { isServingPreviousSpec, readIncident } from '../../manager/api/lifecycle.ts'
 import { hasAdoptedState } from '../orphans.ts'
 
 const NEVER_REPLACES_HINT =
@@ -164,19 +165,16 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
   if (existing === undefined) {
     await recreateOnHost(host, buildVirtualCluster(request), request.timeoutSeconds)
     const object = await find()
-    const preconditions = { uid: object.metadata.uid! }
     return {
       object,
       created: true,
-      // A deletion would also delete the data of a lost VirtualCluster that the new object has adopted.
-      undo: async () =>
-        hasAdoptedState(await find())
-          ? cancelTransfer(host, object, own)
-          : host.client.delete(resources.virtualclusters, name, { ...where, preconditions }),
+      undo: async () => (await undoCreation(host, object)) || cancelTransfer(host, object, own),
     }
   }
   // A copy may reuse only an object that an earlier attempt left waiting for its data.
-  if (copy && existing.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') !== true)
+  const isRequested = existing.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') === true
+  const isEmpty = readIncident(existing.status) === 'Restoring' && existing.status?.endpoint === undefined
+  if (copy && !isRequested && !isEmpty)
     throw new CliError(
       `virtual cluster "${name}" already exists in namespace "${namespace}"`,
       exitCodes.failed,

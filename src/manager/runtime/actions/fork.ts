@@ -125,6 +125,8 @@ async function copySource(
     await store.drop(getKeyspaceId(id))
     return wait('has a restore that is not finished')
   }
+  // Once the status has the fork, a state that is not stored counts as lost.
+  states.markStored(id)
   await statusWriter.updateFork(object, {
     source: keyOf(source.object),
     time: timestamp(context.now()),
