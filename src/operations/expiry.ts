@@ -1,6 +1,7 @@
 /** Describes and postpones the expiry of a virtual cluster. */
 import { humanDuration } from '../machinery/duration.ts'
 import { isReason } from '../machinery/status.ts'
+import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
 import { getCurrentExpiry, parseTtl, extendExpiry } from '../manager/api/ttl.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, toCliError } from './errors.ts'
@@ -28,6 +29,10 @@ export function describeExpiry(object: VirtualCluster): string {
 export function printExpiryNotice(host: Host, object: VirtualCluster): void {
   if (!hasTtl(object)) return
   const name = object.metadata.name!
+  if (getEffectiveSpec(object).deletionProtection === true)
+    return host.notify(
+      `virtual cluster "${name}" has a time to live, but does not expire while it has deletionProtection`,
+    )
   const time = getCurrentExpiry(object)?.time
   const when = time === undefined ? `in ${object.spec.ttl!}` : `at ${time}`
   host.notify(

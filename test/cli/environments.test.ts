@@ -44,6 +44,9 @@ test('create --ttl shows in list, extend postpones it, and the manager warns and
   await run('fork a copy --ttl 2h --labels kind=fork')
   assert.deepEqual([(await getExpiry('copy')).ttl, (await get('copy')).metadata.labels], ['2h', { kind: 'fork' }])
 
+  assert.match((await run('create copy --upgrade --set deletionProtection=true')).stderr, /does not expire while/)
+  await run('create copy --upgrade --set deletionProtection=false')
+
   await run('extend a 2d')
   const later = Date.parse(time) + 48 * 3_600_000
   await eventually('the expiry is later', async () => Date.parse((await getExpiry('a')).time) === later)

@@ -146,6 +146,7 @@ test("deleting the installation's namespace keeps the claims of the manager and 
   await using manager = await host.manager('data', withoutPolicies)
   const { metadata } = await waitForBlock(host, 'NamespaceDeleted')
   await manager.manager.settled(at.namespace, 'a')
+  assert.match(JSON.stringify((await host.phase('a', 'Failed')).status.conditions), /is being deleted.*To undo/)
   assert.equal((await host.client.list(claims, at)).items.length, 2)
   await change(host, 'a', {
     metadata: { annotations: { 'tenantry.dev/confirm-deletion': metadata.deletionTimestamp } },

@@ -261,7 +261,8 @@ export class Transfers {
     const given = Buffer.from(hash)
     if (known !== undefined && known.length === given.length && timingSafeEqual(Buffer.from(known), given)) return
     const secret = `${object.metadata.namespace!}/${kubeconfigSecretName(object.metadata)}`
-    throw new TransferError(403, `a backup or restore requires permission to read the Secret ${secret}`)
+    const absence = known === undefined ? ', which does not exist; see the condition Ready' : ''
+    throw new TransferError(403, `a backup or restore requires permission to read the Secret ${secret}${absence}`)
   }
 
   async #ensureTransferSecret(object: VirtualCluster): Promise<void> {

@@ -1,4 +1,5 @@
 /** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
+import { isTerminating, messageOf } from '../../controllers/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
@@ -95,7 +96,9 @@ export class Pass {
     const { state } = runtime
     const stop = readStop(status)
     const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), incident: readIncident(status) }
-    const message = error instanceof Error ? error.message : String(error)
+    const message = isTerminating(error)
+      ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see docs/operations/disaster-recovery.md`
+      : messageOf(error)
     await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
   }
 
