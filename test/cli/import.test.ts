@@ -246,8 +246,27 @@ suite('import from kube-apiserver', { skip }, () => {
     assert.equal((await tenant.get(resources.configmaps, 'web', inShop)).data.revision, '1')
   })
 
-  test('rejected objects fail the import, which continues once the cause is fixed', async () => {
-    const words = 'small --exclude-namespaces default,data --set isolation.quota.services=0'
+  test('rejected objects fail the import, which continues once the cause is fixed, and only then adds initial content', async () => {
+    const inline = ['web', 'added']
+      .map((name) =>
+        JSON.stringify({
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { name, ...inShop },
+          data: { message: 'initial' },
+        }),
+      )
+      .join('\n---\n')
+    // The chart is never installed, because the source has its release.
+    const init = { manifests: [{ inline }], charts: [{ name: 'web', ...inShop, archive: 'AAAA' }] }
+    const values = file('small.yaml', JSON.stringify({ init, kubeconfigSecrets: [{ name: 'for-gitops' }] }))
+    const words = `small -f ${values} --exclude-namespaces default,data --set isolation.quota.services=0`
+    const readReasons = async () => {
+      const { conditions } = (await host.get(resources.virtualclusters, 'small', onHost)).status
+      return ['Initialized', 'KubeconfigsWritten']
+        .map((type) => conditions.find((one) => one.type === type)?.reason)
+        .join()
+    }
     const first = await runImport(words)
     assert.equal(first.code, 1, first.stderr)
     assert.match(first.stdout, /^FAILED .*\nservices +1 .*exceeded quota.*\(shop\/web\)$/m)
@@ -258,11 +277,18 @@ suite('import from kube-apiserver', { skip }, () => {
       const { status } = await host.get(resources.virtualclusters, 'small', onHost)
       return status.observedGeneration === metadata.generation
     })
+    assert.equal(await readReasons(), 'Importing,Importing')
+    assert.ok(!(await namesOf(host, resources.secrets, onHost)).includes('for-gitops'))
     const second = await runImport(words)
     assert.equal(second.code, 0, second.stderr + second.stdout)
     const small = await connectTenant('small')
     assert.deepEqual(await namesOf(small, resources.services, inShop), ['web'])
     assert.ok(!(await namesOf(small, resources.namespaces)).includes('data'))
+    assert.doesNotMatch(second.stdout, /exist with other values/)
+    await eventually('the hold ends', async () => (await readReasons()) === 'Applied,Written')
+    assert.equal((await small.get(resources.configmaps, 'web', inShop)).data.message, 'hello')
+    assert.equal((await small.get(resources.configmaps, 'added', inShop)).data.message, 'initial')
+    assert.ok(!(await namesOf(small, resources.configmaps, { namespace: 'kube-system' })).includes('tenantry-imported'))
   })
 
   test('a virtual cluster can be the source, and a dry run creates nothing', async () => {

@@ -2,14 +2,9 @@ import type { Connection } from '../../client/connection.ts'
 import { trustSystemCas } from '../../client/credentials/system-cas.ts'
 import { loadContext } from '../../client/kubeconfig.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
+import { IMPORT_ANNOTATION } from '../../manager/api/import.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import {
-  IMPORT_ANNOTATION,
-  CONTINUE_HINT,
-  startCluster,
-  copyObjects,
-  finishImport,
-} from '../../operations/import/steps.ts'
+import { CONTINUE_HINT, startCluster, copyObjects, finishImport } from '../../operations/import/steps.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
@@ -106,13 +101,20 @@ export const command: Command = {
     noteContextNamespace(host, input, namespace)
     // The source is read first, so that an unreadable source leaves nothing on the host.
     const inventory = await readInventory(source, options)
+    if (inventory.failed.length > 0) {
+      printReport(input, name, { copied: {}, skipped: [], warnings: [], failed: inventory.failed })
+      throw new CliError(
+        'cannot read all resources of the source, so nothing was imported: see the failures in the report',
+        exitCodes.failed,
+        'Fix the causes, or leave the resources out with --exclude-resources.',
+      )
+    }
     const annotations = { ...manifest.metadata.annotations, [IMPORT_ANNOTATION]: inventory.id }
     const object = markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace, annotations } })
     const cluster = await startCluster(host, object, readSeconds(input, 'timeout') ?? 60)
     // The class, or the first run of a continued import, may have set spec.nodes.
     const plan = planImport(inventory, readOptions(input, cluster))
-    const written = await copyObjects(host, cluster, plan, createProgressDisplay(process.stderr))
-    const report = { ...written, failed: [...inventory.failed, ...written.failed] }
+    const report = await copyObjects(host, cluster, plan, options, createProgressDisplay(process.stderr))
     printReport(input, name, report)
     if (report.failed.length > 0)
       throw new CliError(
@@ -120,7 +122,7 @@ export const command: Command = {
         exitCodes.failed,
         `Fix the causes, or leave the objects out with --exclude-resources or --exclude-namespaces. ${CONTINUE_HINT}`,
       )
-    await finishImport(host, namespace, name)
+    await finishImport(host, cluster)
     const total = Object.values(report.copied).reduce((sum, count) => sum + count, 0)
     printMessage(
       `imported ${formatCount(total, 'object')} into virtual cluster "${name}"; its workloads now run in both clusters`,
@@ -133,6 +135,8 @@ export const command: Command = {
 function readOptions(input: Input, { spec }: VirtualCluster): ImportOptions {
   const readList = (flag: string): string[] => readStrings(input, flag).flatMap((value) => value.split(','))
   const pairs = readList('map-storage-class').map((pair): [string, string] => {
+    // This pair keeps the claims that have an empty class name.
+    if (pair === '=') return ['', '']
     const [, from, to] = /^([^=]*)=([^=]+)$/.exec(pair) ?? []
     if (from === undefined || to === undefined)
       throw new CliError(`--map-storage-class is "${pair}", it must be OLD=NEW`, exitCodes.usage)

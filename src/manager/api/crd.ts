@@ -303,6 +303,11 @@ export const virtualClusterCrd: KubeObject = {
                     type: 'string',
                     description: 'The last spec.credentialsVersion that was applied.',
                   },
+                  localEndpoint: {
+                    type: 'string',
+                    description:
+                      "The URL of an exposed API server on the manager's machine, if the manager listens on a loopback address.",
+                  },
                   kubeconfigSecret: {
                     type: 'string',
                     description: 'The Secret in this namespace that holds a kubeconfig.',

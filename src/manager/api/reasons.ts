@@ -77,11 +77,13 @@ export const REASONS = {
   Initialized: {
     Applied: 'All manifests and charts of `spec.init` have been applied.',
     Initializing: 'New content is being applied. The message names what is awaited.',
+    Importing: '`spec.init` is not applied until `tenantry import` is complete.',
     InitFailed: 'The message names the object or the release, and the cause. The manager retries.',
     Quarantined: '`spec.init` is neither read nor applied until the quarantine is lifted.',
   },
   KubeconfigsWritten: {
     Written: 'All Secrets of `spec.kubeconfigSecrets` are up to date.',
+    Importing: 'The Secrets are not written until `tenantry import` is complete.',
     NamespaceNotAllowed: 'The namespace of a Secret is not in the host rule `kubeconfigNamespaces`.',
     NameTaken: 'Another Secret has the name, and stays unchanged.',
     Rejected: 'The host has not accepted a Secret. The message gives the cause.',

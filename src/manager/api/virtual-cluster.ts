@@ -168,6 +168,8 @@ export interface VirtualClusterStatus {
   readonly phase: Phase
   /** The URL of the API server, such as `https://127.0.0.1:40123`. */
   readonly endpoint?: string
+  /** The URL on the manager's machine, if `endpoint` is an exposed address and no Service of the host has endpoints. */
+  readonly localEndpoint?: string
   /** The manager replica that serves the cluster: the name of its pod, or else its address. Absent on SQLite. */
   readonly replica?: string
   /** The Kubernetes version, such as `v1.37.1`. */

@@ -6,6 +6,7 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { isDeletionConfirmed } from '../api/deletion.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
+import { isImporting } from '../api/import.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import {
   CLUSTER_NAME_LABEL,
@@ -175,6 +176,7 @@ export function needsReconcile(event: InformerEvent<VirtualCluster>, { stateId, 
     !equalJson(old.status?.quarantine, now.status?.quarantine) ||
     old.metadata.labels?.[CLUSTER_NAME_LABEL] !== now.metadata.labels?.[CLUSTER_NAME_LABEL] ||
     old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp ||
+    isImporting(old) !== isImporting(now) ||
     isDeletionConfirmed(old.metadata) !== isDeletionConfirmed(now.metadata) ||
     Object.keys(own).some((key) => after?.[key] !== before?.[key] && after?.[key] !== own[key])
   )

@@ -6,10 +6,11 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { StringMap } from '../../machinery/object.ts'
+import { IMPORT_MARKER } from '../api/import.ts'
 import { digestChartSpec, InitError, type InitContent, type ManifestEntry } from './content.ts'
 import { encodeManifests } from './encode.ts'
 import { deleteAbandonedJob } from './helm-job.ts'
-import type { HelmTarget, InstallChart } from './helm.ts'
+import { hasRelease, type HelmTarget, type InstallChart } from './helm.ts'
 import { applyObjects, FIELD_MANAGER } from './manifests.ts'
 import { createMask } from './secret-values.ts'
 import type { EncodedObject } from './tasks.ts'
@@ -25,6 +26,9 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
   const query = { namespace: RECORD.namespace, fieldManager: FIELD_MANAGER, signal }
   const before = ((await ignoreNotFound(client.get(resources.configmaps, RECORD.name, query)))?.['data'] ??
     {}) as StringMap
+  const inMarker = { namespace: IMPORT_MARKER.namespace, signal }
+  const isImported =
+    (await ignoreNotFound(client.get(resources.configmaps, IMPORT_MARKER.name, inMarker))) !== undefined
   const keys = new Set([...manifests, ...charts, ...missing].flatMap(({ key }) => [key, toSpecKey(key)]))
   const data = Object.fromEntries(Object.entries(before).filter(([key]) => keys.has(key)))
   // A manifest that has only moved, as into another Secret, is not applied again.
@@ -50,7 +54,7 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
 
   const postponed: [ManifestEntry, EncodedObject[]][] = []
   for (const [entry, objects] of await encodeManifests(target, manifests.filter(isDue))) {
-    const { postponed: rest } = await applyObjects(target, entry, objects)
+    const { postponed: rest } = await applyObjects(target, entry, objects, isImported)
     if (rest.length === 0) await save(entry)
     else postponed.push([entry, rest])
   }
@@ -59,15 +63,17 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
     const mask = await createMask(target, chart)
     const onWait = (cause: string): void => target.onWait(`${subject}: ${mask(cause)}`)
     target.onWait(`${subject}: Helm is running`)
-    await install({ ...target, onWait }, chart, helmImage).catch((error: unknown) => {
-      throw new InitError(`${subject}: ${mask((error as Error).message)}`)
-    })
+    if (!isImported || !(await hasRelease(target, chart)))
+      await install({ ...target, onWait }, chart, helmImage).catch((error: unknown) => {
+        throw new InitError(`${subject}: ${mask((error as Error).message)}`)
+      })
     data[toSpecKey(chart.key)] = digestChartSpec(chart.spec)
     await save(chart)
   }
   for (const [entry, objects] of postponed) {
-    const { message } = await applyObjects(target, entry, objects)
+    const { message } = await applyObjects(target, entry, objects, isImported)
     if (message !== undefined) throw new InitError(message)
     await save(entry)
   }
+  if (isImported) await ignoreNotFound(client.delete(resources.configmaps, IMPORT_MARKER.name, inMarker))
 }

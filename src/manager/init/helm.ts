@@ -44,6 +44,16 @@ export function deletePendingRevisions({ client, signal }: Target, { namespace, 
   return client.deleteCollection(resources.secrets, { namespace, labelSelector, signal })
 }
 
+/** Whether the release has a revision, other than a failed attempt of the manager. */
+export async function hasRelease({ client, signal }: Target, { namespace, spec }: ChartEntry): Promise<boolean> {
+  for (const condition of ['status in (deployed,superseded)', RELEASE_LABEL.replace('=', '!=')]) {
+    const labelSelector = `owner=helm,name=${spec.name},${condition}`
+    const { items } = await client.list(resources.secrets, { namespace, labelSelector, limit: 1, signal })
+    if (items.length > 0) return true
+  }
+  return false
+}
+
 /** Leaves out the warnings before Helm's error. */
 export function extractHelmError(output: string): string {
   return output

@@ -32,6 +32,7 @@ export async function applyObjects(
   target: Target,
   { field, isSecret }: ManifestEntry,
   objects: readonly EncodedObject[],
+  keepsExisting: boolean,
 ): Promise<{ postponed: EncodedObject[]; message: string | undefined }> {
   const postponed: EncodedObject[] = []
   let message: string | undefined
@@ -48,7 +49,7 @@ export async function applyObjects(
       if (resource === undefined) postpone(`the virtual cluster has no kind ${type}`)
       else {
         known.set(type, resource)
-        await applyObject(target, resource, object)
+        await applyObject(target, resource, object, keepsExisting)
       }
     } catch (error) {
       target.signal.throwIfAborted()
@@ -84,6 +85,7 @@ async function applyObject(
   { client, wire, clock, signal }: Target,
   resource: Resource,
   { namespace, name, json }: EncodedObject,
+  keepsExisting: boolean,
 ): Promise<void> {
   const path = resourcePath(resource, resource.namespaced ? namespace || 'default' : '', name)
   const call: Call = {
@@ -95,7 +97,9 @@ async function applyObject(
     repeatable: true,
     signal,
   }
-  await retryTransient(() => wire.call(call))
+  const read: Call = { method: 'GET', path, accept: METADATA_OR_JSON, repeatable: true, signal }
+  const isKept = keepsExisting && (await ignoreNotFound(retryTransient(() => wire.call(read)))) !== undefined
+  if (!isKept) await retryTransient(() => wire.call(call))
   if (resource.kind !== CRD_KIND) return
   for (let polls = 0; !isEstablished(await client.get(resource, name, { signal })); polls++) {
     if (polls === ESTABLISH_POLLS) throw new Error('it is not established; see its conditions')

@@ -50,6 +50,20 @@ test('probeEndpoint allows more time for the handshake than for the connection',
   assert.equal(await probeEndpoint({ server: `https://127.0.0.1:${(slow.address() as AddressInfo).port}`, ca }), 'yes')
 })
 
+test('resolveConnection uses the local endpoint while the exposed one leads elsewhere', async (t) => {
+  await using host = await createCluster({ nodes: 0 })
+  const own = { server: await serve(t, { dns: ['other'] }), ca }
+  const resolve = (localEndpoint: string) =>
+    resolveConnection(
+      host.client,
+      { metadata: { namespace: 'a', name: 'a' }, status: { localEndpoint } } as VirtualCluster,
+      own,
+    )
+  const server = await serve(t, { ips: ['127.0.0.1'] })
+  assert.deepEqual(await resolve(server), { route: 'direct', connection: { server, ca } })
+  assert.equal((await resolve(own.server)).route, 'unreachable')
+})
+
 suite('chooseRoute', () => {
   let host: HostCluster
   const vc = { metadata: { namespace: 'tenantry', name: 'team-a' } } as VirtualCluster

@@ -47,6 +47,10 @@ export async function resolveConnection(
   own: Connection,
 ): Promise<{ readonly route: Awaited<ReturnType<typeof chooseRoute>>; readonly connection: Connection }> {
   const route = await chooseRoute(host, cluster, own)
+  // An exposed name may not lead to the cluster yet, as before the DNS record of a migration is moved.
+  const server = cluster.status?.localEndpoint
+  if (route === 'unreachable' && server !== undefined && (await probeEndpoint({ ...own, server })) === 'yes')
+    return { route: 'direct', connection: { ...own, server } }
   if (typeof route === 'string') return { route, connection: own }
   const inPod = await findBackingPod(host, route).then(Boolean, () => false)
   const direct = inPod ? undefined : await findDirectEndpoint(host, route, own)

@@ -3,8 +3,9 @@ import { VIEW_ANNOTATION } from '../../apiserver/cluster-quota/contract.ts'
 import { unbindClaim, withoutToken } from '../../cluster/backup/objects.ts'
 import { withoutAddresses } from '../../cluster/backup/services.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { formatResource, type SourceObject } from './contract.ts'
+import { formatName, formatResource, type SourceObject } from './contract.ts'
 import { adaptJob, isFinishedJob } from './jobs.ts'
 import { CRDS, type SkipContext } from './skips.ts'
 
@@ -27,7 +28,19 @@ const WITHOUT_FINALIZERS: ReadonlySet<string> = new Set([
   'resourceclaims.resource.k8s.io',
 ])
 
+/** ConfigMaps that configure a component which a virtual cluster does not have, and the field that replaces each. */
+const REPLACED_CONFIG_MAPS: ReadonlyMap<string, string> = new Map([
+  ['kube-system/coredns-custom', 'spec.dns'],
+  ['kube-system/aws-auth', 'spec.authentication'],
+])
+
 const ADAPTERS: Readonly<Record<string, Adapter>> = {
+  configmaps(configMap, { warn }) {
+    const field = REPLACED_CONFIG_MAPS.get(formatName(configMap))
+    if (field !== undefined)
+      warn(`they have no effect in a virtual cluster; set ${field} of the VirtualCluster instead`)
+    return configMap
+  },
   services(service, { warn }) {
     const { spec } = service
     if (spec.type === 'NodePort' || spec.type === 'LoadBalancer' || spec.externalIPs !== undefined)
@@ -89,6 +102,18 @@ function hasDefaultedClass({ source, find }: AdaptContext): boolean {
   )
 }
 
+/** The copy starts at generation 1. Every `observedGeneration` that was current stays current, and the others stay behind. */
+function rebaseGenerations(value: unknown, generation: number | undefined): void {
+  if (Array.isArray(value)) for (const item of value) rebaseGenerations(item, generation)
+  if (!isObject(value)) return
+  for (const inner of Object.values(value)) rebaseGenerations(inner, generation)
+  const observed = value['observedGeneration']
+  // Some operators store the number as a string.
+  if ((typeof observed !== 'number' && typeof observed !== 'string') || !/^\d+$/.test(String(observed))) return
+  const rebased = Number(observed) === generation ? 1 : 0
+  Object.assign(value, { observedGeneration: typeof observed === 'string' ? String(rebased) : rebased })
+}
+
 /** Returns the object to create. It keeps its status only if it is a custom resource, which may store state there. */
 export function adaptObject(
   { resource, object }: SourceObject,
@@ -107,5 +132,6 @@ export function adaptObject(
   const status: unknown = context.find(CRDS, name) === undefined ? undefined : object['status']
   // The round trip drops undefined fields, and keeps integers that a double cannot hold.
   const copy = parseJson(JSON.stringify({ ...object, metadata, status })) as KubeObject
+  rebaseGenerations(copy['status'], object.metadata.generation)
   return ADAPTERS[name]?.(copy, { ...context, source: object, warn }) ?? copy
 }

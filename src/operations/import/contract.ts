@@ -5,6 +5,7 @@
  *  1. The source receives only GET requests.
  *  2. Every object of the source is copied, or is counted in the report with a reason.
  *  3. Writing a plan again completes an interrupted import, and replaces no object that is complete.
+ *  4. An object that exists with other content is reported, and is not counted as copied.
  */
 import type { Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -65,11 +66,11 @@ export interface Plan {
 }
 
 export interface Report {
-  /** The number of objects by resource that are now in the virtual cluster. */
+  /** The number of objects by resource whose copy is now in the virtual cluster. */
   readonly copied: Readonly<Record<string, number>>
   readonly skipped: readonly Finding[]
   readonly failed: readonly Finding[]
-  /** Copied objects that differ from the source in a way that may need action. */
+  /** Objects in the virtual cluster that differ from the source in a way that may need action. */
   readonly warnings: readonly Finding[]
 }
 

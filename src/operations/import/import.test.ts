@@ -6,6 +6,7 @@ import { createCluster, resources } from '../../index.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { createProgressDisplay } from '../../cli/import-display.ts'
 import { planImport } from './plan.ts'
+import { findObstacles } from './preflight.ts'
 import { listAll, readSource, ReadOnlyWire } from './source.ts'
 import { writePlan } from './write.ts'
 
@@ -174,7 +175,61 @@ test('writePlan reports unknown fields, unserved resources, lost owners and miss
   assert.match(reasonsOf(failed)['default/newer'], /unknown field "fieldOfTomorrow"/)
   assert.match(reasonsOf(failed)['default/old'], /does not serve this resource in policy\/v1beta1/)
   assert.match(reasonsOf(warnings)['default/orphan'], /owner that was not copied/)
-  assert.match(reasonsOf(warnings)['default/claim'], /--map-storage-class gp2=CLASS/)
+  assert.match(reasonsOf(warnings)['default/claim'], /no StorageClass "gp2"/)
+})
+
+test('findObstacles names unserved resources and missing StorageClasses, unless the mapping keeps them', async () => {
+  await using cluster = await createCluster({ nodes: 0 })
+  await cluster.client.create(resources.storageclasses, { metadata: { name: 'fast' }, provisioner: 'a' })
+  const removed = source('poddisruptionbudgets', 'default/old')
+  const claim = (storageClassName) => ({ spec: { storageClassName } })
+  const objects = [
+    { ...removed, resource: { ...removed.resource, version: 'v1beta1' } },
+    source('statefulsets', 'default/db', { spec: { volumeClaimTemplates: [claim('gp2')] } }),
+    ...['io1', 'kept', 'typo'].map((name) => source('persistentvolumeclaims', `default/${name}`, claim(name))),
+  ]
+  const options = { storageClasses: new Map(Object.entries({ io1: 'fast', kept: 'kept', typo: 'fsat' })) }
+  const reasons = reasonsOf(await findObstacles(cluster.client, plan(objects, options), options, async () => undefined))
+  assert.deepEqual(Object.keys(reasons).toSorted(), ['default/db', 'default/old', 'default/typo'])
+  assert.match(reasons['default/old'], /--exclude-resources poddisruptionbudgets.policy/)
+  assert.match(reasons['default/db'], /--map-storage-class gp2=CLASS/)
+  assert.match(reasons['default/typo'], /"fsat".*--map-storage-class typo=CLASS/)
+})
+
+test('writePlan names the fields of an existing object that differs, and does not count it as copied', async () => {
+  await using cluster = await createCluster({ nodes: 0 })
+  const metadata = { name: 'db' }
+  await cluster.client.create(resources.configmaps, { metadata, data: { a: 'new', b: 'b' } }, { namespace: 'default' })
+  const planned = plan([source('configmaps', 'default/db', { data: { a: 'old', b: 'b' } })])
+  const { copied, warnings } = await writePlan(cluster.client, planned, ignoreProgress)
+  assert.deepEqual(copied, {})
+  assert.match(reasonsOf(warnings)['default/db'], /not copied.* data\.a;/)
+})
+
+test('writePlan replaces a default status, and rebases every observedGeneration', async () => {
+  await using cluster = await createCluster({ nodes: 0 })
+  const resource = { group: 'a.example', version: 'v1', resource: 'apps', kind: 'App', namespaced: false }
+  const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+  const openAPIV3Schema = { type: 'object', properties: { status: { ...open, default: { pending: true } } } }
+  const versions = [
+    { name: 'v1', served: true, storage: true, subresources: { status: {} }, schema: { openAPIV3Schema } },
+  ]
+  const spec = { group: 'a.example', scope: 'Cluster', names: { kind: 'App', plural: 'apps' }, versions }
+  const buildStatus = (current, stale) => ({
+    observedGeneration: current,
+    parents: [{ conditions: [current, stale, String(current), -1].map((one) => ({ observedGeneration: one })) }],
+  })
+  const metadata = { name: 'a', uid: 'a', generation: 4 }
+  const object = { apiVersion: 'a.example/v1', kind: 'App', metadata, status: buildStatus(4, 3) }
+  const planned = plan([source('customresourcedefinitions', 'apps.a.example', { spec }), { resource, object }])
+  assert.deepEqual((await writePlan(cluster.client, planned, ignoreProgress)).failed, [])
+  assert.deepEqual((await cluster.client.get(resource, 'a')).status, buildStatus(1, 0))
+})
+
+test('planImport warns of configuration that has no effect', () => {
+  const { warnings } = plan(['kube-system', 'a'].map((name) => source('configmaps', `${name}/coredns-custom`)))
+  assert.deepEqual(Object.keys(reasonsOf(warnings)), ['kube-system/coredns-custom'])
+  assert.match(warnings[0].reason, /no effect.*spec\.dns/)
 })
 
 test('readSource reports a resource that it may not list, and rejects a misspelt exclusion', async () => {

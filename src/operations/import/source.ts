@@ -101,7 +101,9 @@ export async function readSource(client: Client, options: ImportOptions, onProgr
       read.set(name, { resource, items: await listAll(client, resource) })
     } catch (error) {
       if (!(error instanceof StatusError) || error.code === 401 || name === 'namespaces') throw error
-      failed.push({ resource: name, reason: `the source did not list them: ${error.message}`, objects: [] })
+      const excluded = findOmissionReason(name, options)
+      if (excluded !== undefined) skipped.push({ resource: name, reason: excluded, objects: [] })
+      else failed.push({ resource: name, reason: `the source did not list them: ${error.message}`, objects: [] })
     }
   }
   onProgress('reading resources', ordered.length, ordered.length)

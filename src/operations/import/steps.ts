@@ -1,6 +1,10 @@
 /** The steps of an import that change the host and the new virtual cluster. */
+import type { Client } from '../../client/contract.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
+import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
+import { IMPORT_ANNOTATION, IMPORT_MARKER } from '../../manager/api/import.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openTenant } from '../connect/tenant.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
@@ -8,11 +12,9 @@ import { checkManagerLease } from '../manager-liveness.ts'
 import { createOnHost, explainRejection } from '../new-cluster.ts'
 import { waitUntilRunning } from '../readiness.ts'
 import type { Host } from '../virtual-clusters.ts'
-import type { Plan, Report, OnProgress } from './contract.ts'
+import type { ImportOptions, Plan, Report, OnProgress } from './contract.ts'
+import { findObstacles } from './preflight.ts'
 import { writePlan } from './write.ts'
-
-/** Marks a VirtualCluster whose import is incomplete. The value identifies the source. */
-export const IMPORT_ANNOTATION = 'tenantry.dev/importing-from'
 
 export const CONTINUE_HINT = 'Run the same command again to copy the remaining objects.'
 
@@ -38,10 +40,12 @@ export async function startCluster(host: Host, object: VirtualCluster, seconds: 
   return waitUntilRunning(host, { namespace, name, seconds })
 }
 
+/** Writes nothing if it finds an obstacle in advance. */
 export async function copyObjects(
   host: Host,
   cluster: VirtualCluster,
   plan: Plan,
+  options: ImportOptions,
   onProgress: OnProgress,
 ): Promise<Report> {
   const incomplete = `the import into virtual cluster "${cluster.metadata.name!}" is incomplete`
@@ -51,6 +55,9 @@ export async function copyObjects(
   try {
     const client = await openTenant(host, cluster, cleanup)
     cleanup.defer(() => client.close())
+    const failed = await findObstacles(client, plan, options)
+    if (failed.length > 0) return { copied: {}, skipped: plan.skipped, warnings: [], failed }
+    if (getEffectiveSpec(cluster).init !== undefined) await createMarker(client)
     return await writePlan(client, plan, onProgress)
   } catch (error) {
     const { message, code } = toCliError(error, incomplete)
@@ -58,11 +65,28 @@ export async function copyObjects(
   }
 }
 
-export async function finishImport(host: Host, namespace: string, name: string): Promise<void> {
+async function createMarker(client: Client): Promise<void> {
+  const { namespace, name } = IMPORT_MARKER
+  // On a continued import, a copied webhook or quota could reject a second create.
+  if ((await ignoreNotFound(client.get(resources.configmaps, name, { namespace }))) !== undefined) return
+  await client.create(resources.configmaps, { metadata: { name } }, { namespace })
+}
+
+/** Lets the manager apply `spec.init` and write `spec.kubeconfigSecrets`. */
+export async function finishImport(host: Host, cluster: VirtualCluster): Promise<void> {
+  const { namespace = '', name = '' } = cluster.metadata
   const body = { metadata: { annotations: { [IMPORT_ANNOTATION]: null } } }
   await host.client
     .patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
-    .catch((error: Error) =>
-      host.notify(`warning: cannot remove the annotation ${IMPORT_ANNOTATION}: ${error.message}`),
+    .catch((error: unknown) => {
+      const { message, code } = toCliError(
+        error,
+        `cannot remove the annotation ${IMPORT_ANNOTATION} from virtual cluster "${name}"`,
+      )
+      throw new CliError(message, code, 'Run the same command again to complete the import.')
+    })
+  if (getEffectiveSpec(cluster).init !== undefined)
+    host.notify(
+      `spec.init now adds the objects and releases that are missing, and changes none that exist; see "${host.again(`status ${name}`)}" for the result`,
     )
 }

@@ -9,9 +9,11 @@ import { forEachLimited } from '../../controllers/batches.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
+import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
 import { isUnserved } from '../errors.ts'
 import { countByResource, Findings, formatResource } from './contract.ts'
 import type { OnProgress, Plan, PlannedObject, Report } from './contract.ts'
+import { listDifferences } from './differences.ts'
 import { buildFinalStatus, hasCondition, isFinishedJob } from './jobs.ts'
 import { ADMISSION_STAGE } from './plan.ts'
 import { CRDS, isMirror } from './skips.ts'
@@ -21,6 +23,7 @@ const FIELD_MANAGER = 'tenantry-import'
 const CONCURRENT_WRITES = 8
 const CRD_POLL_INTERVAL_MS = 100
 const MAX_CRD_POLLS = 300
+const MAX_NAMED_FIELDS = 5
 
 interface FieldsEntry {
   readonly manager?: string
@@ -29,13 +32,20 @@ interface FieldsEntry {
 
 const listManagers = ({ metadata }: KubeObject): readonly FieldsEntry[] =>
   (metadata.managedFields ?? []) as FieldsEntry[]
-const isIncomplete = (object: KubeObject): boolean =>
-  listManagers(object).some(({ manager }) => manager === FIELD_MANAGER)
+/** A custom resource that has only a status gets no field manager when it is created. */
+const isIncomplete = ({ copy }: PlannedObject, object: KubeObject): boolean =>
+  listManagers(object).some(({ manager }) => manager === FIELD_MANAGER) ||
+  (copy['status'] !== undefined && listManagers(object).length === 0)
 
 /** The virtual cluster creates these objects itself, and the source may have added labels or pull secrets to them. */
 const isMerged = ({ resource, object }: PlannedObject): boolean =>
   formatResource(resource) === 'namespaces' ||
   (formatResource(resource) === 'serviceaccounts' && object.metadata.name === 'default')
+
+function describeDifferences(fields: readonly string[]): string {
+  const rest = fields.length > MAX_NAMED_FIELDS ? ` and ${fields.length - MAX_NAMED_FIELDS} more fields` : ''
+  return `they were not copied, because they exist with other values of ${fields.slice(0, MAX_NAMED_FIELDS).join(', ')}${rest}; copy the values that you need`
+}
 
 /**
  * An object that the virtual cluster rejects is reported, and does not stop the others.
@@ -112,31 +122,35 @@ class PlanWriter {
   }
 
   async #copy(planned: PlannedObject): Promise<void> {
-    const created = await this.#create(planned)
+    const { created, differences } = await this.#create(planned)
     this.#uids.set(planned.object.metadata.uid!, created.metadata.uid!)
     if (isMirror(created)) return this.#skipped.add(planned, 'the host cluster provides objects with these names')
-    this.#copied.add(planned)
+    if (differences.length === 0) this.#copied.add(planned)
+    else this.#warnings.add(planned, describeDifferences(differences))
     if (formatResource(planned.resource) === CRDS) await this.#waitUntilEstablished(planned, created)
-    if (isIncomplete(created)) await this.#copyStatus(planned, created)
+    if (differences.length > 0 && !isIncomplete(planned, created)) return
+    if (isIncomplete(planned, created)) await this.#copyStatus(planned, created)
     if (this.#waitsForOwner(planned)) this.#waiting.set(planned, created)
     else await this.#complete(planned, created)
   }
 
-  /** Returns the new object, or the one that exists already. */
-  async #create(planned: PlannedObject): Promise<KubeObject> {
+  /** Returns the new object, or the one that exists already and the fields in which it differs. */
+  async #create(planned: PlannedObject): Promise<{ created: KubeObject; differences: string[] }> {
     const { resource, copy } = planned
     const { name = '', namespace = '' } = copy.metadata
     // Strict validation reports a field that this release does not know, instead of dropping it.
     const query = queryString({ fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' })
     try {
       const response = await this.#client.raw('POST', resourcePath(resource, namespace) + query, JSON.stringify(copy))
-      return parseJson(response) as KubeObject
+      return { created: parseJson(response) as KubeObject, differences: [] }
     } catch (error) {
       // Admission runs first, so an exhausted quota or a webhook can hide that the object exists.
       const existing =
         error instanceof StatusError ? await ignoreNotFound(this.#client.get(resource, name, { namespace })) : undefined
       if (existing === undefined) throw error
-      return (isMerged(planned) && isReason(error, 'AlreadyExists') && (await this.#patch(planned, copy))) || existing
+      const created =
+        (isMerged(planned) && isReason(error, 'AlreadyExists') && (await this.#patch(planned, copy))) || existing
+      return { created, differences: listDifferences(planned, created) }
     }
   }
 
@@ -160,12 +174,15 @@ class PlanWriter {
     if (formatResource(resource) === 'jobs.batch' && isFinishedJob(object)) {
       if (!isFinishedJob(created)) await this.#patch(planned, { status: buildFinalStatus(object) }, 'status')
       await this.#patch(planned, { spec: { suspend: object['spec'].suspend ?? false } })
-    } else if (copy['status'] && created['status'] === undefined) {
-      // The copy counts its generations from the start.
-      const { observedGeneration, ...status } = copy['status']
-      const isObserved = observedGeneration !== undefined && observedGeneration === object.metadata.generation
-      const observed = isObserved && { observedGeneration: created.metadata.generation }
-      await this.#patch(planned, { status: { ...status, ...observed } }, 'status')
+    } else if (copy['status']) {
+      // An operator that started during an interrupted import has a newer status than the source.
+      if (
+        listManagers(created).some(({ manager, subresource }) => subresource === 'status' && manager !== FIELD_MANAGER)
+      )
+        return
+      // The new object may have a default status, which the patch replaces.
+      const status = mergeDiff(created['status'], copy['status'])
+      if (status !== undefined) await this.#patch(planned, { status }, 'status')
     }
   }
 
@@ -192,7 +209,7 @@ class PlanWriter {
     const present = new Set(created.metadata.ownerReferences?.map(({ uid }) => uid))
     const lacksOwner = ownerReferences.some(({ uid }) => !present.has(uid))
     if (lacksOwner) await this.#patch(planned, { metadata: { ownerReferences } })
-    if (!lacksOwner && !isIncomplete(created)) return
+    if (!lacksOwner && !isIncomplete(planned, created)) return
     const entries = listManagers(planned.object).filter(
       ({ subresource }) => subresource !== 'status' || planned.copy['status'],
     )
@@ -209,7 +226,7 @@ class PlanWriter {
     for (const claim of claims) {
       const name: string | undefined = claim.copy['spec'].storageClassName
       if (name === undefined || offered.includes(name)) continue
-      const reason = `they stay Pending, because the virtual cluster has no StorageClass "${name}"; import again with --map-storage-class ${name}=CLASS`
+      const reason = `they stay Pending, because the virtual cluster has no StorageClass "${name}"`
       this.#warnings.add(claim, reason)
     }
   }

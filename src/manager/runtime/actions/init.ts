@@ -1,5 +1,6 @@
 /** Applies `spec.init`. Only the first application holds back the condition Ready. */
 import { parseKubeconfig } from '../../../client/kubeconfig.ts'
+import { describeImportHold, isImporting } from '../../api/import.ts'
 import { listInitSecretNames } from '../../api/init-secret.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
@@ -49,6 +50,9 @@ export async function ensureInit(
     runtime.stopInit()
     return { status: undefined, conditions: [] }
   }
+  // Ready stays true, because the import waits for it.
+  if (isImporting(object))
+    return { status: applied, conditions: [['Initialized', 'False', 'Importing', describeImportHold('spec.init')]] }
   const hold = (reason: 'Initializing' | 'InitFailed' | 'Quarantined', message: string): InitReport => {
     if (reason === 'InitFailed' && !conditions.some((one) => one.message === message))
       context.event(object, 'Warning', reason, message)

@@ -2,6 +2,7 @@
 import { StatusError } from '../../../machinery/status.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
 import { matchGlob } from '../../../syncer/policy/host-rules.ts'
+import { describeImportHold, isImporting } from '../../api/import.ts'
 import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
@@ -37,6 +38,9 @@ export async function exportKubeconfigs(
     expandNames(kubeconfigNamespaces, owner).some((pattern) => matchGlob(pattern, namespace))
   await kubeconfigs.retain(owner, entries.filter(isAllowed))
   if (entries.length === 0) return undefined
+  // A GitOps tool that found its Secret would fill the cluster before the import does.
+  if (isImporting(object))
+    return ['KubeconfigsWritten', 'False', 'Importing', describeImportHold('spec.kubeconfigSecrets')]
   // No entry may take the name of the cluster's own Secret. The status step reports a failure of that write.
   if (
     await written.then(

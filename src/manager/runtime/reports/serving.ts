@@ -25,7 +25,7 @@ export async function describeServing(
   { isolation, rules, withdrawnRules, dns }: ResolvedSettings,
   { exposure }: ApiAddresses,
   running: Running,
-  { endpoint, written }: Publication,
+  { endpoint, internal, written }: Publication,
 ): Promise<{ readonly fields: StatusFields; readonly conditions: readonly ConditionUpdate[] }> {
   const { plane } = running
   const secret = await written
@@ -58,6 +58,7 @@ export async function describeServing(
       dns: dns.status,
       nextSleep: computeNextSleep(object.spec.sleep, status?.nextSleep, context.now()),
       endpoint,
+      localEndpoint: context.services.reachable || endpoint === internal ? undefined : internal,
       version: KUBERNETES_VERSION,
       kubeconfigSecret: secret.name,
       ...(credentialsVersion !== undefined && { credentialsVersion }),
