@@ -168,7 +168,7 @@ test('ensureInit starts no work for the content that a stored status describes',
     },
   }
   async function getReason(init) {
-    const current = { object: { spec: { init }, status: STORED_STATUS }, runtime }
+    const current = { object: { metadata: {}, spec: { init }, status: STORED_STATUS }, runtime }
     return (await ensureInit(context, current, {}, {}, buildPlane('first'))).conditions[0][2]
   }
   assert.equal(await getReason(INIT), 'Applied')
