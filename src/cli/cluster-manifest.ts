@@ -12,7 +12,8 @@ import { addInitFiles } from './init-files.ts'
 import { readNamespace } from './namespace.ts'
 import { printMessage } from './output.ts'
 import { readSleepFlags } from './flags/sleep.ts'
-import { describeFile, readDocuments } from './user-file.ts'
+import { describeFile } from './user-file.ts'
+import { readValuesFile } from './vcluster/values-file.ts'
 
 const API_VERSION = 'tenantry.dev/v1alpha1'
 const KIND = 'VirtualCluster'
@@ -27,7 +28,9 @@ export function readManifest(
   given: Input,
   base: object = {},
 ): { readonly manifest: VirtualCluster; readonly input: Input } {
-  const files = mergeSources({ files: [base as Values, ...readStrings(given, 'values').map(readObject)] })
+  const files = mergeSources({
+    files: [base as Values, ...readStrings(given, 'values').map((file) => readObject(file, given))],
+  })
   const { labels: fileLabels, annotations, ...identity } = (files['metadata'] ?? {}) as VirtualCluster['metadata']
   const labels = readLabels(given, fileLabels)
   const name = choose('name', given.words[0], identity.name)
@@ -95,8 +98,8 @@ export function applySetFlags(input: Input, spec: object): Values {
 }
 
 /** A file has a whole VirtualCluster, a part of one, or only the fields of its spec. */
-function readObject(file: string): Values {
-  const documents = readDocuments(file)
+function readObject(file: string, input: Input): Values {
+  const documents = readValuesFile(file, input)
   const reject = (problem: string, hint?: string): CliError =>
     new CliError(`${describeFile(file)} ${problem}`, exitCodes.usage, hint)
   if (documents.length > 1) {

@@ -58,6 +58,7 @@ test('create -f vcluster.yaml reports each key, and the converted settings take 
   )
   assert.match(stderr, /^ {2}mapped: sync\.toHost\.ingresses\.enabled: the rule ingressClasses/m)
   assert.match(stderr, /^ {2}unnecessary: controlPlane\.backingStore: /m)
+  assert.match(stderr, /Secret vc-NAME is not written/)
   assert.doesNotMatch(stderr, /password/)
   const { status } = await host.get(resources.virtualclusters, 'shop', at)
   assert.deepEqual([status.isolation.podSecurity, status.isolation.quota['count/pods']], ['baseline', '7'])
@@ -92,6 +93,16 @@ test('create -f vcluster.yaml reports each key, and the converted settings take 
   assert.equal(pod.containers[0].resources.limits.memory, '512Mi')
   assert.ok(pod.tolerations.some(({ key }) => key === 'pool'))
   assert.equal((await onHost(resources.ingresses)).rules[0].host, 'shop-web.example')
+})
+
+test('create -f skips a pinned version in a HelmRelease, and vc-NAME has the new address', async () => {
+  const values = `{controlPlane: {distro: {k8s: {version: v1.20.0}}}, exportKubeConfig: {server: 'https://old.vcluster-old.svc'}}`
+  const file = write('release.yaml', `{kind: HelmRelease, spec: {values: ${values}}}`)
+  await succeed(`create flux -f ${file} --skip-unsupported`)
+  const { data } = await eventually('the Secret exists', () => host.get(resources.secrets, 'vc-flux', at))
+  const kubeconfig = Buffer.from(data.config, 'base64').toString()
+  assert.doesNotMatch(kubeconfig, /vcluster-old/)
+  await connect(kubeconfig).get(resources.namespaces, 'default')
 })
 
 test('keys that grant more on the host need the permissions of their equivalents', async () => {

@@ -3,12 +3,13 @@ import { mergeSources } from '../../install/values.ts'
 import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
-import { hostOptions, readString, type Command } from '../command.ts'
+import { hostOptions, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { warnIfExposed } from '../../operations/init-secret-content.ts'
 import { readNamespace } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
-import { describeFile, readSettings } from '../user-file.ts'
+import { describeFile } from '../user-file.ts'
+import { readValuesFile, valuesFileOptions } from '../vcluster/values-file.ts'
 import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
 
 const API_VERSION = 'tenantry.dev/v1alpha1'
@@ -27,10 +28,7 @@ export const command: Command = {
       description: 'name of the virtual cluster and the class',
       default: DEFAULT_NAME,
     },
-    'skip-unsupported': {
-      type: 'boolean',
-      description: 'report unsupported keys and leave them out, instead of failing',
-    },
+    ...valuesFileOptions,
     output: {
       type: 'string',
       short: 'o',
@@ -47,7 +45,7 @@ export const command: Command = {
   ],
 
   async run(input) {
-    const values = mergeSources({ files: input.words.map(readValues) })
+    const values = mergeSources({ files: input.words.map((file) => readValues(file, input)) })
     const { convertAndReport } = await import('../vcluster/report.ts')
     const spec = await convertAndReport(values, input)
     const metadata = { name: readString(input, 'name') ?? DEFAULT_NAME, namespace: readNamespace(input) }
@@ -64,8 +62,14 @@ export const command: Command = {
   },
 }
 
-function readValues(file: string): Values {
-  const values = readSettings(file)
+function readValues(file: string, input: Input): Values {
+  const [values = {}, ...others] = readValuesFile(file, input)
+  if (others.length > 0)
+    throw new CliError(
+      `cannot read ${describeFile(file)}: it has ${others.length + 1} documents, but only one is allowed`,
+      exitCodes.usage,
+      'Merge the documents, or remove all but one.',
+    )
   if (isObject(values) && !('kind' in values)) return values as Values
   throw new CliError(
     `${describeFile(file)} is not a vcluster.yaml, which has keys such as sync and controlPlane`,

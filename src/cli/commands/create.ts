@@ -17,6 +17,7 @@ import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { createOrUpgrade, upgradeOnHost, type Upgrade } from '../../operations/upgrade.ts'
 import { recordKeys } from '../../operations/upgrade-patch.ts'
 import { convertVclusterKeys } from '../vcluster/recognize.ts'
+import { valuesFileOptions } from '../vcluster/values-file.ts'
 import { hasAdoptedState } from '../../operations/orphans.ts'
 
 export const command: Command = {
@@ -90,6 +91,7 @@ export const command: Command = {
         'fields of the spec, a whole VirtualCluster, or a vcluster.yaml; NAME may then be left out, and other options take precedence',
       multiple: true,
     },
+    ...valuesFileOptions,
     set: {
       type: 'string',
       value: 'KEY=VALUE,…',

@@ -31,6 +31,7 @@ const SHARED_OPTIONS = [
   'engine',
   'placement',
   'values',
+  'skip-unsupported',
   'set',
   'output',
 ]

@@ -3,12 +3,13 @@ import type { Resource } from '../../client/contract.ts'
 import { discover } from '../../controllers/discovery.ts'
 import { isObject } from '../../machinery/json-value.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
-import type { Input } from '../command.ts'
+import { readString, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
 import { printMessage } from '../output.ts'
 import { formatCount } from '../../operations/plural.ts'
 import { convertValues } from '../../operations/vcluster/convert.ts'
+import { DEFAULT_SECRET_NAME } from '../../operations/vcluster/keys/deploy.ts'
 import { formatPath, isOff, type Outcome, type Verdict } from '../../operations/vcluster/setting.ts'
 
 type Values = Readonly<Record<string, unknown>>
@@ -18,18 +19,32 @@ const OUTCOMES: readonly Outcome[] = ['mapped', 'unnecessary', 'unsupported']
 
 /** @throws CliError if a key is unsupported, unless the input has `--skip-unsupported` */
 export async function convertAndReport(values: Values, input: Input): Promise<Partial<VirtualClusterSpec>> {
-  const { spec, verdicts } = convertValues(values, namesCustomResources(values) ? await listHostResources(input) : [])
+  const hostResources = namesCustomResources(values) ? await listHostResources(input) : []
+  const { spec, verdicts, hasUnknownKeys } = convertValues(values, hostResources, readString(input, 'namespace'))
   printMessage(
     "reading vcluster.yaml; what it does not set gets Tenantry's defaults, such as the Pod Security level baseline",
   )
+  printMessage(describeDefaultSecret(spec))
   for (const line of formatVerdicts(verdicts)) printMessage(line)
   const rejected = verdicts.filter(({ outcome }) => outcome === 'unsupported').length
+  if (hasUnknownKeys && Object.keys(spec).length === 0 && input.options['skip-unsupported'] === true)
+    throw new CliError(
+      'the vcluster.yaml has unknown keys, and no key that converts',
+      exitCodes.failed,
+      'Correct the keys. Values of vcluster before 0.20 need "vcluster convert config" first.',
+    )
   if (rejected === 0 || input.options['skip-unsupported'] === true) return spec
   throw new CliError(
     `the vcluster.yaml has ${formatCount(rejected, 'unsupported key')}`,
     exitCodes.failed,
-    'Remove or replace the keys. "tenantry convert FILE --skip-unsupported" prints the equivalent of the others.',
+    'Remove or replace the keys, or leave them out with --skip-unsupported.',
   )
+}
+
+function describeDefaultSecret({ kubeconfigSecrets = [] }: Partial<VirtualClusterSpec>): string {
+  return kubeconfigSecrets.some(({ name, namespace }) => name === DEFAULT_SECRET_NAME && namespace === undefined)
+    ? "note: the Secret vc-NAME is written to the namespace of the VirtualCluster, once the vcluster's own Secret is not there"
+    : `note: vcluster's Secret vc-NAME is not written; if a tool reads it, add {name: '${DEFAULT_SECRET_NAME}', key: config, format: flux} to kubeconfigSecrets`
 }
 
 /** Keys with the same outcome and text share a line. */

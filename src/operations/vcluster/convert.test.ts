@@ -7,7 +7,7 @@ import { SPEC_FIELDS } from '../../manager/api/effective-spec.ts'
 import { findUnknownFields } from '../unknown-fields.ts'
 import { convertValues, findRow } from './convert.ts'
 import { translateExpression } from './expressions.ts'
-import { isVclusterKey } from '../../cli/vcluster/recognize.ts'
+import { isVclusterKey } from './formats.ts'
 import { formatPath, startsWith } from './setting.ts'
 
 const readFixture = (name) => readFileSync(join(import.meta.dirname, 'testdata', name), 'utf8')
@@ -225,6 +225,36 @@ test('convertValues maps the Secrets of exportKubeConfig to spec.kubeconfigSecre
   })
 })
 
+test("convertValues replaces the address of the vcluster's Service, and writes vc-NAME for it", () => {
+  const entry = { format: 'flux', key: 'config' }
+  for (const host of ['shop', 'shop.vcluster-shop:443', 'shop.team.svc', 'shop.team.svc.cluster.local']) {
+    const server = `server: 'https://${host}'`
+    assertSpec(`exportKubeConfig: {${server}, secret: {name: a}, additionalSecrets: [{name: b, ${server}}]}`, {
+      kubeconfigSecrets: [
+        { name: 'a', ...entry },
+        { name: 'b', ...entry },
+      ],
+    })
+    assertSpec(`{exportKubeConfig: {${server}}, controlPlane: {service: {spec: {type: LoadBalancer}}}}`, {
+      expose: { loadBalancer: {} },
+      kubeconfigSecrets: [{ name: 'vc-{name}', ...entry }],
+    })
+  }
+  const { spec } = convertValues({ exportKubeConfig: { server: 'https://shop.team' } }, [], 'team')
+  assert.deepEqual(spec, { kubeconfigSecrets: [{ name: 'vc-{name}', ...entry }] })
+})
+
+test('convertValues maps the arguments of k3s', () => {
+  const url = 'https://id.example'
+  const flags = `['--kube-apiserver-arg=oidc-issuer-url=${url}', --kube-apiserver-arg, oidc-client-id=k8s, '--tls-san=b.example,c.example', --disable=traefik]`
+  assertSpec(`controlPlane: {proxy: {extraSANs: [a.example]}, distro: {k3s: {extraArgs: ${flags}}}}`, {
+    expose: { names: ['a.example', 'b.example', 'c.example'] },
+    authentication: {
+      jwt: [{ issuer: { url, audiences: ['k8s'] }, claimMappings: { username: { claim: 'sub', prefix: `${url}#` } } }],
+    },
+  })
+})
+
 test('convertValues rejects unknown keys, wrong types, conflicts and invalid equivalents at their key', () => {
   for (const [yaml, key, text] of [
     ['sycn: {}', 'sycn', /unknown; did you mean sync\?/],
@@ -234,6 +264,21 @@ test('convertValues rejects unknown keys, wrong types, conflicts and invalid equ
       `networking: {resolveDNS: [{hostname: a.example, target: {ip: b}}]}`,
       'networking.resolveDNS[0]',
       /must be an IP address/,
+    ],
+    [
+      `networking: {resolveDNS: [{hostname: '*.a.example', target: {ip: 10.0.0.7}}]}`,
+      'networking.resolveDNS[0]',
+      /hostnames/,
+    ],
+    ...[`repo: 'https://a.example', version: 1.x`, `repo: 'oci://a.example'`].map((source) => [
+      `experimental: {deploy: {vcluster: {helm: [{chart: {name: db, ${source}}}]}}}`,
+      'experimental.deploy.vcluster.helm[0]',
+      /version/,
+    ]),
+    [
+      'exportKubeConfig: {additionalSecrets: [{name: a}, {name: a}]}',
+      'exportKubeConfig.additionalSecrets[1]',
+      /earlier entry/,
     ],
     ['sync: true', 'sync', /must be a mapping/],
     ['sync: {toHost: {ingresses: {enabled: 1}}}', 'sync.toHost.ingresses.enabled', /true or false/],

@@ -17,13 +17,20 @@ export interface Conversion {
   /** The equivalent of the mapped keys. */
   readonly spec: Partial<VirtualClusterSpec>
   readonly verdicts: readonly Verdict[]
+  /** Whether the file has a key that no row knows. */
+  readonly hasUnknownKeys: boolean
 }
 
+const UNKNOWN_KEY = 'the key is unknown'
 const ROWS = TABLE.flatMap((row) => row.keys.map((key) => ({ row, key, path: key.split('.') })))
 
-export function convertValues(file: Readonly<Record<string, unknown>>, hostResources: readonly Resource[]): Conversion {
+export function convertValues(
+  file: Readonly<Record<string, unknown>>,
+  hostResources: readonly Resource[],
+  namespace?: string,
+): Conversion {
   const ledger: Ledger = { file, verdicts: new Map(), known: new Map(ROWS.map(({ key, path }) => [key, path])) }
-  const target = new Target(hostResources)
+  const target = new Target(hostResources, namespace)
   for (const { row, path } of ROWS) row.convert?.(new Setting(ledger, row.text, path), target)
   const known = [...ledger.known.values(), ...[...ledger.verdicts.values()].map(({ path }) => path)]
   const root = new Setting(ledger, '')
@@ -46,7 +53,8 @@ export function convertValues(file: Readonly<Record<string, unknown>>, hostResou
   const isOverruled = ({ path, outcome }: Verdict): boolean =>
     outcome !== 'unsupported' &&
     all.some((outer) => outer.outcome !== 'mapped' && outer.path.length < path.length && startsWith(path, outer.path))
-  return { spec: target.spec, verdicts: all.filter((verdict) => !isOverruled(verdict)) }
+  const verdicts = all.filter((verdict) => !isOverruled(verdict))
+  return { spec: target.spec, verdicts, hasUnknownKeys: verdicts.some(({ text }) => text.startsWith(UNKNOWN_KEY)) }
 }
 
 /** Returns the row with the longest key that covers a path. */
@@ -66,5 +74,5 @@ function describeUnknownKey(path: Path, known: readonly Path[]): string {
   const parent = path.slice(0, -1)
   const siblings = known.filter((one) => startsWith(one, parent)).map((one) => String(one[parent.length] ?? ''))
   const meant = findSimilar(String(path.at(-1)), siblings)
-  return `the key is unknown; ${meant === undefined ? 'check its spelling and indentation' : `did you mean ${meant}?`}`
+  return `${UNKNOWN_KEY}; ${meant === undefined ? 'check its spelling and indentation' : `did you mean ${meant}?`}`
 }

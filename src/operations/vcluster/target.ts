@@ -3,14 +3,10 @@ import type { Resource } from '../../client/contract.ts'
 import type { Values } from '../../install/set.ts'
 import { mergeSources } from '../../install/values.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
-import { EXPOSE_METHODS } from '../../manager/api/effective-spec.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
-import { resolveIsolation } from '../../manager/isolation/profiles.ts'
-import { resolveDns } from '../../manager/networking/dns-settings.ts'
-import { validateSleep } from '../../manager/lifecycle/sleep-timing.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
-import { checkTenantRules } from '../../syncer/policy/tenant-rules.ts'
 import type { Setting } from './setting.ts'
+import { findSpecProblem } from './validation.ts'
 
 type ListRule = {
   [Name in keyof HostRules]-?: HostRules[Name] extends readonly unknown[] ? Name : never
@@ -19,9 +15,12 @@ type ListRule = {
 export class Target {
   /** The resources of the host cluster. A vcluster.yaml names a custom resource without its kind. */
   readonly hostResources: readonly Resource[]
+  /** The host namespace of the new virtual cluster, if it is known. */
+  readonly namespace: string | undefined
   #spec: Partial<VirtualClusterSpec> = {}
 
-  constructor(hostResources: readonly Resource[]) {
+  constructor(hostResources: readonly Resource[], namespace?: string) {
+    this.namespace = namespace
     this.hostResources = hostResources
   }
 
@@ -33,7 +32,7 @@ export class Target {
   set(source: Setting, fields: { readonly [Field in keyof VirtualClusterSpec]?: unknown }): void {
     const merged = mergeSources({ files: [this.#spec, fields].map((part) => toPlainJson(part) as Values) })
     const spec = toPlainJson(merged) as Partial<VirtualClusterSpec>
-    const problem = findProblem(spec)
+    const problem = findSpecProblem(spec)
     if (problem === undefined) this.#spec = spec
     else source.reject(problem)
   }
@@ -45,27 +44,3 @@ export class Target {
 }
 
 const toPlainJson = (value: object): unknown => parseJson(JSON.stringify(value))
-
-function findProblem({
-  rules = {},
-  isolation,
-  nodes,
-  dns,
-  sleep = {},
-  expose = {},
-}: Partial<VirtualClusterSpec>): string | undefined {
-  if (nodes === 'own' && isolation !== undefined)
-    return 'it applies only to pods on the host, and privateNodes runs none there; remove it'
-  const methods = EXPOSE_METHODS.filter((method) => method in expose)
-  if (methods.length > 1)
-    return `a virtual cluster is exposed by one method, not by ${methods.join(' and ')}; remove one`
-  try {
-    checkTenantRules(rules)
-    resolveDns(dns)
-    validateSleep({ sleep, ...(nodes && { nodes }) }, Date.now())
-    resolveIsolation(isolation, { namespace: 'default', name: 'default' })
-    return undefined
-  } catch (error) {
-    return `its equivalent is invalid: ${(error as Error).message}`
-  }
-}

@@ -9,10 +9,42 @@ const SERVED_MINOR = `${versionInfo.major}.${versionInfo.minor}`
 const OIDC_FLAGS = ['issuer-url', 'client-id', 'username-claim', 'username-prefix', 'groups-claim', 'groups-prefix']
 const MAPPED_FLAGS = ['service-account-issuer', ...OIDC_FLAGS.map((flag) => `oidc-${flag}`)]
 
-function convertServerFlags(list: Setting, target: Target): void {
-  const flags = new Map<string, string>()
+type Flag = readonly [source: Setting, name: string, value: string]
+
+const splitFlag = (text: string): [name: string, value: string] => {
+  const [, name = '', value = ''] = /^(?:--)?([\w-]+)(?:[= ](.*))?$/s.exec(text) ?? []
+  return [name, value]
+}
+
+/** The value of a flag follows `=`, or is the next item. */
+function readFlags(list: Setting): Flag[] {
+  const flags: Flag[] = []
   for (const item of list.items()) {
-    const [, name = '', value = ''] = /^--([\w-]+)=(.*)$/.exec(item.text() ?? '') ?? []
+    const text = item.text() ?? ''
+    const last = flags.at(-1)
+    const isValue = last?.[2] === '' && /^--[\w-]+$/.test(String(last[0].value)) && !text.startsWith('--')
+    if (isValue) flags[flags.length - 1] = [item, last[1], text]
+    else flags.push([item, ...splitFlag(text)])
+  }
+  return flags
+}
+
+/** k3s wraps each flag of its API server in `--kube-apiserver-arg`. */
+function convertK3sFlags(list: Setting, target: Target): void {
+  const serverFlags: Flag[] = []
+  for (const [item, name, value] of readFlags(list)) {
+    if (name === 'tls-san')
+      target.set(item, { expose: { names: [...new Set([...(target.spec.expose?.names ?? []), ...value.split(',')])] } })
+    else if (/^disable(-(agent|cloud-controller|helm-controller|network-policy))?$/.test(name))
+      item.ignore('Tenantry has none of the components that k3s bundles')
+    else serverFlags.push(name === 'kube-apiserver-arg' ? [item, ...splitFlag(value)] : [item, name, value])
+  }
+  convertServerFlags(list, serverFlags, target)
+}
+
+function convertServerFlags(list: Setting, given: readonly Flag[], target: Target): void {
+  const flags = new Map<string, string>()
+  for (const [item, name, value] of given) {
     if (MAPPED_FLAGS.includes(name) && !flags.has(name)) flags.set(name, value)
     else
       item.reject(
@@ -42,7 +74,8 @@ export const CONTROL_PLANE_ROWS: readonly Row[] = [
   ...EXPOSE_ROWS,
   unnecessary('controlPlane.distro', 'Tenantry has its own API server and controllers'),
   unsupported('controlPlane.distro.{k8s.version,k8s.image.tag,k3s.image.tag}', `only Kubernetes ${SERVED_MINOR} is served; remove the key if your workloads run on it`, isServedVersion),
-  mapped('controlPlane.distro.{k8s.apiServer,k3s}.extraArgs', '`authentication` for the `--oidc-` flags without files, and `serviceAccountIssuer`; other flags are rejected', convertServerFlags),
+  mapped('controlPlane.distro.k8s.apiServer.extraArgs', '`authentication` for the `--oidc-` flags without files, and `serviceAccountIssuer`; other flags are rejected', (list, target) => convertServerFlags(list, readFlags(list), target)),
+  mapped('controlPlane.distro.k3s.extraArgs', '`expose.names` for `--tls-san`, and `authentication` and `serviceAccountIssuer` for `--kube-apiserver-arg`; other flags are rejected', convertK3sFlags),
   unsupported('controlPlane.distro.k8s.{apiServer,controllerManager}.enabled', 'the API server and the controllers always run; remove the key', isLeftOn),
   unsupported('controlPlane.distro.k8s.{apiServer.command,controllerManager.command,controllerManager.extraArgs}', 'the built-in components take no commands or flags; remove the key'),
   unsupported('controlPlane.{distro.k8s.scheduler,advanced.virtualScheduler}', 'the host schedules pods; deploy a scheduler into the virtual cluster, name it in `schedulerName`, and set `nodeView: all`', isNotEnabled),

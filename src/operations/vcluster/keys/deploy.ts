@@ -2,6 +2,10 @@
 import { mapped, unnecessary, unsupported, type Row } from '../row.ts'
 import { isOff, type Setting } from '../setting.ts'
 import type { Target } from '../target.ts'
+import { isServiceAddress, NEW_SERVICE } from './expose.ts'
+
+/** The Secret to which every vcluster writes its kubeconfig. */
+export const DEFAULT_SECRET_NAME = 'vc-{name}'
 
 function convertChart(entry: Setting): object {
   const [name, repo, version] = ['name', 'repo', 'version'].map((key) => entry.at(`chart.${key}`).text())
@@ -27,22 +31,34 @@ function convertChart(entry: Setting): object {
 function convertDeploy(section: Setting, target: Target): void {
   const inline = section.at('manifests').text()
   if (inline !== undefined) target.set(section.at('manifests'), { init: { manifests: [{ inline }] } })
-  const charts = section.at('helm').items().map(convertChart)
-  if (charts.length > 0) target.set(section.at('helm'), { init: { charts } })
+  for (const entry of section.at('helm').items())
+    target.set(entry, { init: { charts: [...(target.spec.init?.charts ?? []), convertChart(entry)] } })
+}
+
+function convertKubeconfig(settings: Setting, target: Target): object {
+  const [server, context] = ['server', 'context'].map((key) => settings.at(key).text())
+  // vcluster's default address is that of a port forward.
+  if (!isServiceAddress(server, target))
+    return { key: 'config', context, server: server?.includes('//localhost') ? undefined : server }
+  settings.at('server').ignore(NEW_SERVICE)
+  // This format has the address of the Service, also if the API server is exposed.
+  return { format: 'flux', key: 'config', context }
+}
+
+/** Only a client on the host can use the address of a Service, so that client reads the default Secret if no other is named. */
+function convertMainSecret(secret: Setting, target: Target): void {
+  const settings = secret.root.at('exportKubeConfig')
+  if (!isOff(secret.value)) return convertSecret(secret, settings, target)
+  secret.ignore('it is empty or turned off')
+  const server = settings.at('server')
+  if (isServiceAddress(server.value, target))
+    target.set(server, { kubeconfigSecrets: [{ name: DEFAULT_SECRET_NAME, ...convertKubeconfig(settings, target) }] })
 }
 
 function convertSecret(secret: Setting, settings: Setting, target: Target): void {
   const [name, namespace] = ['name', 'namespace'].map((key) => secret.at(key).text())
-  const [server, context] = ['server', 'context'].map((key) => settings.at(key).text())
   if (name === undefined && namespace === undefined) return secret.ignore('it names no Secret')
-  // vcluster's default address is that of a port forward.
-  const entry = {
-    name: name ?? 'vc-{name}',
-    namespace,
-    key: 'config',
-    context,
-    server: server?.includes('//localhost') ? undefined : server,
-  }
+  const entry = { name: name ?? DEFAULT_SECRET_NAME, namespace, ...convertKubeconfig(settings, target) }
   target.set(secret, { kubeconfigSecrets: [...(target.spec.kubeconfigSecrets ?? []), entry] })
   if (namespace !== undefined && target.spec.rules?.kubeconfigNamespaces?.includes(namespace) !== true)
     target.append(secret, 'kubeconfigNamespaces', namespace)
@@ -61,10 +77,7 @@ const SECRETS = '`kubeconfigSecrets` with the key `config`; another namespace is
 // prettier-ignore
 export const DEPLOY_ROWS: readonly Row[] = [
   unnecessary('exportKubeConfig.context', 'the context in `NAME-kubeconfig` is named after the virtual cluster'),
-  mapped('exportKubeConfig.secret', SECRETS, (secret, target) => {
-    if (isOff(secret.value)) secret.ignore('it is empty or turned off')
-    else convertSecret(secret, secret.root.at('exportKubeConfig'), target)
-  }),
+  mapped('exportKubeConfig.secret', SECRETS, convertMainSecret),
   mapped('exportKubeConfig.additionalSecrets', SECRETS, convertAdditionalSecrets),
   mapped('experimental.deploy.vcluster', '`init.manifests` and `init.charts`', convertDeploy),
   unsupported('experimental.deploy.vcluster.manifestsTemplate', 'render the template, and put the result into `manifests`'),

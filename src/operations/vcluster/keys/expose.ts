@@ -57,17 +57,34 @@ function convertTlsRoute(section: Setting, target: Target): void {
   if (host !== undefined && gateway.name !== undefined) target.set(section.at('enabled'), { expose: { gateway } })
 }
 
+const parseAddress = (text: string): URL | null => URL.parse(text.includes('://') ? text : `https://${text}`)
+
+/**
+ * Whether an address names a Service of the host, which is taken to be that of the vcluster. `NAME.NAMESPACE` looks like a
+ * public name, so its namespace must be recognizable.
+ */
+export function isServiceAddress(address: unknown, target: Target): boolean {
+  const host = typeof address === 'string' ? parseAddress(address)?.hostname : undefined
+  if (!host || host === 'localhost' || host.startsWith('[')) return false
+  const [name, namespace, zone] = host.split('.')
+  if (zone !== undefined) return zone === 'svc'
+  return namespace === undefined || [name, target.namespace].includes(namespace) || namespace.includes('vcluster')
+}
+
+export const NEW_SERVICE = "it names the vcluster's Service; kubeconfig Secrets get the address of the new Service"
+
 /** Converts the address at which clients reach the API server, given as a URL or as `HOST:PORT`. */
 function convertEndpoint(setting: Setting, target: Target): void {
   const text = setting.text()
   if (text === undefined) return setting.ignore('it is empty or turned off')
-  const url = URL.parse(text.includes('://') ? text : `https://${text}`)
+  if (isServiceAddress(text, target)) return setting.ignore(NEW_SERVICE)
+  const url = parseAddress(text)
   if (url === null) return setting.reject('it must be a URL or HOST:PORT')
   const { loadBalancer, nodePort, ingress, gateway } = target.spec.expose ?? {}
   const [method, current] = Object.entries({ loadBalancer, nodePort, ingress, gateway }).find(([, one]) => one) ?? []
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const port = url.port === '' ? undefined : Number(url.port)
-  if (method === undefined && /^localhost$|\.svc(\.cluster\.local)?$/.test(host))
+  if (host === 'localhost')
     setting.ignore('the kubeconfig names the Service of the virtual cluster, and `tenantry connect` forwards a port')
   else if (method === undefined || (current?.host ?? host) !== host)
     setting.reject(
