@@ -1,4 +1,5 @@
 /** The checks that the host and the manager apply to a spec, so that a conversion prints nothing that they reject. */
+import { parseJson } from '../../machinery/codec/json.ts'
 import { compileSchema, type CompiledSchema } from '../../machinery/schema/compile.ts'
 import type { Data, SchemaProps } from '../../machinery/schema/props.ts'
 import { finish } from '../../machinery/schema/steps.ts'
@@ -27,7 +28,7 @@ function compileSpecSchema(): CompiledSchema {
 /** @throws Error for the first violation of the CRD's schema */
 function checkSchema(spec: Partial<VirtualClusterSpec>): void {
   specSchema ??= compileSpecSchema()
-  const object = JSON.parse(JSON.stringify({ spec })) as Data
+  const object = parseJson(JSON.stringify({ spec })) as Data
   specSchema.defaults(object)
   const [error] = finish(specSchema.validate(object))
   if (error !== undefined) throw new Error(`${error.field}: ${error.message}`)
