@@ -255,7 +255,7 @@ export async function loadContext({ path, context, env = process.env }: LoadOpti
 }
 
 /** A kubeconfig with one context of this name. */
-export function formatKubeconfig(name: string, connection: Connection): string {
+export function formatKubeconfig(name: string, connection: Connection, proxyUrl?: string): string {
   const base64 = (text: string | undefined) => (text === undefined ? undefined : Buffer.from(text).toString('base64'))
   const { server, ca, insecureSkipTlsVerify, tlsServerName, namespace } = connection
   const { clientCertificate, clientKey, token, tokenFile, username, password } = connection
@@ -270,6 +270,7 @@ export function formatKubeconfig(name: string, connection: Connection): string {
           'certificate-authority-data': base64(ca),
           'insecure-skip-tls-verify': insecureSkipTlsVerify === true ? true : undefined,
           'tls-server-name': tlsServerName,
+          'proxy-url': proxyUrl,
         },
       },
     ],

@@ -1,4 +1,6 @@
 /** Formats a kubeconfig with inline certificates. */
+import { dump, load } from 'js-yaml'
+
 export interface KubeconfigParts {
   /** The name of the cluster, user and context. */
   readonly name: string
@@ -10,37 +12,39 @@ export interface KubeconfigParts {
   readonly key: string
 }
 
-/** Returns the kubeconfig with a different server URL. */
+interface AdminKubeconfig {
+  readonly clusters: readonly [{ readonly cluster: { server: string } }]
+  readonly users: readonly [{ user: Readonly<Record<string, string>> }]
+}
+
+/** The manager compares the text with stored Secrets, so another layout would rewrite all of them. */
+const formatYaml = (config: object): string => dump(config, { lineWidth: -1, seqNoIndent: true })
+
+/** Returns an admin kubeconfig with a different server URL. */
 export function withServer(text: string, server: string): string {
-  return text.replace(/^( {4}server: ).*$/m, (_, head: string) => head + server)
+  const config = load(text) as AdminKubeconfig
+  config.clusters[0].cluster.server = server
+  return formatYaml(config)
 }
 
 /** Returns an admin kubeconfig with a token in place of its certificate and key. */
 export function withToken(text: string, token: string): string {
-  const certificate = /^ {4}client-certificate-data: .*\n {4}client-key-data: .*$/m
-  if (!certificate.test(text)) throw new Error('the kubeconfig is not that of an administrator')
-  return text.replace(certificate, () => `    token: ${JSON.stringify(token)}`)
+  const config = load(text) as AdminKubeconfig
+  const [admin] = config.users
+  if (admin.user['client-key-data'] === undefined) throw new Error('the kubeconfig is not that of an administrator')
+  admin.user = { token }
+  return formatYaml(config)
 }
 
 export function formatAdminKubeconfig({ name, server, ca, certificate, key }: KubeconfigParts): string {
   const data = (pem: string) => Buffer.from(pem).toString('base64')
-  return `apiVersion: v1
-kind: Config
-clusters:
-- name: ${name}
-  cluster:
-    server: ${server}
-    certificate-authority-data: ${data(ca)}
-users:
-- name: ${name}-admin
-  user:
-    client-certificate-data: ${data(certificate)}
-    client-key-data: ${data(key)}
-contexts:
-- name: ${name}
-  context:
-    cluster: ${name}
-    user: ${name}-admin
-current-context: ${name}
-`
+  const user = `${name}-admin`
+  return formatYaml({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster: { server, 'certificate-authority-data': data(ca) } }],
+    users: [{ name: user, user: { 'client-certificate-data': data(certificate), 'client-key-data': data(key) } }],
+    contexts: [{ name, context: { cluster: name, user } }],
+    'current-context': name,
+  })
 }
