@@ -7,7 +7,7 @@
  * ```
  */
 export { resources } from './client/resources.ts'
-export { createLimitedKubeconfig, extendVirtualCluster, rotateCredentials } from './manager/api/operations.ts'
+export { createLimitedKubeconfig, extendVirtualCluster } from './manager/api/operations.ts'
 export type { LimitedAccess } from './client/limited-access.ts'
 export { StatusError } from './machinery/status.ts'
 export type { Client, Informer, InformerEvent, Resource, WatchEvent } from './client/contract.ts'
@@ -25,9 +25,11 @@ export {
   listVirtualClusters,
   pauseVirtualCluster,
   resumeVirtualCluster,
+  rotateCredentials,
   validateVirtualCluster,
   type CreateVirtualClusterOptions,
   type ForkOptions,
 } from './in-process/virtual-clusters.ts'
 export { backupVirtualCluster, listBackups, restoreVirtualCluster } from './in-process/backups.ts'
-export type { BackupLocation, ClusterSelection, RestoreOptions, StoredBackup } from './in-process/options.ts'
+export type { BackupLocation, ClusterSelection, RestoreOptions, StoredBackup, User } from './in-process/options.ts'
+export type { AddedUser } from './in-process/users.ts'

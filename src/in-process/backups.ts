@@ -6,6 +6,7 @@ import { runCommand, TIMEOUT_SECONDS } from './commands.ts'
 import { openHandle, openOnHost, type ClusterReference, type TestVirtualCluster } from './handle.ts'
 import type { HostCluster } from './host.ts'
 import type { BackupLocation, RestoreOptions, StoredBackup } from './options.ts'
+import { listUnknownOptions, LOCATION_OPTIONS, RESTORE_OPTIONS } from './unknown-options.ts'
 
 /** Writes a backup, which contains private keys and Secrets. An existing file is replaced. */
 export async function backupVirtualCluster(cluster: ClusterReference, file: string): Promise<void> {
@@ -26,7 +27,9 @@ export async function listBackups({
   host,
   from,
   env = process.env,
+  ...rest
 }: BackupLocation & { readonly host: HostCluster }): Promise<StoredBackup[]> {
+  for (const warning of listUnknownOptions(rest, LOCATION_OPTIONS)) host.reporting.warn(warning)
   const location = await import('../operations/backup/location.ts')
   return runCommand(host, async ({ notify }) => {
     const { directory } = await location.openLocation({ env, notify }, from)
@@ -45,6 +48,7 @@ export async function restoreVirtualCluster(
   ])
   const { from, name, identity, env = process.env } = options
   return openOnHost(options.host, async (cluster) => {
+    for (const warning of listUnknownOptions(options, RESTORE_OPTIONS)) cluster.reporting.warn(warning)
     const restored = await runCommand(cluster, async (host) => {
       // For the command, "-" is standard input.
       const location = from === '-' ? resolve(from) : from

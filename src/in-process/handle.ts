@@ -10,8 +10,10 @@ import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readi
 import { KUBECONFIG_KEY, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
 import { maySleep } from '../manager/lifecycle/sleep-timing.ts'
+import { DefaultingClient } from './client.ts'
 import { createCluster, type HostCluster, type TestCluster } from './host.ts'
 import { createPausedHandle } from './paused.ts'
+import { addUser } from './users.ts'
 
 /** While the cluster is paused, it has no API server: `resumeVirtualCluster` returns `client`, `url` and `kubeconfig`. */
 export interface TestVirtualCluster extends TestCluster {
@@ -36,7 +38,8 @@ export async function openOnHost(
   try {
     const cluster = await open(cleanup.use(await createCluster()))
     cleanup.defer(cluster[Symbol.asyncDispose])
-    return Object.assign(cluster, { [Symbol.asyncDispose]: () => cleanup.disposeAsync() })
+    const close = (): Promise<void> => cleanup.disposeAsync()
+    return Object.assign(cluster, { close, [Symbol.asyncDispose]: close })
   } catch (error) {
     await cleanup.disposeAsync()
     throw error
@@ -50,28 +53,33 @@ export async function openHandle(
   isUpgrade = false,
 ): Promise<TestVirtualCluster> {
   const object = await waitUntilUsable(host.client, metadata, isUpgrade)
-  const remove = (): Promise<void> => deleteAndWait(host.client, metadata)
+  const clients = host.openScope()
+  const close = async (): Promise<void> => {
+    await clients.disposeAsync()
+    if (!host.isClosed) await deleteAndWait(host.client, metadata)
+  }
   const { phase, endpoint, kubeconfigSecret } = object.status!
   if (phase === 'Paused')
-    return createPausedHandle<TestVirtualCluster>({ host, object, [Symbol.asyncDispose]: remove }, [
+    return createPausedHandle<TestVirtualCluster>({ host, object, close, [Symbol.asyncDispose]: close }, [
       'client',
       'url',
       'kubeconfig',
+      'addUser',
     ])
   const secret = await host.client.get(resources.secrets, kubeconfigSecret!, { namespace: metadata.namespace! })
   const kubeconfig = Buffer.from(secret['data'][KUBECONFIG_KEY] as string, 'base64').toString()
   // Only a request to the endpoint wakes a sleeping cluster.
   const remote = maySleep(getEffectiveSpec(object).sleep) ? new HttpsClient(parseKubeconfig(kubeconfig)) : undefined
+  clients.defer(() => remote?.close())
   return {
     host,
     object,
-    client: remote ?? (await host.manager()).controlPlane(metadata.uid!)!.admin,
+    client: new DefaultingClient(remote ?? (await host.manager()).controlPlane(metadata.uid!)!.admin),
     url: endpoint!,
     kubeconfig,
-    async [Symbol.asyncDispose]() {
-      await remote?.close()
-      await remove()
-    },
+    addUser: (user) => addUser(kubeconfig, user, host.reporting.warn, clients),
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }
 

@@ -17,7 +17,10 @@ import type { HostRules } from '../syncer/policy/host-rules.ts'
 import type { Manager } from '../manager/manager.ts'
 import { checkPatches } from '../syncer/policy/patches/compile.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
-import type { Definitions, HostSettings } from './options.ts'
+import { DefaultingClient } from './client.ts'
+import type { Definitions, HostSettings, User } from './options.ts'
+import { HOST_OPTIONS, listUnknownOptions } from './unknown-options.ts'
+import { addUser, type AddedUser } from './users.ts'
 
 export interface CreateClusterOptions extends Definitions, HostSettings {
   /** The number of simulated nodes. @default 3 */
@@ -42,6 +45,10 @@ export interface TestCluster extends AsyncDisposable {
   readonly url: string
   /** The content of the admin kubeconfig. */
   readonly kubeconfig: string
+  /** Creates a user without permissions, for tests of RBAC. Its client closes with the cluster. */
+  addUser(user: User): Promise<AddedUser>
+  /** The same as disposing of the cluster. */
+  close(): Promise<void>
 }
 
 /** Starts an embedded cluster with a scheduler and simulated nodes, and resolves when it is ready. */
@@ -53,6 +60,7 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
     options.onWarning ??
     ((message: string) =>
       options.log === undefined ? process.emitWarning(message, 'TenantryWarning') : log.warn(message))
+  for (const warning of listUnknownOptions(options, HOST_OPTIONS)) warn(warning)
   const definitions = await readDefinitions(options.crds, warn)
   const temporary = options.dataDir === undefined
   const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'tenantry-'))
@@ -100,11 +108,13 @@ export class HostCluster implements TestCluster {
   readonly url: string
   readonly kubeconfig: string
   readonly #parts: HostParts
+  readonly #clients = new AsyncDisposableStack()
   #manager: Promise<Manager> | undefined
+  #closing: Promise<void> | undefined
 
   constructor(parts: HostParts) {
     this.#parts = parts
-    this.client = parts.cluster.client
+    this.client = new DefaultingClient(parts.cluster.client)
     this.url = parts.cluster.url
     this.kubeconfig = parts.cluster.kubeconfig
   }
@@ -124,7 +134,7 @@ export class HostCluster implements TestCluster {
     const manager = createManager({
       ...this.#parts,
       connection,
-      host: this.client,
+      host: this.#parts.cluster.client,
       embedded: this.#parts.cluster,
       keepsDedicated: true,
     })
@@ -132,7 +142,29 @@ export class HostCluster implements TestCluster {
     return manager
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  addUser(user: User): Promise<AddedUser> {
+    return addUser(this.kubeconfig, user, this.#parts.warn, this.#clients)
+  }
+
+  /** A property, so that it can be passed to a hook of the test runner. */
+  readonly close = (): Promise<void> => (this.#closing ??= this.#stop());
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** @internal */
+  get isClosed(): boolean {
+    return this.#closing !== undefined
+  }
+
+  /** @internal Returns a stack that is disposed of when the host closes, at the latest. */
+  openScope(): AsyncDisposableStack {
+    return this.#clients.use(new AsyncDisposableStack())
+  }
+
+  async #stop(): Promise<void> {
+    await this.#clients.disposeAsync()
     await (await this.#manager)?.stop()
     await this.#parts.cluster.stop()
     await this.#parts.runtime.close()

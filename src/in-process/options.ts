@@ -79,3 +79,9 @@ export interface RestoreOptions extends BackupLocation {
   /** The file with the private key of age for an encrypted backup. */
   readonly identity?: string
 }
+
+export interface User {
+  readonly name: string
+  /** Groups in addition to system:authenticated. @default none */
+  readonly groups?: readonly string[]
+}

@@ -1,4 +1,5 @@
 /** Creates, forks, pauses, lists and deletes virtual clusters. */
+import type { Client } from '../client/contract.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { resources } from '../client/resources.ts'
@@ -7,14 +8,16 @@ import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
 import { buildForkOptions } from '../manager/api/fork.ts'
-import { readCurrent } from '../manager/api/operations.ts'
+import { readCurrent, rotateCredentials as rotate } from '../manager/api/operations.ts'
 import type { VirtualClusterSpec } from '../manager/api/public-types.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { DefaultingClient } from './client.ts'
 import { runCommand, TIMEOUT_SECONDS } from './commands.ts'
 import { deleteAndWait, openHandle, openOnHost, type ClusterReference, type TestVirtualCluster } from './handle.ts'
 import type { HostCluster } from './host.ts'
 import type { ClusterSelection, Definitions, ForkSettings, Upgrading } from './options.ts'
+import { listUnknownOptions, SELECTION_OPTIONS, VIRTUAL_CLUSTER_OPTIONS } from './unknown-options.ts'
 
 export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec>, Definitions, Upgrading {
   /** The name of the VirtualCluster, unique in its namespace. */
@@ -31,6 +34,7 @@ export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec>
 export function createVirtualCluster(options: CreateVirtualClusterOptions): Promise<TestVirtualCluster> {
   return openOnHost(options.host, async (host) => {
     const { log, warn } = host.reporting
+    for (const warning of listUnknownOptions(options, VIRTUAL_CLUSTER_OPTIONS)) warn(warning)
     if (options.paused === true && options.crds !== undefined)
       throw new TypeError('the option crds needs a running virtual cluster; leave out paused, or use init')
     const definitions = await readDefinitions(options.crds, warn)
@@ -87,6 +91,7 @@ export async function validateVirtualCluster(
   options: CreateVirtualClusterOptions & { readonly host: HostCluster },
 ): Promise<VirtualCluster> {
   const { upgradeOnHost } = await import('../operations/upgrade.ts')
+  for (const warning of listUnknownOptions(options, VIRTUAL_CLUSTER_OPTIONS)) options.host.reporting.warn(warning)
   const manifest = buildManifest(options)
   return runCommand(options.host, async (host) => {
     await ensureNamespace(host, manifest.metadata.namespace!)
@@ -123,6 +128,14 @@ export async function resumeVirtualCluster(cluster: ClusterReference): Promise<T
   return openHandle(cluster.host, await readCurrent(cluster))
 }
 
+/** Revokes the admin kubeconfigs, including `cluster.kubeconfig`, and returns their replacements. */
+export async function rotateCredentials(
+  cluster: Parameters<typeof rotate<Client>>[0],
+): Promise<Pick<TestVirtualCluster, 'client' | 'kubeconfig'>> {
+  const { client, kubeconfig } = await rotate(cluster)
+  return { client: new DefaultingClient(client), kubeconfig }
+}
+
 async function setPaused(cluster: ClusterReference, paused: boolean): Promise<void> {
   const { setOnePaused } = await import('../operations/pausing.ts')
   const { namespace = '', name = '' } = (await readCurrent(cluster)).metadata
@@ -136,6 +149,7 @@ export async function listVirtualClusters(
   host: HostCluster,
   { name, ...query }: ClusterSelection = {},
 ): Promise<VirtualCluster[]> {
+  for (const warning of listUnknownOptions(query, SELECTION_OPTIONS)) host.reporting.warn(warning)
   await host.manager()
   const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters, query)
   return items.filter(({ metadata }) => name === undefined || metadata.name === name)

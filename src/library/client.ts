@@ -1,21 +1,11 @@
 /**
- * The client that the library hands to tests. It adds what programs expect of a test cluster: a
- * default namespace, a default field manager, and informers that show the client's own writes.
+ * The client that the library hands to tests. Its informers show the client's own writes.
  */
-import type {
-  Client,
-  DeleteQuery,
-  Informer,
-  InformerOptions,
-  Patch,
-  Resource,
-  Where,
-  WriteQuery,
-} from '../client/contract.ts'
+import type { Client, DeleteQuery, Informer, InformerOptions, Patch, Resource, WriteQuery } from '../client/contract.ts'
 import { isUnavailable } from '../client/errors.ts'
 import type { ReflectorOptions } from '../client/informer/reflector.ts'
-import { ClientMiddleware } from '../client/middleware/base.ts'
 import { WireClient } from '../client/wire-client.ts'
+import { DefaultingClient, selectionOf, type CollectionQuery } from '../in-process/client.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason, qualified } from '../machinery/status.ts'
 import type { ClustersProcess } from './clusters-process.ts'
@@ -23,12 +13,8 @@ import type { Client as PublicClient } from './contract.ts'
 import { ForwardedClient } from './forwarded-client.ts'
 import type { Started } from './messages.ts'
 
-/** The name that the API server derives from the user agent for every other kind of write. */
-const FIELD_MANAGER = 'tenantry'
 /** How long a write waits for an informer whose watch is interrupted. The write itself has succeeded by then. */
 const CATCH_UP_TIMEOUT_MS = 2000
-
-type CollectionQuery = DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string }
 
 /** Opens a client with the credentials that the clusters' process holds for `cluster`. */
 export function openClient(running: ClustersProcess, { cluster, url, namespace }: Started): PublicClient {
@@ -66,29 +52,15 @@ function reportFailures(running: ClustersProcess): ReflectorOptions {
   }
 }
 
-class LibraryClient extends ClientMiddleware {
-  protected readonly inner: Client
-  readonly #namespace: string
+class LibraryClient extends DefaultingClient {
   readonly #open = new Map<Informer, { readonly resource: Resource; readonly options: InformerOptions }>()
-
-  /** @param namespace used by calls on a single object that name no namespace */
-  constructor(inner: Client, namespace = 'default') {
-    super()
-    this.inner = inner
-    this.#namespace = namespace
-  }
-
-  override get<T extends KubeObject>(resource: Resource, name: string, where: Where = {}): Promise<T> {
-    return super.get<T>(resource, name, this.#locate(where))
-  }
 
   override async create<T extends KubeObject>(
     resource: Resource,
     object: Partial<KubeObject>,
     query: WriteQuery & { readonly name?: string } = {},
   ): Promise<T> {
-    const metadata = object.metadata ?? {}
-    const created = await super.create<T>(resource, { ...object, metadata }, this.#locate(query, object))
+    const created = await super.create<T>(resource, object, query)
     await this.#catchUp(resource, query.name ?? created.metadata?.name)
     return created
   }
@@ -98,7 +70,7 @@ class LibraryClient extends ClientMiddleware {
     object: KubeObject,
     query: WriteQuery = {},
   ): Promise<T> {
-    const updated = await super.update<T>(resource, object, this.#locate(query, object))
+    const updated = await super.update<T>(resource, object, query)
     await this.#catchUp(resource, object.metadata.name)
     return updated
   }
@@ -109,26 +81,19 @@ class LibraryClient extends ClientMiddleware {
     patch: Patch,
     query: WriteQuery = {},
   ): Promise<T> {
-    const located = this.#locate(query, patch.type === 'apply' ? patch.body : {})
-    const fieldManager = query.fieldManager ?? FIELD_MANAGER
-    const patched = await super.patch<T>(resource, name, patch, { ...located, fieldManager })
+    const patched = await super.patch<T>(resource, name, patch, query)
     await this.#catchUp(resource, name)
     return patched
   }
 
   override async delete(resource: Resource, name: string, query: DeleteQuery = {}): Promise<KubeObject | undefined> {
-    const remaining = await super.delete(resource, name, this.#locate(query))
+    const remaining = await super.delete(resource, name, query)
     await this.#catchUp(resource, name)
     return remaining
   }
 
-  /** Without a namespace, this deletes what `list` returns: the matching objects of all namespaces. */
   override async deleteCollection(resource: Resource, query: CollectionQuery = {}): Promise<void> {
-    const namespaces =
-      resource.namespaced && !query.namespace
-        ? (await this.list(resource, selectionOf(query))).items.map(({ metadata }) => metadata.namespace!)
-        : [query.namespace ?? '']
-    for (const namespace of new Set(namespaces)) await super.deleteCollection(resource, { ...query, namespace })
+    await super.deleteCollection(resource, query)
     await this.#catchUp(resource)
   }
 
@@ -141,10 +106,6 @@ class LibraryClient extends ClientMiddleware {
   override close(): Promise<void> {
     this.#open.clear()
     return this.inner.close()
-  }
-
-  #locate<Query extends Where>(query: Query, object: Partial<KubeObject> = {}): Query {
-    return { ...query, namespace: query.namespace || object.metadata?.namespace || this.#namespace }
   }
 
   /** Waits until the open informers of a resource show the current state of the named object, or of all objects. */
@@ -161,10 +122,6 @@ class LibraryClient extends ClientMiddleware {
       }
     }
   }
-}
-
-function selectionOf({ namespace = '', labelSelector = '', fieldSelector = '' }: InformerOptions): InformerOptions {
-  return { namespace, labelSelector, fieldSelector }
 }
 
 const revisionOf = (object: KubeObject | undefined): number => Number(object?.metadata.resourceVersion ?? 0)

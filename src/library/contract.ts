@@ -15,7 +15,7 @@ import type {
   Where,
   WriteQuery,
 } from '../client/contract.ts'
-import type { Definitions, Upgrading, HostSettings } from '../in-process/options.ts'
+import type { Definitions, Upgrading, HostSettings, User } from '../in-process/options.ts'
 import type { KubeObject, ObjectMeta } from '../machinery/object.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../manager/api/public-types.ts'
 
@@ -118,11 +118,7 @@ export interface Log {
   error(msg: string, fields?: Record<string, unknown>): void
 }
 
-export interface User {
-  readonly name: string
-  /** Groups in addition to system:authenticated. @default none */
-  readonly groups?: readonly string[]
-}
+export type { User }
 
 /** A user who authenticates with a client certificate and is subject to RBAC. */
 export interface AddedUser {

@@ -1,10 +1,11 @@
 /** The child process that runs a test's clusters. It serves requests until the test's process disconnects. */
 import type { Client } from '../client/contract.ts'
-import { HttpsClient } from '../client/https.ts'
 import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import type { Connection } from '../client/connection.ts'
 import { Transport } from '../client/transport.ts'
 import { createCluster, type HostCluster } from '../index.ts'
+import { HOST_OPTIONS, listUnknownOptions } from '../in-process/unknown-options.ts'
+import { createUser } from '../in-process/users.ts'
 import type { Log } from '../controllers/contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 import { StatusError } from '../machinery/status.ts'
@@ -25,7 +26,6 @@ import type {
   Started,
 } from './messages.ts'
 import { openVirtualCluster, runOperation } from './operations.ts'
-import { createUser } from './users.ts'
 
 interface Served {
   readonly connection: Connection
@@ -58,6 +58,10 @@ async function start({ options, logs }: WorkerRequest & { do: 'start' }): Promis
   const { existing, crds, ...rest } = options
   const definitions = await readDefinitions(crds, warn)
   if (existing !== undefined) {
+    const known = {
+      properties: { ...HOST_OPTIONS.properties, existing: { properties: { kubeconfig: {}, context: {} } } },
+    }
+    for (const warning of listUnknownOptions(options, known)) warn(warning)
     const { kubeconfig: path, context } = existing
     const connection = await loadKubeconfig({
       ...(path !== undefined && { path }),
@@ -159,13 +163,8 @@ async function handleRequest(id: number, request: WorkerRequest, signal: AbortSi
   if (cluster === undefined) throw new Error('this cluster is closed')
   if (request.do === 'call') return cluster.transport.call({ ...request.call, signal })
   if (request.do === 'user') {
-    const client = new HttpsClient(cluster.connection)
-    try {
-      const connection = await createUser(client, cluster.connection, request.user)
-      return serve(connection, formatKubeconfig(request.user.name, connection))
-    } finally {
-      await client.close()
-    }
+    const connection = await createUser(cluster.connection, request.user, warn)
+    return serve(connection, formatKubeconfig(request.user.name, connection))
   }
   if (request.do === 'close') {
     served.delete(request.cluster)

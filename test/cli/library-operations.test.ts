@@ -36,6 +36,37 @@ for (const [title, library] of Object.entries({ tenantry: published, 'tenantry/i
     const listNames = async (selection?) =>
       (await library.listVirtualClusters(host, selection)).map(({ metadata }) => metadata.name)
 
+    it('gives hosts and virtual clusters the same client defaults, addUser and close', async () => {
+      const tenant = await library.createVirtualCluster({ host, name: 'no' })
+      assert.match(tenant.kubeconfig, /^current-context: ['"]no['"]$/m)
+      for (const cluster of [host, tenant]) {
+        const { client } = cluster
+        assert.equal((await client.create(configmaps, { metadata: { name: 'plain' } })).metadata.namespace, 'default')
+        const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'plain' }, data: { a: 'b' } }
+        await client.patch(configmaps, 'plain', { type: 'apply', body })
+        const { metadata } = await client.get(configmaps, 'plain')
+        assert.equal(metadata.managedFields.find(({ operation }) => operation === 'Apply').manager, 'tenantry')
+        const alice = await cluster.addUser({ name: 'alice' })
+        await assert.rejects(alice.client.get(configmaps, 'plain'), { code: 403, message: /"alice".*"default"/ })
+        await client.delete(configmaps, 'plain')
+      }
+      await tenant.close()
+      await tenant.close()
+      assert.deepEqual(await listNames({ name: 'no' }), [])
+      assert.deepEqual(warnings, [])
+    })
+
+    it('warns about unknown options at any depth', async () => {
+      const options = { host, name: 'typo', tll: '1h', isolation: { podSecurty: 'restricted', quota: { pods: 1 } } }
+      await (await library.createVirtualCluster({ ...options, paused: true })).close()
+      await listNames({ selector: 'a=b' })
+      assert.deepEqual(warnings.splice(0), [
+        'the option "tll" is unknown; did you mean "ttl"?',
+        'the option "isolation.podSecurty" is unknown; did you mean "isolation.podSecurity"?',
+        'the option "selector" is unknown; remove it',
+      ])
+    })
+
     it('extends a virtual cluster, limits access to it and rotates its credentials', async () => {
       await using cluster = await library.createVirtualCluster({ host, name: 'a', ttl: '1h', labels: { suite: 'x' } })
       assert.deepEqual(cluster.object.metadata.labels, { suite: 'x' })

@@ -2,10 +2,14 @@
 import { randomUUID } from 'node:crypto'
 import type { Connection } from '../client/connection.ts'
 import type { Client, Resource } from '../client/contract.ts'
+import { HttpsClient } from '../client/https.ts'
 import { waitForObjects } from '../client/informer/wait.ts'
+import { formatKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import { ADDED_USER_PREFIX } from '../controllers/certificates/signers.ts'
 import { requestOf } from '../machinery/pki/new-request.ts'
-import type { User } from './contract.ts'
+import { DefaultingClient } from './client.ts'
+import type { User } from './options.ts'
+import { listUnknownOptions, USER_OPTIONS } from './unknown-options.ts'
 
 const requests: Resource = {
   group: 'certificates.k8s.io',
@@ -15,8 +19,36 @@ const requests: Resource = {
   namespaced: false,
 }
 
+export interface AddedUser {
+  readonly client: Client
+  readonly kubeconfig: string
+}
+
+/** Returns a client of a new user of the cluster with this admin kubeconfig. `cleanup` closes the client. */
+export async function addUser(
+  kubeconfig: string,
+  user: User,
+  warn: (message: string) => void,
+  cleanup: AsyncDisposableStack,
+): Promise<AddedUser> {
+  if (cleanup.disposed) throw new Error('this cluster is closed')
+  const connection = await createUser(parseKubeconfig(kubeconfig), user, warn)
+  const client = cleanup.adopt(new DefaultingClient(new HttpsClient(connection)), (own) => own.close())
+  return { client, kubeconfig: formatKubeconfig(user.name, connection) }
+}
+
+export async function createUser(admin: Connection, user: User, warn: (message: string) => void): Promise<Connection> {
+  for (const warning of listUnknownOptions(user, USER_OPTIONS)) warn(warning)
+  const client = new HttpsClient(admin)
+  try {
+    return await requestCertificate(client, admin, user)
+  } finally {
+    await client.close()
+  }
+}
+
 /** @param to the admin's connection to the cluster */
-export async function createUser(client: Client, to: Connection, { name, groups = [] }: User): Promise<Connection> {
+async function requestCertificate(client: Client, to: Connection, { name, groups = [] }: User): Promise<Connection> {
   const { request, key } = requestOf({ commonName: name, organizations: groups })
   const created = await client.create(requests, {
     metadata: { name: `${ADDED_USER_PREFIX}${randomUUID()}` },

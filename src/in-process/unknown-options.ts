@@ -1,0 +1,74 @@
+/** Finds misspelled options, which no compiler reports to JavaScript callers or under a test runner that strips types. */
+import { virtualClusterCrd } from '../manager/api/crd.ts'
+import { findSimilar } from '../operations/similar.ts'
+import type { BackupLocation, ClusterSelection, HostSettings, RestoreOptions, User } from './options.ts'
+
+/** The part of an OpenAPI schema that names fields. A schema without any of these members accepts everything. */
+export interface OptionSchema {
+  readonly properties?: Readonly<Record<string, OptionSchema>>
+  readonly items?: OptionSchema
+  readonly additionalProperties?: OptionSchema
+  readonly 'x-kubernetes-preserve-unknown-fields'?: boolean
+}
+
+/** The type check fails until an option of `T` is listed. */
+function defineOptions<T, Extra extends string = never>(
+  properties: Record<keyof T | Extra, OptionSchema>,
+): OptionSchema {
+  return { properties }
+}
+
+export const HOST_OPTIONS = defineOptions<
+  HostSettings,
+  'crds' | 'nodes' | 'controllers' | 'log' | 'onWarning' | 'name' | 'address'
+>({
+  store: {},
+  dataDir: {},
+  port: {},
+  egress: {},
+  reach: {},
+  rules: {},
+  crds: {},
+  nodes: {},
+  controllers: {},
+  log: {},
+  onWarning: {},
+  name: {},
+  address: {},
+})
+export const USER_OPTIONS = defineOptions<User>({ name: {}, groups: {} })
+export const SELECTION_OPTIONS = defineOptions<ClusterSelection>({ namespace: {}, name: {}, labelSelector: {} })
+export const LOCATION_OPTIONS = defineOptions<BackupLocation, 'host'>({ host: {}, from: {}, env: {} })
+export const RESTORE_OPTIONS = defineOptions<RestoreOptions, 'host'>({
+  host: {},
+  from: {},
+  env: {},
+  name: {},
+  as: {},
+  namespace: {},
+  newVolumes: {},
+  identity: {},
+})
+
+const { versions } = virtualClusterCrd['spec'] as { versions: [{ schema: { openAPIV3Schema: OptionSchema } }] }
+const SPEC_FIELDS = versions[0].schema.openAPIV3Schema.properties!['spec']!.properties
+
+export const VIRTUAL_CLUSTER_OPTIONS: OptionSchema = {
+  properties: { ...SPEC_FIELDS, name: {}, namespace: {}, labels: {}, host: {}, crds: {}, upgrade: {} },
+}
+
+/** Returns one warning for each option that the schema lacks, at any depth. */
+export function listUnknownOptions(value: unknown, schema: OptionSchema | undefined, path = ''): string[] {
+  if (typeof value !== 'object' || value === null || schema === undefined) return []
+  if (Array.isArray(value))
+    return value.flatMap((item, index) => listUnknownOptions(item, schema.items, `${path}[${index}]`))
+  const { properties, additionalProperties } = schema
+  const prefix = path === '' ? '' : `${path}.`
+  return Object.entries(value).flatMap(([key, member]) => {
+    if (properties === undefined) return listUnknownOptions(member, additionalProperties, prefix + key)
+    if (Object.hasOwn(properties, key)) return listUnknownOptions(member, properties[key], prefix + key)
+    if (member === undefined || schema['x-kubernetes-preserve-unknown-fields'] === true) return []
+    const meant = findSimilar(key, Object.keys(properties))
+    return `the option "${prefix}${key}" is unknown; ${meant === undefined ? 'remove it' : `did you mean "${prefix}${meant}"?`}`
+  })
+}
