@@ -71,6 +71,7 @@ async function buildCliPage(): Promise<string> {
 ${table(['Option', 'Meaning', 'Default'], options(shared))}
 Without \`-n\`, commands use the host namespace \`tenantry\`. If you have no access there and your kubeconfig context has a
 namespace, they use that one and say so. \`list\` and \`top\` show all namespaces that you may list.
+A virtual cluster can also be written as \`NAMESPACE/NAME\`, which is the same as \`-n NAMESPACE NAME\`.
 
 ## Commands
 

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import { goDuration } from '../machinery/duration.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { findSimilar } from '../operations/similar.ts'
+import { checkNamespaceOption, findCommonNamespace, parseClusterName } from './cluster-names.ts'
 
 export interface Option {
   readonly type: 'string' | 'boolean'
@@ -35,6 +36,11 @@ export interface Command {
   readonly examples: readonly string[]
   /** Whether the positional arguments name existing virtual clusters, for shell completion. */
   readonly completesClusterNames?: boolean
+  /**
+   * Whether a positional argument is `[NAMESPACE/]NAME`. The command receives the name, and the namespace as --namespace.
+   * @default `completesClusterNames`
+   */
+  readonly isClusterName?: (word: string, index: number) => boolean
   /** Whether the command accepts arguments after `--`. */
   readonly acceptsTrailingArgs?: boolean
   /** A titled table that ends the command's help. */
@@ -143,7 +149,25 @@ export function parseInput(command: Command, args: readonly string[]): Input {
       )
     }
   }
-  return { words: parsed.positionals, options: parsed.values as Input['options'], rest }
+  return splitClusterNames(command, { words: parsed.positionals, options: parsed.values as Input['options'], rest })
+}
+
+/** Moves the namespace of `NAMESPACE/NAME` arguments to --namespace. @throws CliError */
+function splitClusterNames(command: Command, input: Input): Input {
+  const given = input.options['namespace']
+  const option = typeof given === 'string' ? given : undefined
+  if (option !== undefined) checkNamespaceOption(option)
+  const { isClusterName = () => command.completesClusterNames === true } = command
+  const names = input.words.map((word, index) => (isClusterName(word, index) ? parseClusterName(word) : undefined))
+  const namespace = findCommonNamespace(
+    names.filter((name) => name !== undefined),
+    option,
+  )
+  return {
+    ...input,
+    words: input.words.map((word, index) => names[index]?.name ?? word),
+    options: namespace === option ? input.options : { ...input.options, namespace },
+  }
 }
 
 /** Replaces an alias with the option's own name. */

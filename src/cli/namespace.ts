@@ -9,6 +9,7 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readString, type Input } from './command.ts'
 import type { OpenHost } from './host.ts'
 import { printMessage } from './output.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 
 const ACCESS_REVIEWS: Resource = {
@@ -22,6 +23,8 @@ const ACCESS_REVIEWS: Resource = {
 /** Returns the namespace of the virtual clusters that a command names. */
 export async function resolveNamespace({ client, connection }: OpenHost, input: Input): Promise<string> {
   const given = readString(input, 'namespace')
+  if (given === '')
+    throw new CliError('--namespace is empty', exitCodes.usage, 'Name a namespace, or leave out the option.')
   if (given !== undefined) return given
   const { namespace = DEFAULT_NAMESPACE } = connection
   if (namespace === DEFAULT_NAMESPACE || (await hasAccess(client, DEFAULT_NAMESPACE))) return DEFAULT_NAMESPACE

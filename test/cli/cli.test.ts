@@ -241,6 +241,11 @@ suite('with a running up', () => {
     assert.deepEqual([wrong.code, /must be a URL such as https:/.test(wrong.stderr)], [2, true])
   })
 
+  test('connect NAMESPACE/NAME gets a token although --server is unreachable', async () => {
+    const { stdout } = await cli.run('connect tenantry/team-a --print --cluster-role view --server https://127.0.0.1:9')
+    assert.match(stdout, /server: https:\/\/127\.0\.0\.1:9\n[^]*token: /)
+  })
+
   test('connect runs one command inside', { skip: skipWithout(findKubectl(), 'kubectl') }, async () => {
     const { stdout } = await cli.run(`connect team-a -- ${findKubectl()!} get namespaces -o name`)
     assert.match(stdout, /^namespace\/kube-system$/m)

@@ -29,6 +29,7 @@ export const command: Command = {
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait for the manager', default: '60' },
   },
   words: [0, Infinity],
+  isClusterName: (word) => !word.includes('://'),
   completesClusterNames: true,
   examples: [
     'tenantry backup team-a -o team-a.backup',

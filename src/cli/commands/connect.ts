@@ -16,7 +16,7 @@ import { hostOptions, readInteger, readString, formatArguments, type Command, ty
 import { addContext, ContextTakenError, type ContextTarget } from '../../operations/connect/contexts.ts'
 import { limitedAccessOptions, readLimitedAccess } from '../connect/limited-access.ts'
 import { keepContext } from '../connect/port-forward.ts'
-import { resolveConnection, type Service } from '../../operations/connect/route.ts'
+import { probeEndpoint, resolveConnection, type Service } from '../../operations/connect/route.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
@@ -49,7 +49,7 @@ export const command: Command = {
     server: {
       type: 'string',
       value: 'URL',
-      description: 'URL at which this machine reaches the virtual cluster',
+      description: 'address to write into the kubeconfig; this machine need not reach it',
       default: "its endpoint if reachable, else a port-forward through the host's API server",
     },
     'no-forward': { type: 'boolean', description: "use the virtual cluster's endpoint even if it is unreachable" },
@@ -95,7 +95,12 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
       : await resolveConnection(host.client, cluster, own)
   if (route === 'unreachable')
     printMessage(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
-  const token = access && (await getToken(host, cluster, access, route === 'direct' ? admin : undefined))
+  // --server may be an address that only the recipient reaches, or the only one that this machine reaches.
+  const isDirect =
+    access !== undefined &&
+    route === 'direct' &&
+    (server === undefined || input.options['no-forward'] === true || (await probeEndpoint(admin)) === 'yes')
+  const token = access && (await getToken(host, cluster, access, isDirect ? admin : undefined))
   const connection = replaceCredentials(admin, token)
   if (input.options['print'] === true && input.rest.length === 0) {
     if (typeof route === 'object')

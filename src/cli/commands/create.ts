@@ -117,6 +117,7 @@ export const command: Command = {
     ...outputOption,
   },
   words: [0, 1],
+  isClusterName: () => true,
   examples: [
     'tenantry create team-a',
     'tenantry create team-b --engine dedicated --weight 5',

@@ -1,6 +1,6 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { readString, type Command } from '../command.ts'
-import { readCurrentContext, removeContext } from '../../operations/connect/contexts.ts'
+import { readCurrentContext, readOwnContext, removeContext } from '../../operations/connect/contexts.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
 
@@ -32,6 +32,14 @@ export const command: Command = {
     const file = readString(input, 'write-kubeconfig') ?? kubeconfigPaths()[0]
     const context =
       readString(input, 'context') ?? (name === undefined ? await getCurrentContext(file) : `tenantry-${name}`)
+    const namespace = readString(input, 'namespace')
+    const owner = namespace === undefined ? undefined : (await readOwnContext(file, context))?.mark?.cluster
+    if (owner !== undefined && owner !== `${namespace!}/${name!}`)
+      throw new CliError(
+        `the context "${context}" belongs to virtual cluster ${owner}`,
+        exitCodes.notFound,
+        'Name another context with --context.',
+      )
     // A background "connect" notices that its context is gone, and exits.
     if (!(await removeContext(file, context)))
       throw new CliError(`there is no context "${context}" of a virtual cluster in ${file}`, exitCodes.notFound)

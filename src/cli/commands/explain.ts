@@ -2,6 +2,7 @@ import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { addAliases } from '../../syncer/explain/explanation.ts'
 import type { Kinds, SyncedKind } from '../../syncer/resources/registry.ts'
+import { parseClusterName } from '../cluster-names.ts'
 import { hostOptions, readString, type Command, type Input } from '../command.ts'
 import { openTenant } from '../../operations/connect/tenant.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
@@ -113,7 +114,7 @@ async function resolveCluster(host: OpenHost, input: Input): Promise<VirtualClus
   const given = readString(input, 'cluster') ?? host.cluster
   try {
     if (given !== undefined) {
-      const [name = '', namespace = await resolveNamespace(host, input)] = given.split('/').reverse()
+      const { name, namespace = await resolveNamespace(host, input) } = parseClusterName(given)
       return await getVirtualCluster(host, namespace, name, (other) => `--cluster ${other}/${name}`)
     }
     const items = await listVirtualClusters(host, input)

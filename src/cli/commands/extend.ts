@@ -11,6 +11,7 @@ export const command: Command = {
   usage: 'extend NAME TIME [OPTIONS]',
   options: hostOptions,
   words: [2, 2],
+  isClusterName: (_, index) => index === 0,
   completesClusterNames: true,
   examples: ['tenantry extend team-a 24h'],
 

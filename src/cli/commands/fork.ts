@@ -5,7 +5,7 @@ import { waitUntilForked } from '../../operations/fork.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
+import { exitCodes, toCliError } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
 import { openHost } from '../host.ts'
@@ -14,6 +14,7 @@ import { resolveNamespace } from '../namespace.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { getVirtualCluster, type Host } from '../../operations/virtual-clusters.ts'
+import { parseClusterName } from '../cluster-names.ts'
 import { command as create } from './create.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 120
@@ -40,6 +41,7 @@ export const command: Command = {
     ...outputOption,
   },
   words: [2, 2],
+  isClusterName: (_, index) => index === 1,
   examples: [
     'tenantry fork team-a team-a-test',
     'tenantry fork team-a team-a-template --paused --volumes',
@@ -81,9 +83,7 @@ export const command: Command = {
 }
 
 async function getSource(host: Host, ownNamespace: string, word: string): Promise<VirtualCluster> {
-  const [, namespace = ownNamespace, name] = /^(?:([^/]+)\/)?([^/]+)$/.exec(word) ?? []
-  if (name === undefined)
-    throw new CliError(`the source "${word}" is not valid`, exitCodes.usage, 'Write NAME or NAMESPACE/NAME.')
+  const { namespace = ownNamespace, name } = parseClusterName(word)
   return getVirtualCluster(host, namespace, name, (other) => `${other}/${name}`).catch((error: unknown) => {
     throw toCliError(error, `cannot fork virtual cluster "${name}"`)
   })

@@ -71,6 +71,7 @@ export const command: Command = {
     ...Object.fromEntries(Object.entries(create.options).filter(([name]) => SHARED_OPTIONS.includes(name))),
   },
   words: [0, 1],
+  isClusterName: () => true,
   examples: [
     'tenantry import shop --from-kubeconfig old.kubeconfig --dry-run',
     'tenantry import shop --from-kubeconfig old.kubeconfig --exclude-resources cronjobs.batch',

@@ -46,6 +46,7 @@ export const command: Command = {
     },
   },
   words: [1, 1],
+  isClusterName: () => true,
   examples: [
     'ssh node-1 sudo $(tenantry node-token team-a)',
     'tenantry node-token team-a --tunnel registry.example/tenantry:0.1.0',

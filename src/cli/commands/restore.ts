@@ -13,6 +13,7 @@ import { applySetFlags } from '../cluster-manifest.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { locationOptions, readLocationSettings } from '../flags/backup-location.ts'
+import { findCommonNamespace, parseClusterName } from '../cluster-names.ts'
 import { openHost } from '../host.ts'
 import { formatTable, print, printMessage } from '../output.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
@@ -67,10 +68,13 @@ export const command: Command = {
       await inspect(input, file)
       return exitCodes.ok
     }
+    const as = readString(input, 'as')
+    const copies = as === undefined ? [] : [parseClusterName(as)]
+    const namespace = findCommonNamespace(copies, readString(input, 'namespace'))
     using spool = await spoolBackup(readLocationSettings(input), file)
     const options = {
-      as: readString(input, 'as'),
-      namespace: readString(input, 'namespace'),
+      as: copies[0]?.name,
+      namespace,
       newVolumes: input.options['new-volumes'] === true,
       changeSpec: input.options['set'] === undefined ? undefined : (saved: object) => applySetFlags(input, saved),
       skipOversized: input.options['skip-oversized'] === true,

@@ -42,14 +42,16 @@ export async function selectBackups(
   })
   const all = found.map((one, index) => ({ ...one, index, file, alone: found.length === 1 }))
   const has = all.map(({ head }) => head.virtualCluster.name)
-  const missing = names.find((name) => !has.includes(name))
+  const isNamed = ({ head: { virtualCluster } }: SelectedBackup, word: string): boolean =>
+    word === virtualCluster.name || word === `${virtualCluster.namespace}/${virtualCluster.name}`
+  const missing = names.find((name) => !all.some((one) => isNamed(one, name)))
   if (missing !== undefined)
     throw new CliError(
       `the backup has no virtual cluster "${missing}"`,
       exitCodes.notFound,
       `It contains ${has.join(', ')}.`,
     )
-  const wanted = names.length === 0 ? all : all.filter(({ head }) => names.includes(head.virtualCluster.name))
+  const wanted = names.length === 0 ? all : all.filter((one) => names.some((name) => isNamed(one, name)))
   if (as !== undefined && wanted.length > 1)
     throw new CliError(
       '--as requires exactly one virtual cluster',

@@ -1,0 +1,51 @@
+/** Parses `NAME` and `NAMESPACE/NAME`, and rejects what cannot be a segment of a URL path. */
+import { isPathSegmentName } from '../machinery/names.ts'
+import { CliError, exitCodes } from '../operations/errors.ts'
+
+export interface ClusterName {
+  readonly namespace: string | undefined
+  readonly name: string
+}
+
+/** @throws CliError */
+export function parseClusterName(word: string): ClusterName {
+  const parts = word.split('/')
+  if (parts.length > 2 || parts.some((part) => part === '' || isPathSegmentName(part).length > 0))
+    throw new CliError(`"${word}" is not a name of a virtual cluster`, exitCodes.usage, 'Write NAME or NAMESPACE/NAME.')
+  return { name: parts.pop()!, namespace: parts.pop() }
+}
+
+/** @throws CliError */
+export function checkNamespaceOption(namespace: string): void {
+  const [problem] = isPathSegmentName(namespace)
+  if (problem !== undefined) throw new CliError(`--namespace is "${namespace}", it ${problem}`, exitCodes.usage)
+}
+
+/**
+ * Returns the one namespace that the names and --namespace agree on. A plain name never takes the namespace of another
+ * name, because a command could then delete the wrong virtual cluster.
+ *
+ * @throws CliError
+ */
+export function findCommonNamespace(names: readonly ClusterName[], option: string | undefined): string | undefined {
+  const qualified = names.find(({ namespace }) => namespace !== undefined)
+  if (qualified === undefined) return option
+  const namespace = option ?? qualified.namespace
+  const other = names.find((one) => (one.namespace ?? option) !== namespace)
+  if (other === undefined) return namespace
+  if (option !== undefined)
+    throw new CliError(
+      `"${formatName(other)}" contradicts --namespace "${option}"`,
+      exitCodes.usage,
+      'Leave out --namespace.',
+    )
+  throw new CliError(
+    `"${formatName(qualified)}" and "${formatName(other)}" do not name the same namespace`,
+    exitCodes.usage,
+    'Write the namespace before every name, and run the command once for each namespace.',
+  )
+}
+
+function formatName({ namespace, name }: ClusterName): string {
+  return namespace === undefined ? name : `${namespace}/${name}`
+}
