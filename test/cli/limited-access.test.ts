@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { loadKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import { createUser } from '../../src/library/users.ts'
+import { createUser } from '../../src/in-process/users.ts'
 import { eventually } from '../support/eventually.ts'
 import { deploy, running } from '../support/managers.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
@@ -94,7 +94,7 @@ test('rotate-credentials ends the access of earlier admin kubeconfigs for good, 
       const old = await readAdmin(name)
       const admin = open(old)
       await deploy(admin)
-      const node = open(await createUser(admin, old, { name: 'system:node:n1', groups: ['system:nodes'] }))
+      const node = open(await createUser(old, { name: 'system:node:n1', groups: ['system:nodes'] }, assert.fail))
       const { status } = await admin.create(
         resources.serviceaccounts,
         { metadata: {}, spec: {} },
