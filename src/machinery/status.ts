@@ -196,6 +196,20 @@ export const errors = {
 
 const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again'
 
+const STATUS_FIELDS = ['kind', 'apiVersion', 'metadata', 'status', 'message', 'reason', 'details', 'code'] as const
+const DETAILS_FIELDS = ['name', 'group', 'kind', 'uid', 'causes', 'retryAfterSeconds'] as const
+
+function orderKeys<T extends object>(value: T, keys: readonly (keyof T)[]): T {
+  return { ...Object.fromEntries(keys.filter((key) => key in value).map((key) => [key, undefined])), ...value }
+}
+
+/** Returns a copy with the field order of kube-apiserver. Some clients compare the text of an error response. */
+export function orderStatus(status: Status): Status {
+  const ordered = orderKeys(status, STATUS_FIELDS)
+  if (status.details !== undefined) ordered.details = orderKeys(status.details, DETAILS_FIELDS)
+  return ordered
+}
+
 /** The response to a completed delete. */
 export function success(d: StatusDetails): Omit<Status, 'code'> {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details: d }

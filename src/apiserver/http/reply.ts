@@ -5,7 +5,7 @@ import { createGzip, gzip } from 'node:zlib'
 import { promisify } from 'node:util'
 import type { Emptied } from '../../machinery/codec/normalize.ts'
 import { writeYaml } from '../../machinery/codec/yaml/write.ts'
-import { StatusError, errors } from '../../machinery/status.ts'
+import { StatusError, errors, orderStatus } from '../../machinery/status.ts'
 import type { Status } from '../../machinery/status.ts'
 import { memoryPressure } from '../../store/pressure.ts'
 import type { Seat } from '../contract.ts'
@@ -398,7 +398,7 @@ function varied(extra: Record<string, string> | undefined): string {
 
 /** The wire Status of an error. */
 export function statusOf(error: unknown): Status {
-  return error instanceof StatusError ? error.status : errors.internal('unexpected failure, see the log').status
+  return orderStatus((error instanceof StatusError ? error : errors.internal('unexpected failure, see the log')).status)
 }
 
 interface Sink {
