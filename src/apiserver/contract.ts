@@ -180,8 +180,8 @@ export interface CustomResource {
   readonly conversion?: Conversion
   /** Whether two versions have the same schema text. */
   sameSchema(other: CustomResource): boolean
-  /** Whether an object stored in this version at `revision` may change under the current schema. */
-  mayDiffer(revision: number): boolean
+  /** Whether an object stored in this version may change under the current schema. */
+  mayDiffer(entry: Pick<Entry, 'revision' | 'created'>): boolean
   /** Removes unknown fields in place. */
   prune(object: KubeObject): void
   /**
@@ -269,8 +269,8 @@ export interface Api {
   list(call: Call, target: Target, query: ListCall): Promise<Listed>
   /**
    * Calls `listener` with each event until the returned function is called; `onEnd` is called once if the server ends
-   * the watch (CRD removed, cluster stopped, an object that cannot be converted, in which case `error` is set). The
-   * caller owns time-outs and slow consumers.
+   * the watch (CRD removed, cluster stopped, or with `error`: an expired resourceVersion, an object that cannot be
+   * converted), possibly before this returns. The caller owns time-outs and slow consumers.
    */
   watch(
     call: Call,

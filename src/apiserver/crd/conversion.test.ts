@@ -540,3 +540,74 @@ test('the cache of webhook results is bounded, and a list that is larger than th
     return hook.calls.length > calls
   })
 })
+
+const listManagers = (object: Any): string[] => object.metadata.managedFields.map(({ manager }: Any) => manager)
+
+test('an update in the storage version keeps the field managers while the webhook fails', async (t) => {
+  const { server, hook } = await setup(t)
+  await server.send('PATCH', `${path('v2', 'a')}?fieldManager=old`, gauge('v2', 'a', { amount: 5 }), APPLY)
+  const { managedFields } = (await server.send('GET', path('v1', 'a'))).json.metadata
+  hook.spoil = ({ response }) => void (response.result = { status: 'Failed', message: 'no way' })
+  const updated = await server.send('PATCH', path('v1', 'a'), { spec: { size: 6 } }, MERGE)
+  assert.equal(updated.status, 200, updated.text)
+  assert.deepEqual(updated.json.metadata.managedFields, managedFields)
+
+  await server.send('POST', path('v1'), gauge('v1', 'copy', { size: 5 }))
+  const copy = await server.send('PATCH', path('v1', 'copy'), { metadata: { managedFields } }, MERGE)
+  assert.deepEqual(copy.json.metadata.managedFields, managedFields)
+  const applied = await server.send(
+    'PATCH',
+    `${path('v1', 'a')}?fieldManager=new`,
+    gauge('v1', 'a', { size: 7 }),
+    APPLY,
+  )
+  assert.equal(applied.status, 500, 'an apply cannot detect conflicts without the webhook')
+})
+
+async function patchDefinition(server: Server, op: string, at: string, value: unknown): Promise<void> {
+  const headers = { 'content-type': 'application/json-patch+json' }
+  const patched = await server.send('PATCH', AT, [{ op, path: at, value }], headers)
+  assert.equal(patched.status, 200, patched.text)
+  await server.custom.idle()
+}
+
+for (const strategy of ['Webhook', 'None'])
+  test(`the field managers of an unserved version keep their fields with the strategy ${strategy}`, async (t) => {
+    const { server } = await setup(t)
+    if (strategy === 'None') {
+      await patchDefinition(server, 'replace', '/spec/conversion', { strategy })
+      await patchDefinition(server, 'remove', '/spec/versions/1/selectableFields', null)
+      await patchDefinition(server, 'replace', '/spec/versions/1/schema', schema('size'))
+    }
+    const apply = (version: string, manager: string, spec: object) =>
+      server.send('PATCH', `${path(version, 'a')}?fieldManager=${manager}`, gauge(version, 'a', spec), APPLY)
+    await apply('v2', 'gitops', { replicas: 1 })
+    await patchDefinition(server, 'replace', '/spec/versions/1/served', false)
+    const updated = await server.send('PATCH', `${path('v1', 'a')}?fieldManager=edit`, { spec: { size: 2 } }, MERGE)
+    assert.deepEqual(listManagers(updated.json), ['gitops', 'edit'])
+    assert.equal((await apply('v1', 'other', { replicas: 3 })).status, 409)
+    assert.deepEqual((await apply('v1', 'gitops', { size: 2 })).json.spec, { size: 2 })
+  })
+
+test('a new object is read with the current default of its status', async (t) => {
+  const { server } = await setup(t)
+  const setDefault = (seen: number) =>
+    patchDefinition(server, 'add', '/spec/versions/0/schema/openAPIV3Schema/properties/status/default', { seen })
+  await setDefault(-1)
+  const watch = server.start('GET', `${path('v1')}?watch=1`)
+  await until(() => watch.response.status === 200)
+  const sent = { ...gauge('v1', 'a', { size: 1 }), status: { seen: 7 } }
+  for (const query of ['?dryRun=All', ''])
+    assert.deepEqual((await server.send('POST', `${path('v1')}${query}`, sent)).json.status, { seen: -1 })
+  await until(() => watch.lines.length === 1)
+  watch.leave()
+  assert.deepEqual(watch.lines[0].object.status, { seen: -1 })
+  for (const version of ['v1', 'v2'])
+    assert.deepEqual((await server.send('GET', path(version))).json.items[0].status, { seen: -1 })
+
+  await server.send('POST', path('v1'), gauge('v1', 'b', { size: 1 }))
+  const updated = await server.send('PATCH', path('v1', 'b'), { spec: { size: 2 } }, MERGE)
+  assert.deepEqual(updated.json.status, { seen: -1 })
+  await setDefault(-2)
+  assert.deepEqual((await server.send('GET', path('v1', 'a'))).json.status, { seen: -2 })
+})

@@ -9,6 +9,7 @@ import { MAX_DEFAULTED_BYTES } from '../../machinery/schema/defaults.ts'
 import { errors } from '../../machinery/status.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { ResourceInfo, SubresourceInfo } from '../../machinery/types/table.ts'
+import type { Entry } from '../../store/contract.ts'
 import { memoryPressure } from '../../store/pressure.ts'
 import type { Conversion, CustomResource, ServedResource, CustomValidationOptions } from '../contract.ts'
 import { runSteps } from '../registry/steps.ts'
@@ -255,8 +256,11 @@ class CustomVersion implements CustomResource {
     return other === this || (other instanceof CustomVersion && other.#schemaText === this.#schemaText)
   }
 
-  mayDiffer(revision: number): boolean {
-    return revision <= this.#since
+  mayDiffer({ revision, created }: Pick<Entry, 'revision' | 'created'>): boolean {
+    // A create drops the status after defaulting. Every later write stores the status that it has read.
+    return (
+      revision <= this.#since || (revision === created && this.#props.properties?.['status']?.default !== undefined)
+    )
   }
 
   prune(object: KubeObject): void {

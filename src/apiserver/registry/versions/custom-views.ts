@@ -61,7 +61,7 @@ function storedVersion(entry: Entry): string {
 /** Returns the entry in this version, or the entry itself if nothing differs. Await webhook conversions first. */
 export function customView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
   const version = storedVersion(entry)
-  if (version === served.info.version && !custom.mayDiffer(entry.revision)) return entry
+  if (version === served.info.version && !custom.mayDiffer(entry)) return entry
   if (version !== served.info.version && custom.conversion !== undefined) {
     const result = findWebhookView(custom, entry)
     if (result === undefined) throw new NotConverted(entry)
@@ -86,7 +86,7 @@ export function getCachedCustomView(entry: Entry, served: ServedResource, custom
 
 /** Prunes and defaults an entry with the current schema of its stored version. */
 function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
-  if (custom === undefined || !custom.mayDiffer(entry.revision)) return entry
+  if (custom === undefined || !custom.mayDiffer(entry)) return entry
   let known = shapes.get(custom)
   if (known === undefined) shapes.set(custom, (known = new WeakMap<Entry, Entry>()))
   let out = known.get(entry)

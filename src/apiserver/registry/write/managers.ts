@@ -1,5 +1,5 @@
 /** Maintains metadata.managedFields on writes. */
-import type { Call, Seat, ServedResource, Target } from '../../contract.ts'
+import type { Call, CustomResource, Seat, ServedResource, Target } from '../../contract.ts'
 import type { ManagedFieldsEntry, Managers, Schema, Tracking, Typed, Versions } from '../../../machinery/apply/index.ts'
 import {
   DEDUCED,
@@ -16,6 +16,7 @@ import { type Emptied, normalize, resetsManagers, withEmptied } from '../../../m
 import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { parseApiVersion } from '../../../machinery/object.ts'
 import type { SchemaProps, Steps } from '../../../machinery/schema/index.ts'
+import { StatusError } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { convert, versionOf } from '../versions/convert.ts'
@@ -29,9 +30,12 @@ import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** The schema that server-side apply uses for a resource. */
 export function schemaOf({ custom, info }: ServedResource): Schema {
-  if (custom !== undefined) return custom.schema === undefined ? DEDUCED : customSchema(custom.schema as SchemaProps)
+  if (custom !== undefined) return getCustomSchema(custom)
   return info.type === undefined ? DEDUCED : builtinSchema(info.type)
 }
+
+const getCustomSchema = ({ schema }: CustomResource): Schema =>
+  schema === undefined ? DEDUCED : customSchema(schema as SchemaProps)
 
 /** An object in the version of a resource. */
 export function typedOf(resource: ServedResource, object: KubeObject): Typed {
@@ -71,7 +75,7 @@ class Unconverted extends Error {
 const MAX_CONVERSIONS = 64
 
 /**
- * Runs `work`, which may need objects in other served versions of their kind. With a conversion webhook, `work` is
+ * Runs `work`, which may need objects in other versions of their kind. With a conversion webhook, `work` is
  * rerun after each missing conversion, so it must be pure. Only then is the result a promise.
  * @throws StatusError 500 when the webhook fails
  */
@@ -81,30 +85,35 @@ export function inVersions<T>(
   work: (versions: Versions) => T,
 ): T | Promise<T> {
   const { info, custom } = resource
-  const find = (apiVersion: string): ServedResource | undefined => {
+  const findSchema = (apiVersion: string): Schema | undefined => {
     const gv = parseApiVersion(apiVersion)
-    return gv === undefined ? undefined : core.catalog.find(gv.group, gv.version, info.resource)
+    if (gv === undefined) return undefined
+    // The managers of a version that is no longer served keep their fields until the CRD drops the version.
+    const version = gv.group === info.group ? custom?.family.get(gv.version) : undefined
+    if (version !== undefined) return getCustomSchema(version)
+    const served = core.catalog.find(gv.group, gv.version, info.resource)
+    return served === undefined ? undefined : schemaOf(served)
   }
   if (custom?.conversion === undefined) {
     return work({
       convert({ object }, apiVersion) {
-        const to = find(apiVersion)
-        return to === undefined ? undefined : typedOf(to, convert(object, apiVersion))
+        const schema = findSchema(apiVersion)
+        return schema === undefined ? undefined : { object: convert(object, apiVersion), schema, apiVersion }
       },
     })
   }
   const converted = new Map<string, KubeObject>()
   const versions: Versions = {
     convert({ object }, apiVersion) {
-      const to = find(apiVersion)
-      if (to === undefined) return undefined
+      const schema = findSchema(apiVersion)
+      if (schema === undefined) return undefined
       // An empty object is not converted, because a webhook expects complete objects.
       const bare = Object.keys(object).every((name) => name === 'apiVersion' || name === 'kind')
-      if (bare || object.apiVersion === apiVersion) return typedOf(to, convert(object, apiVersion))
+      if (bare || object.apiVersion === apiVersion) return { object: convert(object, apiVersion), schema, apiVersion }
       const key = `${apiVersion} ${JSON.stringify(object)}`
       const known = converted.get(key)
       if (known === undefined) throw new Unconverted(object, apiVersion, key)
-      return typedOf(to, known)
+      return { object: known, schema, apiVersion }
     },
   }
   const attempt = (left: number): T | Promise<T> => {
@@ -150,6 +159,7 @@ export interface Named {
 /**
  * Computes managedFields after a write other than an apply. `object` is defaulted and in the resource's version, and
  * `old` is undefined for a create. If the object does not fit the schema, the stored managers are kept.
+ * If a conversion webhook fails, the write succeeds without being recorded.
  */
 export function trackWrite(
   core: Versioned,
@@ -171,7 +181,7 @@ export function trackWrite(
   // An object that was stored without managed fields stays so until the first apply.
   if (managers.size === 0 && old !== undefined) return undefined
   const now = typedOf(resource, withEmptied(object, named.emptied, 'written'))
-  return inVersions(core, resource, (versions) => {
+  const tracked = inVersions(core, resource, (versions) => {
     try {
       const tracking = trackingOf(core, call, target, versions)
       if (old === undefined && managers.size === 0)
@@ -183,6 +193,12 @@ export function trackWrite(
       if (error instanceof TypedError) return stored
       throw error
     }
+  })
+  if (!(tracked instanceof Promise)) return tracked
+  return tracked.catch((error: unknown) => {
+    if (!(error instanceof StatusError)) throw error
+    // Upstream also discards managers that the client has set. An import sets them before any webhook runs.
+    return written === undefined ? stored : managedList(managers, stored)
   })
 }
 
