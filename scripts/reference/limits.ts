@@ -135,7 +135,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   [
     'Watch history',
     `${number(defaultLimits.events)}, ${mebibytes(defaultLimits.bytes)}, ${number(HISTORY_RETENTION_MS / 60_000)} minutes`,
-    '410 Gone; the client relists',
+    'ERROR event with 410; the client relists',
   ],
   [
     'Concurrent calls to webhooks, aggregated API servers and OIDC issuers',

@@ -8,7 +8,11 @@ import type { Server } from './servers.ts'
  * Runs all checks of a program against a server, which is killed and started again when a check requests it. @throws
  * AssertionError with the lines of those that failed
  */
-export async function runChecks(server: Server, program: string, words: readonly string[] = []): Promise<void> {
+export async function runChecks(
+  server: Pick<Server, 'kubeconfig' | 'restart'>,
+  program: string,
+  words: readonly string[] = [],
+): Promise<void> {
   const child = spawn(program, ['-kubeconfig', server.kubeconfig, ...words], { stdio: ['pipe', 'pipe', 'pipe'] })
   let errors = ''
   child.stderr.on('data', (piece: Buffer) => (errors += piece.toString()))

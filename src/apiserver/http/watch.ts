@@ -176,7 +176,7 @@ class Feed {
       this.#initial = false
       this.untrack()
       if (this.#state === 'finishing') {
-        if (this.#error !== undefined) stream.write(plainLine('ERROR', JSON.stringify(statusOf(this.#error))))
+        if (this.#error !== undefined) stream.write(this.#encodeEvent('ERROR', statusOf(this.#error)))
         return stream.end()
       }
       await new Promise<void>((resolve) => (this.#wake = resolve))

@@ -50,7 +50,7 @@ type check struct {
 
 var checks = [][]check{
 	crudChecks, errorChecks, listChecks, patchChecks, applyChecks, conflictChecks, discoveryChecks, scaleChecks,
-	identityChecks, podChecks, eventChecks, electionChecks, informerChecks,
+	identityChecks, podChecks, eventChecks, electionChecks, informerChecks, retryWatcherChecks,
 }
 
 func main() {

@@ -18,7 +18,7 @@ const LIST: readonly Harmless[] = [
   { about: /\/api\/v1\/watch\/$/, reason: 'an internal error upstream, a bad request here' },
   {
     about: /sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=999999999 /,
-    reason: 'rejected immediately, not by an event after three seconds: reflectors handle both',
+    reason: 'the ERROR event is sent immediately, not after three seconds, and names another current version',
   },
   { about: /\/componentstatuses\?/, reason: 'a deprecated list of health checks on other ports' },
   {

@@ -8,14 +8,17 @@ import { metaOf } from '../../contract.ts'
 
 function watching(cluster: TestCluster, query: WatchCall = {}, namespace = '') {
   const events: ApiWatchEvent[] = []
-  const state = { ended: false }
+  const state: { ended: boolean; error?: string } = { ended: false }
   const target = cluster.target('v1/configmaps', namespace)
   const stop = cluster.api.watch(
     call,
     target,
     query,
     (e) => events.push(e),
-    () => void (state.ended = true),
+    (error) => {
+      state.ended = true
+      if (error !== undefined) state.error = `${error.code} ${error.reason}: ${error.message}`
+    },
   )
   return { events, stop, state, texts: () => events.splice(0).map(eventText) }
 }
@@ -93,26 +96,22 @@ test('WatchList: state, the bookmark that ends it, then changes', async () => {
   assert.deepEqual(w.texts(), ['ADDED b'])
   w.stop()
   const future = { ...query, resourceVersion: '99999' }
-  assert.match(
-    await captureStatusError(() => watching(cluster, future)),
-    /^504 Timeout: Timeout: Too large resource version: 99999/,
-  )
+  assert.match(watching(cluster, future).state.error ?? '', /^504 Timeout: Timeout: Too large resource version: 99999/)
   assert.match(
     await captureStatusError(() => watching(cluster, { sendInitialEvents: true })),
     /^422 .*sendInitialEvents requires setting resourceVersionMatch to NotOlderThan/,
   )
 })
 
-test('a compacted revision yields 410 before any event', async () => {
+test('a watch from a compacted revision ends with 410 before any event', async () => {
   const cluster = await testCluster()
   await create(cluster, 'a')
   const old = String(cluster.api.range.revision - 1)
   cluster.api.range.compact(cluster.api.range.revision)
   const { compacted } = cluster.api.range
-  assert.equal(
-    await captureStatusError(() => watching(cluster, { resourceVersion: old })),
-    `410 Expired: too old resource version: ${old} (${compacted})`,
-  )
+  const { state, events } = watching(cluster, { resourceVersion: old })
+  assert.deepEqual(state, { ended: true, error: `410 Expired: too old resource version: ${old} (${compacted})` })
+  assert.deepEqual(events, [])
 })
 
 test('bookmarks: every minute and before the deadline, until the watch ends', async () => {

@@ -15,7 +15,9 @@ import { createReencoder } from '../stored.ts'
 
 /**
  * The current state, if requested, and past events are delivered before this returns.
- * @throws StatusError 400, 410, 422, 504 before any event
+ * A resourceVersion that cannot be served (410, 504) goes to `onEnd`, so that clients get an ERROR event. After an HTTP
+ * error, client-go's RetryWatcher would repeat the request forever.
+ * @throws StatusError 400, 422 before any event
  */
 export function watchObjects(
   core: Core,
@@ -30,9 +32,6 @@ export function watchObjects(
   const selection = compileSelection(resource, query)
   const requested = parseResourceVersion(query.resourceVersion, errors.unknown)
   const initial = query.sendInitialEvents ?? (requested === undefined || requested === 0)
-  if (initial && requested !== undefined && requested > range.revision) {
-    throw errors.tooLargeResourceVersion(requested, range.revision, 1)
-  }
   const namespace = target.namespace !== '' ? target.namespace : (selection.namespace ?? '')
   const prefix = listPrefix(resource, namespace)
   const exactKey = keyOfName(resource, selection, prefix)
@@ -58,7 +57,13 @@ export function watchObjects(
   const send = (event: ApiWatchEvent): void => {
     if (!stopped) listener(event)
   }
-  if (!initial && from < range.compacted) throw tooOld(from, range.compacted)
+  const endWith = (error: StatusError): (() => void) => {
+    failed(error)
+    return stop
+  }
+  if (initial && requested !== undefined && requested > range.revision)
+    return endWith(errors.tooLargeResourceVersion(requested, range.revision, 1))
+  if (!initial && from < range.compacted) return endWith(tooOld(from, range.compacted))
   if (initial) {
     const entries = exactKey === undefined ? range.list(prefix).entries : [range.get(exactKey)]
     deliverInOrder(entries, () => {
@@ -91,7 +96,7 @@ export function watchObjects(
       }),
     )
   } catch (error) {
-    if (error instanceof CompactedError) throw tooOld(from, error.compacted)
+    if (error instanceof CompactedError) return endWith(tooOld(from, error.compacted))
     throw error
   }
   const sendBookmark = (): void => {
@@ -127,7 +132,7 @@ export function watchObjects(
   return stop
 }
 
-const tooOld = (requested: number, oldest: number): Error =>
+const tooOld = (requested: number, oldest: number): StatusError =>
   errors.expired(`too old resource version: ${requested} (${oldest})`)
 
 function keyOfName(resource: ServedResource, selection: Selection, prefix: string): string | undefined {
