@@ -139,6 +139,16 @@ test(
       )
       await eventually('a write succeeds', () => write(kept))
       await eventually('/readyz passes', async () => (await probe('/readyz')) === 200)
+
+      // The volume fills after a regular stop.
+      await end(child, 'SIGTERM')
+      volume.fill()
+      ;({ child } = await start())
+      await host.client.delete(resources.virtualclusters, 'kept', at)
+      await eventually(
+        'the second deletion ends',
+        async () => (await host.client.list(resources.virtualclusters)).items.length === 0,
+      )
     } finally {
       await end(child, 'SIGKILL')
     }

@@ -1,6 +1,6 @@
 /** A file without meaning that occupies space, so that no other writer to the volume can take that space. */
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, rmSync, statSync } from 'node:fs'
+import { appendFileSync, rmSync, statSync, truncateSync } from 'node:fs'
 
 const CHUNK_BYTES = 256 << 10
 export const SQLITE_FULL = 13
@@ -36,6 +36,11 @@ export class Reserve {
       if (isOutOfSpace(error)) return false
       throw error
     }
+  }
+
+  shrinkTo(bytes: number): void {
+    this.#bytes = Math.min(measureFile(this.#file), Math.floor(bytes))
+    if (this.#bytes > 0) truncateSync(this.#file, this.#bytes)
   }
 
   release(): void {

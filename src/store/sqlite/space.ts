@@ -106,8 +106,9 @@ export class SpaceKeeper {
     return this.#measureUnusedBytes() > 0
   }
 
+  /** Frees the space for the last checkpoint. The rest stays, because the volume may fill before the next start. */
   close(): void {
-    this.#reserve.release()
+    this.#reserve.shrinkTo(this.#deletionBytes)
   }
 
   #noteShortage(bytes: number): void {
