@@ -172,6 +172,21 @@ test('deletionProtection of a class holds against expiry and deletion until the 
   await waitUntilGone(host, virtualclusters, 'a')
 })
 
+test('a time to live is suspended while the stored data is lost', async () => {
+  await using host = await ManagedHost.start()
+  {
+    await using _ = await host.manager('data', withoutPolicies)
+    await host.create('a', { spec: { ttl: '1h' } })
+    await host.phase('a', 'Running')
+  }
+  {
+    await using _ = await host.manager('empty', withoutPolicies)
+    await waitForSuspension(host, /data is lost or outdated/)
+  }
+  await using _ = await host.manager('data', withoutPolicies)
+  await waitForSuspension(host, /^$/)
+})
+
 test('a time to live that a restored host brings back is suspended, also after a restart, until a user extends it', async () => {
   await using host = await ManagedHost.start()
   const start = () => host.manager('data', { ...withoutPolicies, ...at, embedded: undefined })

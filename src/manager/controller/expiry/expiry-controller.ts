@@ -10,6 +10,7 @@ import type { Log } from '../../../controllers/contract.ts'
 import { humanDuration } from '../../../machinery/duration.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { isReason } from '../../../machinery/status.ts'
+import { readIncident } from '../../api/lifecycle.ts'
 import { parseTtl, type ExpiryStatus } from '../../api/ttl.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { keyOf } from '../../state/registry.ts'
@@ -185,6 +186,10 @@ export class ExpiryController {
     const { name = '', namespace = '' } = object.metadata
     if (isProtected(object, classes))
       return 'the virtual cluster has deletionProtection; to let it expire, set spec.deletionProtection to false'
+    // A manager with the wrong store would delete the host's volumes, and leave the data behind.
+    const incident = readIncident(object.status)
+    if (incident === 'StateLost' || incident === 'StateOutdated')
+      return 'the stored data is lost or outdated, so nothing is deleted until that is resolved; see the condition Ready'
     if (history?.isDoubtful(object) !== true) return undefined
     return `the host was restored, and spec.ttl may have been removed or extended after its snapshot; to let the virtual cluster expire, change spec.ttl or run "tenantry extend ${name} 1h -n ${namespace}"`
   }
