@@ -16,10 +16,6 @@ const LIST: readonly Harmless[] = [
   },
   { about: /as=PartialObjectMetadataList;.*$/, reason: 'a watch for lists ends at once upstream, without an event' },
   { about: /\/api\/v1\/watch\/$/, reason: 'an internal error upstream, a bad request here' },
-  {
-    about: /sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=999999999 /,
-    reason: 'the ERROR event is sent immediately, not after three seconds, and names another current version',
-  },
   { about: /\/componentstatuses\?/, reason: 'a deprecated list of health checks on other ports' },
   {
     about: /\/(?:services|ipaddresses)\?limit=1 /,
