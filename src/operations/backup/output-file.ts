@@ -47,6 +47,7 @@ export async function openOutput(
       await syncToDisk(dirname(target)).catch(() => undefined)
       if (destination !== target)
         notify?.(`${file} is unchanged; the virtual clusters that were saved are in ${destination}`)
+      else if (!isComplete) notify?.(`warning: ${file} is incomplete; it has only the virtual clusters that were saved`)
       else if (hasContent) notify?.(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
     },
     async [Symbol.asyncDispose]() {
