@@ -13,18 +13,15 @@ export interface KubeconfigParts {
 }
 
 interface AdminKubeconfig {
-  readonly clusters: readonly [{ readonly cluster: { server: string } }]
   readonly users: readonly [{ user: Readonly<Record<string, string>> }]
 }
 
 /** The manager compares the text with stored Secrets, so another layout would rewrite all of them. */
 const formatYaml = (config: object): string => dump(config, { lineWidth: -1, seqNoIndent: true })
 
-/** Returns an admin kubeconfig with a different server URL. */
+/** Returns an admin kubeconfig with a different server URL. Every reconciliation calls this, so it parses nothing. */
 export function withServer(text: string, server: string): string {
-  const config = load(text) as AdminKubeconfig
-  config.clusters[0].cluster.server = server
-  return formatYaml(config)
+  return text.replace(/^( {4})server: .*\n/m, (_, indent: string) => indent + formatYaml({ server }))
 }
 
 /** Returns an admin kubeconfig with a token in place of its certificate and key. */
