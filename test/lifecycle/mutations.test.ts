@@ -10,13 +10,14 @@ import { createProperty } from './simulation/property.ts'
 
 const RUNTIME = join(import.meta.dirname, '../../src/manager/runtime')
 
-/** Uses the sequences that pass in the gate. */
+/** The sequences of the gate. */
+const PARAMETERS = { seed: 1, numRuns: 35, endOnFailure: true }
+
+// Without this control, any other fault would count as a noticed mutation.
+test('the model test passes without a mutation', () => fc.assert(createProperty(), PARAMETERS))
+
 async function assertFailure(t: TestContext): Promise<void> {
-  const { failed, errorInstance, numRuns } = await fc.check(createProperty(), {
-    seed: 1,
-    numRuns: 35,
-    endOnFailure: true,
-  })
+  const { failed, errorInstance, numRuns } = await fc.check(createProperty(), PARAMETERS)
   assert.ok(failed, 'no sequence has noticed the mutation')
   assert.ok(errorInstance instanceof assert.AssertionError, errorInstance as Error)
   t.diagnostic(`sequence ${numRuns}: ${errorInstance.message.replaceAll(/\s+/g, ' ').slice(0, 140)}`)

@@ -320,7 +320,7 @@ export const OPERATIONS = {
   setTtl: { run: (target) => edit(target, {}, { ttl: `${1000 + target.model.steps}h` }) },
   expire: {
     settles: 'before',
-    applies: (cluster) => cluster.port !== undefined && !cluster.hasStuckPods,
+    applies: (cluster) => cluster.hasData && !cluster.hasStuckPods,
     async run({ model, system, name }) {
       model.clusters.delete(name)
       await system.patch(name, { spec: { ttl: '1m' } })
