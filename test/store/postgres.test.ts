@@ -247,7 +247,12 @@ describe('PostgresBackend', { skip: skipWithoutPostgres() }, () => {
   describe('schema', () => {
     it('opens a database that schema 1 wrote', async () => {
       const url = await server.createDatabase()
-      await query(url, readFileSync(join(import.meta.dirname, 'postgres-schema-1.sql'), 'utf8'))
+      // Schema 1 has used lz4 only on servers that have it, which conda-forge's PostgreSQL 15 does not.
+      const statements = readFileSync(join(import.meta.dirname, 'postgres-schema-1.sql'), 'utf8').replace(
+        /^ALTER .* lz4;$/m,
+        (statement) => `DO $$ BEGIN ${statement} EXCEPTION WHEN feature_not_supported THEN END $$;`,
+      )
+      await query(url, statements)
       await using store = await open(url, { encryptionKeys: Buffer.alloc(32, 1).toString('base64') })
       const range = await store.open('one', { base: base('core/roles//deleted') })
       assert.deepEqual(range.identity, {
