@@ -86,7 +86,10 @@ function strike(quarantine: ClusterModel['quarantine'], works: readonly string[]
   return {
     applies: (cluster) => cluster.quarantine === 'none' && cluster.port !== undefined,
     run(target) {
-      change(target, { quarantine })
+      const { isAsleep, sleepChange } = target.cluster
+      // The strike may overtake a sleep that is due, and then holds it back.
+      const isSleepOverdue = quarantine === 'unsynced' && isAsleep && sleepChange === 'activity'
+      change(target, { quarantine, isSleepOverdue })
       const time = new Date(target.system.now()).toISOString()
       const strikes = Object.fromEntries(works.map((work, i) => [`s${i}`, { time, cause: 'Crash', work }]))
       return target.system.patch(target.name, { status: { quarantine: { strikes } } }, 'status')
