@@ -8,7 +8,8 @@ import { at, ManagedHost } from '../support/managers.ts'
 import { FaultyManager, hasExited, liftQuarantine, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
-const TEXT = '{apiVersion: apiserver.config.k8s.io/v1, kind: AuthenticationConfiguration} # fault.test/digest'
+const TEXT = `{apiVersion: apiserver.config.k8s.io/v1, kind: AuthenticationConfiguration,
+  anonymous: {enabled: true, conditions: [{path: /fault.test/measure}]}} # fault.test/digest`
 const reference = { configMapKeyRef: { name: 'input', key: 'a' } }
 
 for (const [spec, exits, reason] of [

@@ -34,8 +34,9 @@ if (isMainThread && process.argv.includes('manager')) {
   JSON.stringify = (...given: Parameters<typeof stringify>) => {
     const text = stringify(...given)
     if (text?.includes('fault.test/sync') && text.includes('tenantry.dev/managed-by')) queueMicrotask(crash)
-    // A reconciliation computes the digests of referenced texts and of inline manifests.
+    // A reconciliation computes the digests of manifests, and measures the parsed authentication configuration.
     if (typeof given[0] === 'string' && given[0].endsWith('# fault.test/digest')) queueMicrotask(crash)
+    if (text?.includes('"path":"/fault.test/measure"')) queueMicrotask(crash)
     return text
   }
 }
