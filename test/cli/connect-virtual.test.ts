@@ -9,7 +9,7 @@ import { assertForwards } from './connect/forward.ts'
 import { startTenant, TENANT_PODS as PODS } from './connect/tenant.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
-import { findKubectl, skipWithout } from '../support/kubernetes.ts'
+import { SKIP_VARIANT, findKubectl, skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
 
 const program = goProgram('streaming-kubelet')
@@ -23,8 +23,10 @@ for (const engine of ['packed', 'dedicated'] as const) {
   test(`a tenant’s connections reach its pods on the host, and nothing else, ${engine}`, { skip }, () =>
     connections(engine),
   )
-  test(`a tenant’s logs are followed on the host only while a client reads them, ${engine}`, { skip }, () =>
-    logs(engine),
+  test(
+    `a tenant’s logs are followed on the host only while a client reads them, ${engine}`,
+    { skip: skip || (engine === 'dedicated' && SKIP_VARIANT) },
+    () => logs(engine),
   )
 }
 

@@ -20,7 +20,7 @@ import { Admin, createWorld, PODS } from './connect/world.ts'
 import { eventually } from '../support/eventually.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { Kubectl } from '../support/kubectl.ts'
-import { findControlPlane, findKubectl, skipWithout } from '../support/kubernetes.ts'
+import { skipControl, findControlPlane, findKubectl, skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
 
 const program = goProgram('streaming-kubelet')
@@ -54,7 +54,7 @@ test('connections through the embedded server', { skip }, async (t) => {
 
 test(
   'connections through kube-apiserver',
-  { skip: skip || skipWithout(findControlPlane(), 'kube-apiserver') },
+  { skip: skip || skipControl(findControlPlane(), 'kube-apiserver') },
   async (t) => {
     const now = Date.now()
     const ca = createCa({ commonName: 'kubelet-clients', now })

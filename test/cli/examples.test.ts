@@ -1,6 +1,7 @@
 /**
  * Runs every `tenantry` example of the help and of the README, as written, in bash. The examples are collected from their
  * sources, so a new one runs without being listed here. The network namespace makes fixed ports in examples safe.
+ * The gate only parses the examples; `.ci/full variants` runs them.
  */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
@@ -18,7 +19,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig, readConfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, resources } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
-import { findKubectl, skipWithout } from '../support/kubernetes.ts'
+import { SKIP_VARIANT, findKubectl, skipWithout } from '../support/kubernetes.ts'
 import { bin, end, Tenantry } from '../support/tenantry.ts'
 
 /** Stand-ins for the programs in examples that need other machines. The `tenantry` part of such an example is real. */
@@ -158,7 +159,11 @@ const STANDALONE = new Set(['up', 'down', 'demo', 'cluster', 'envtest'])
 const WITH_DATABASE = new Set(['migrate-store'])
 const WITHOUT_MANAGER = new Set(['install', 'uninstall', 'manager', 'nodes'])
 
-suite('examples', { concurrency: 2 }, () => {
+test('every example names a command and gives it valid arguments', () => {
+  for (const { command, args } of examples) if (command !== undefined) parseInput(command, args)
+})
+
+suite('examples', { concurrency: 2, skip: SKIP_VARIANT }, () => {
   suite('on the host of "tenantry up"', { concurrency: 1 }, () => {
     const home = new Home()
     const at = { namespace: 'tenantry' }

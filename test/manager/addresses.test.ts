@@ -8,6 +8,7 @@ import { resources } from '../../src/client/resources.ts'
 import { addressed, MANAGER_IP, openTenant, readPort, resolveIn } from '../support/addressed.ts'
 import { podOf } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 
 const inDefault = { namespace: 'default' }
@@ -105,39 +106,43 @@ for (const engine of ['packed', 'dedicated']) {
     }
   })
 
-  test(`the tenant follows host Services that lost their addresses, engine ${engine}`, async () => {
-    await using host = await ManagedHost.start()
-    let held: Promise<void> | undefined
-    await using manager = await host.manager('data', { ...addressed, host: delayCreates(host.client, () => held) })
-    await host.create('red', { spec: { engine } })
-    await runPod(await openTenant(host, manager, 'red'), 'old')
-    for (const [service, mirror, where] of [
-      ['red-dns', 'kube-dns', inSystem],
-      ['red', 'kubernetes', inDefault],
-    ] as const) {
-      const previous = await readClusterIp(host.client, service, at)
-      const other = { metadata: { name: `not-${service}` }, spec: { clusterIP: previous, ports: [{ port: 80 }] } }
-      const taken = Promise.withResolvers<void>()
-      held = taken.promise
-      await host.client.delete(resources.services, service, at)
-      await host.client.create(resources.services, other, at).finally(taken.resolve)
-      const current = await eventually(`${service} is back`, () => readClusterIp(host.client, service, at))
-      assert.notEqual(current, previous)
-      await eventually(`${mirror} follows`, async () => {
-        return (await readClusterIp(await openTenant(host, manager, 'red'), mirror, where)) === current
-      })
-      const hasEvent = async (client: Client, namespace: string, reason: string) =>
-        (await client.list(resources.events, { namespace })).items.some(
-          (event) => event['reason'] === reason && [previous, current].every((ip) => event['message'].includes(ip)),
-        )
-      const tenant = await openTenant(host, manager, 'red')
-      await eventually('the VirtualCluster has an event', () => hasEvent(host.client, at.namespace, 'AddressChanged'))
-      await eventually('the old pod has an event', () => hasEvent(tenant, 'default', 'Outdated'))
-      await runPod(tenant, `after-${service}`)
-      const { spec } = await findHostPod(host, `after-${service}`)
-      assert.equal(service === 'red' ? spec.containers[0].env[0].value : spec.dnsConfig.nameservers[0], current)
-    }
-  })
+  test(
+    `the tenant follows host Services that lost their addresses, engine ${engine}`,
+    { skip: engine === 'dedicated' && SKIP_VARIANT },
+    async () => {
+      await using host = await ManagedHost.start()
+      let held: Promise<void> | undefined
+      await using manager = await host.manager('data', { ...addressed, host: delayCreates(host.client, () => held) })
+      await host.create('red', { spec: { engine } })
+      await runPod(await openTenant(host, manager, 'red'), 'old')
+      for (const [service, mirror, where] of [
+        ['red-dns', 'kube-dns', inSystem],
+        ['red', 'kubernetes', inDefault],
+      ] as const) {
+        const previous = await readClusterIp(host.client, service, at)
+        const other = { metadata: { name: `not-${service}` }, spec: { clusterIP: previous, ports: [{ port: 80 }] } }
+        const taken = Promise.withResolvers<void>()
+        held = taken.promise
+        await host.client.delete(resources.services, service, at)
+        await host.client.create(resources.services, other, at).finally(taken.resolve)
+        const current = await eventually(`${service} is back`, () => readClusterIp(host.client, service, at))
+        assert.notEqual(current, previous)
+        await eventually(`${mirror} follows`, async () => {
+          return (await readClusterIp(await openTenant(host, manager, 'red'), mirror, where)) === current
+        })
+        const hasEvent = async (client: Client, namespace: string, reason: string) =>
+          (await client.list(resources.events, { namespace })).items.some(
+            (event) => event['reason'] === reason && [previous, current].every((ip) => event['message'].includes(ip)),
+          )
+        const tenant = await openTenant(host, manager, 'red')
+        await eventually('the VirtualCluster has an event', () => hasEvent(host.client, at.namespace, 'AddressChanged'))
+        await eventually('the old pod has an event', () => hasEvent(tenant, 'default', 'Outdated'))
+        await runPod(tenant, `after-${service}`)
+        const { spec } = await findHostPod(host, `after-${service}`)
+        assert.equal(service === 'red' ? spec.containers[0].env[0].value : spec.dnsConfig.nameservers[0], current)
+      }
+    },
+  )
 }
 
 test('a tenant can turn kube-dns into a Service of their own', async () => {

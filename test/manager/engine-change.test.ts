@@ -7,6 +7,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { syncPods } from '../support/barrier.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { at, deploy, ManagedHost } from '../support/managers.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { findChildByTitle } from '../support/process-title.ts'
@@ -17,7 +18,7 @@ const inDefault = { namespace: 'default' }
 for (const store of ['sqlite', 'postgres', 'memory'])
   test(
     `a change of the engine keeps every acknowledged write, the kubeconfig and the pods on ${store}`,
-    { skip: store === 'postgres' && skipWithoutPostgres() },
+    { skip: (store !== 'sqlite' && SKIP_VARIANT) || (store === 'postgres' && skipWithoutPostgres()) },
     async () => {
       await using cleanup = new AsyncDisposableStack()
       const cli = cleanup.use(new Tenantry())

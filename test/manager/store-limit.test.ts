@@ -7,6 +7,7 @@ import { resources } from '../../src/client/resources.ts'
 import { readBackup } from '../../src/cluster/backup/file.ts'
 import { eventually } from '../support/eventually.ts'
 import { buildSecret, connectTenant, fill, findCondition, MIB, waitForPressure } from '../support/filling.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { at, deploy, ManagedHost, running } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
@@ -17,48 +18,54 @@ const setSpec = (host: ManagedHost, name: string, spec: object) =>
 
 describe('spec.storeLimit', { concurrency: true }, () => {
   for (const engine of ['packed', 'dedicated']) {
-    test(`bounds a ${engine} virtual cluster, which stays usable and opens above a lowered limit`, async () => {
-      await using host = await ManagedHost.start()
-      await using stack = new AsyncDisposableStack()
-      const first = await host.manager('data', { storeLimitBytes: 8 * MIB })
-      stack.use(first)
-      await host.create('red', { spec: { engine } })
-      const red = stack.adopt(await connectTenant(host, 'red'), (client) => client.close())
-      assert.equal((await host.get('red')).status!.store!.limit, '8Mi')
-      await deploy(red)
-      await red.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'bulk' } })
-      const bulk = { namespace: 'bulk' }
-      await red.create(resources.secrets, buildSecret('held', 4, { finalizers: ['example.com/hold'] }), bulk)
-      for (let i = 0; i < 7; i++) await red.create(resources.secrets, buildSecret(`large-${i}`, MIB), bulk)
-      assert.match((await waitForPressure(host, 'red', 'NearLimit')).status!.store!.used, /^7\d{3}Ki$/)
+    test(
+      `bounds a ${engine} virtual cluster, which stays usable and opens above a lowered limit`,
+      { skip: engine === 'dedicated' && SKIP_VARIANT },
+      async () => {
+        await using host = await ManagedHost.start()
+        await using stack = new AsyncDisposableStack()
+        const first = await host.manager('data', { storeLimitBytes: 8 * MIB })
+        stack.use(first)
+        await host.create('red', { spec: { engine } })
+        const red = stack.adopt(await connectTenant(host, 'red'), (client) => client.close())
+        assert.equal((await host.get('red')).status!.store!.limit, '8Mi')
+        await deploy(red)
+        await red.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'bulk' } })
+        const bulk = { namespace: 'bulk' }
+        await red.create(resources.secrets, buildSecret('held', 4, { finalizers: ['example.com/hold'] }), bulk)
+        for (let i = 0; i < 7; i++) await red.create(resources.secrets, buildSecret(`large-${i}`, MIB), bulk)
+        assert.match((await waitForPressure(host, 'red', 'NearLimit')).status!.store!.used, /^7\d{3}Ki$/)
 
-      const { message } = await fill(red, { ...bulk, bytes: 64 << 10, most: 15, writers: 8 })
-      assert.match(message, /exceeded store limit: .* stores (7\.9|8)Mi of its limit of 8Mi.*raise spec\.storeLimit/)
-      await waitForPressure(host, 'red', 'LimitReached')
+        const { message } = await fill(red, { ...bulk, bytes: 64 << 10, most: 15, writers: 8 })
+        assert.match(message, /exceeded store limit: .* stores (7\.9|8)Mi of its limit of 8Mi.*raise spec\.storeLimit/)
+        await waitForPressure(host, 'red', 'LimitReached')
 
-      await setSpec(host, 'red', { storeLimit: '16Mi' })
-      await waitForPressure(host, 'red', undefined)
-      await eventually('the raised limit applies', () => red.create(resources.secrets, buildSecret('more', MIB), bulk))
+        await setSpec(host, 'red', { storeLimit: '16Mi' })
+        await waitForPressure(host, 'red', undefined)
+        await eventually('the raised limit applies', () =>
+          red.create(resources.secrets, buildSecret('more', MIB), bulk),
+        )
 
-      await first[Symbol.asyncDispose]()
-      await setSpec(host, 'red', { storeLimit: '2Mi' })
-      stack.use(await host.manager('data'))
-      await waitForPressure(host, 'red', 'LimitReached')
-      assert.equal((await red.get(resources.secrets, 'more', bulk))['data'].blob.length, MIB)
-      await assert.rejects(red.create(resources.secrets, buildSecret('tiny', 4), bulk), { code: 403 })
+        await first[Symbol.asyncDispose]()
+        await setSpec(host, 'red', { storeLimit: '2Mi' })
+        stack.use(await host.manager('data'))
+        await waitForPressure(host, 'red', 'LimitReached')
+        assert.equal((await red.get(resources.secrets, 'more', bulk))['data'].blob.length, MIB)
+        await assert.rejects(red.create(resources.secrets, buildSecret('tiny', 4), bulk), { code: 403 })
 
-      // A graceful deletion, and the statuses that follow it, need space although the cluster is far above its limit.
-      await red.patch(resources.deployments, 'web', merge({ spec: { replicas: 1 } }), inDefault)
-      await running(red, 1)
-      await red.delete(resources.namespaces, 'bulk')
-      await eventually(
-        'the Secret with a finalizer is left',
-        async () => (await red.list(resources.secrets, bulk)).items.length === 1,
-      )
-      await red.patch(resources.secrets, 'held', merge({ metadata: { finalizers: null } }), bulk)
-      await waitForPressure(host, 'red', undefined)
-      await red.create(resources.secrets, buildSecret('again', MIB), inDefault)
-    })
+        // A graceful deletion, and the statuses that follow it, need space although the cluster is far above its limit.
+        await red.patch(resources.deployments, 'web', merge({ spec: { replicas: 1 } }), inDefault)
+        await running(red, 1)
+        await red.delete(resources.namespaces, 'bulk')
+        await eventually(
+          'the Secret with a finalizer is left',
+          async () => (await red.list(resources.secrets, bulk)).items.length === 1,
+        )
+        await red.patch(resources.secrets, 'held', merge({ metadata: { finalizers: null } }), bulk)
+        await waitForPressure(host, 'red', undefined)
+        await red.create(resources.secrets, buildSecret('again', MIB), inDefault)
+      },
+    )
   }
 })
 
