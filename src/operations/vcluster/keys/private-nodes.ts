@@ -14,6 +14,7 @@ export const PRIVATE_NODE_ROWS: readonly Row[] = [
   unsupported('privateNodes.{kubelet,joinNode}', 'prepare each node yourself, and add options to the `kubeadm join` command of `tenantry node-token`', isUnused),
   unsupported('privateNodes.autoUpgrade', 'upgrade kubelets yourself; `tenantry node-token` reports outdated ones', isUnused),
   unsupported('privateNodes.autoNodes', 'create nodes with the Cluster API and a TenantryControlPlane', isUnused),
+  unsupported('privateNodes.defaultProfile', 'prepare each node yourself; Tenantry has no NodeProfiles', isUnused),
   unsupported('privateNodes.vpn', 'run `tenantry node-tunnel` on nodes that the manager cannot reach', isUnused),
   unnecessary('privateNodes.daemon', 'nodes connect to the endpoint of `expose`'),
   unnecessary('deploy.{kubeProxy,cni}', '`tenantry node-token` installs kube-proxy and kube-router on private nodes; choose with `--add-ons`'),
