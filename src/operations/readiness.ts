@@ -13,8 +13,18 @@ interface WaitTarget {
   readonly generation?: number | undefined
 }
 
-/** @param isConfirmed whether this command has confirmed the source that the class names */
-export async function waitUntilRunning(host: Host, which: WaitTarget, isConfirmed = false): Promise<VirtualCluster> {
+/** Confirms the source that the class names, if it names one. */
+export async function waitUntilRunning(host: Host, which: WaitTarget): Promise<VirtualCluster> {
+  const settled = await waitUntilSettled(host, which)
+  if (!isSourceUnconfirmed(settled)) return settled
+  await confirmSource(host.client, settled).catch((error: unknown) => {
+    throw toCliError(error, `virtual cluster "${which.name}" was created and cannot fork the source of its class`)
+  })
+  return waitUntilSettled(host, which, true)
+}
+
+/** Resolves when the cluster is usable or, unless `isConfirmed`, waits for the confirmation of its class's source. */
+export function waitUntilSettled(host: Host, which: WaitTarget, isConfirmed = false): Promise<VirtualCluster> {
   const { name, generation } = which
   const cancelNotice = host.notifyOnInterrupt?.(() =>
     generation !== undefined
@@ -45,10 +55,5 @@ export async function waitUntilRunning(host: Host, which: WaitTarget, isConfirme
       return isUsable(now) || (!isConfirmed && isSourceUnconfirmed(now)) ? now : undefined
     },
   })
-  const settled = await running.finally(cancelNotice)
-  if (!isSourceUnconfirmed(settled)) return settled
-  await confirmSource(host.client, settled).catch((error: unknown) => {
-    throw toCliError(error, `virtual cluster "${name}" was created and cannot fork the source of its class`)
-  })
-  return waitUntilRunning(host, which, true)
+  return running.finally(cancelNotice)
 }

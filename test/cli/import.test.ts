@@ -11,6 +11,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { forEachLimited } from '../../src/controllers/batches.ts'
 import { discover } from '../../src/controllers/discovery.ts'
+import { startCluster } from '../../src/operations/import/steps.ts'
 import { realServer } from '../clients/servers.ts'
 import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
@@ -289,6 +290,39 @@ suite('import from kube-apiserver', { skip }, () => {
     assert.equal((await small.get(resources.configmaps, 'web', inShop)).data.message, 'hello')
     assert.equal((await small.get(resources.configmaps, 'added', inShop)).data.message, 'initial')
     assert.ok(!(await namesOf(small, resources.configmaps, { namespace: 'kube-system' })).includes('tenantry-imported'))
+  })
+
+  test('a missing StorageClass fails a dry run, and an import before it creates the virtual cluster', async () => {
+    const spec = {
+      storageClassName: 'gp2',
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+    }
+    await source.create(resources.persistentvolumeclaims, { metadata: { name: 'late' }, spec }, inShop)
+    for (const words of ['blocked --dry-run', 'blocked']) {
+      const { code, stdout, stderr } = await runImport(words)
+      assert.equal(code, 1, stderr)
+      assert.match(stdout, /^persistentvolumeclaims +1 .*no StorageClass "gp2" \(it has: standard\)/m)
+    }
+    assert.ok(!(await namesOf(host, resources.virtualclusters)).includes('blocked'))
+  })
+
+  test('an import forks nothing, also if the class is unknown until the virtual cluster exists', async () => {
+    assert.match((await runImport('forked --set from.name=shop')).stderr, /spec\.from: an import needs an empty/)
+    const spec = { defaults: { from: { name: 'shop' } } }
+    await host.create(resources.virtualclusterclasses, { metadata: { name: 'forks' }, spec })
+    const metadata = { name: 'forked', ...onHost, annotations: { 'tenantry.dev/importing-from': 'a' } }
+    const object = {
+      apiVersion: 'tenantry.dev/v1alpha1',
+      kind: 'VirtualCluster',
+      metadata,
+      spec: { className: 'forks' },
+    }
+    await assert.rejects(
+      startCluster({ client: host, notify() {}, again: String }, object, 60),
+      /the class "forks" forks/,
+    )
+    await eventually('it is deleted', async () => !(await namesOf(host, resources.virtualclusters)).includes('forked'))
   })
 
   test('a virtual cluster can be the source, and a dry run creates nothing', async () => {

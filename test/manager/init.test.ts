@@ -153,6 +153,32 @@ describe('spec.init', () => {
     assert.deepEqual(await listNames('classed'), ['from-class'])
   })
 
+  it("holds back a class's content during an import, also after a restart, and then keeps the imported objects", async () => {
+    const manifests = [{ inline: configMap('imported', 'initial') }, { inline: configMap('added') }]
+    const spec = { defaults: { init: { manifests } } }
+    await host.client.create(virtualclusterclasses, { metadata: { name: 'filled' }, spec })
+    // Hosts and virtual clusters have stored the names of this annotation and this ConfigMap. Never adapt them.
+    const [annotation, marker] = ['tenantry.dev/importing-from', 'tenantry-imported']
+    await host.create('moved', { metadata: { annotations: { [annotation]: 'a' } }, spec: { className: 'filled' } })
+    await waitFor('moved', 'Initialized', 'Importing')
+    await end(manager, 'SIGTERM')
+    await edit('moved', { weight: 2 })
+    await startManager()
+    await waitFor('moved', 'Initialized', 'Importing')
+    await waitFor('moved', 'Ready', 'Serving')
+    assert.deepEqual(await listNames('moved'), [])
+    const tenant = await connect('moved')
+    await tenant.create(configmaps, { metadata: { name: marker } }, { namespace: 'kube-system' })
+    await tenant.create(configmaps, JSON.parse(configMap('imported', 'source')), inDefault)
+    await end(manager, 'SIGTERM')
+    const body = { metadata: { annotations: { [annotation]: null } } }
+    await host.client.patch(virtualclusters, 'moved', { type: 'merge', body }, at)
+    await startManager()
+    await waitFor('moved', 'Initialized', 'Applied')
+    assert.deepEqual(await listNames('moved'), ['added', 'imported'])
+    assert.equal((await (await connect('moved')).get(configmaps, 'imported', inDefault)).data.value, 'source')
+  })
+
   it('installs and upgrades charts with Helm, and then applies objects of their kinds', { skip }, async () => {
     const archive = packageChart({ 'crds/widgets.yaml': CRD })
     const index = JSON.stringify({ entries: { hello: [{ version: '1.0.0', urls: ['hello-1.0.0.tgz'] }] } })

@@ -1,17 +1,21 @@
 import type { Connection } from '../../client/connection.ts'
 import { trustSystemCas } from '../../client/credentials/system-cas.ts'
 import { loadContext } from '../../client/kubeconfig.ts'
+import { resources } from '../../client/resources.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
 import { IMPORT_ANNOTATION } from '../../manager/api/import.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CONTINUE_HINT, startCluster, copyObjects, finishImport } from '../../operations/import/steps.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes } from '../../operations/errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost } from '../host.ts'
 import { countByResource, type ImportOptions, type Inventory, type Report } from '../../operations/import/contract.ts'
 import { createProgressDisplay, formatReport } from '../import-display.ts'
+import { checkImportable, predictDestination, type Destination } from '../../operations/import/destination.ts'
 import { planImport } from '../../operations/import/plan.ts'
+import { predictObstacles } from '../../operations/import/preflight.ts'
+import type { Host } from '../../operations/virtual-clusters.ts'
 import { openSource, readSource } from '../../operations/import/source.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
@@ -80,22 +84,19 @@ export const command: Command = {
   async run(given) {
     const { manifest: requested, input } = readManifest(given)
     const manifest = await convertVclusterKeys(requested, input)
-    if (manifest.spec.paused === true)
-      throw new CliError(
-        'spec.paused: a paused virtual cluster accepts no objects',
-        exitCodes.usage,
-        'Pause it after the import.',
-      )
+    checkImportable(manifest.spec)
     const options = readOptions(input, manifest)
     const source = await loadSource(input)
     const name = manifest.metadata.name!
     if (input.options['dry-run'] === true) {
       const inventory = await readInventory(source, options)
-      const { stages, skipped, warnings } = planImport(inventory, options)
-      const copied = countByResource(stages.flatMap(({ objects }) => objects))
-      printReport(input, name, { copied, skipped, warnings, failed: inventory.failed })
+      const destination = await inspectHost(input, manifest)
+      const plan = planImport(inventory, readOptions(input, destination ?? manifest))
+      const failed = [...inventory.failed, ...predictObstacles(plan, options, destination?.storageClasses)]
+      const copied = countByResource(plan.stages.flatMap(({ objects }) => objects))
+      printReport(input, name, { copied, skipped: plan.skipped, warnings: plan.warnings, failed })
       printMessage('dry run: nothing was created')
-      return inventory.failed.length === 0 ? exitCodes.ok : exitCodes.failed
+      return failed.length === 0 ? exitCodes.ok : exitCodes.failed
     }
 
     await using host = await openHost(input)
@@ -113,6 +114,7 @@ export const command: Command = {
     }
     const annotations = { ...manifest.metadata.annotations, [IMPORT_ANNOTATION]: inventory.id }
     const object = markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace, annotations } })
+    await rejectObstacles(host, input, object, inventory)
     const cluster = await startCluster(host, object, readSeconds(input, 'timeout') ?? 60)
     // The class, or the first run of a continued import, may have set spec.nodes.
     const plan = planImport(inventory, readOptions(input, cluster))
@@ -134,7 +136,42 @@ export const command: Command = {
   },
 }
 
-function readOptions(input: Input, { spec }: VirtualCluster): ImportOptions {
+/** A dry run also works without a host. */
+async function inspectHost(input: Input, manifest: VirtualCluster): Promise<Destination | undefined> {
+  try {
+    await using host = await openHost(input)
+    const metadata = { ...manifest.metadata, namespace: await resolveNamespace(host, input) }
+    return await predictDestination(host.client, markOwnFields({ ...manifest, metadata }))
+  } catch (error) {
+    const { message, code } = toCliError(error)
+    if (code === exitCodes.usage) throw error
+    printMessage(`warning: the class and the StorageClasses are not checked: ${message}`)
+    return undefined
+  }
+}
+
+/** Leaves the host unchanged. Whatever this cannot read is checked once the virtual cluster runs. @throws CliError */
+async function rejectObstacles(host: Host, input: Input, object: VirtualCluster, inventory: Inventory): Promise<void> {
+  const { name = '', namespace = '' } = object.metadata
+  // The virtual cluster of a continued import keeps its spec, and may have StorageClasses of its own.
+  if (await host.client.get(resources.virtualclusters, name, { namespace }).catch(() => undefined)) return
+  const destination = await predictDestination(host.client, object).catch((error: unknown) => {
+    if (error instanceof CliError) throw error
+    return undefined
+  })
+  const options = readOptions(input, destination ?? object)
+  const plan = planImport(inventory, options)
+  const failed = predictObstacles(plan, options, destination?.storageClasses)
+  if (failed.length === 0) return
+  printReport(input, name, { copied: {}, skipped: plan.skipped, warnings: [], failed })
+  throw new CliError(
+    `virtual cluster "${name}" could not take all objects of the source, so it was not created: see the failures in the report`,
+    exitCodes.failed,
+    'Add the options that the report names, and import again.',
+  )
+}
+
+function readOptions(input: Input, { spec }: Pick<VirtualCluster, 'spec'>): ImportOptions {
   const readList = (flag: string): string[] => readStrings(input, flag).flatMap((value) => value.split(','))
   const pairs = readList('map-storage-class').map((pair): [string, string] => {
     // This pair keeps the claims that have an empty class name.

@@ -5,7 +5,7 @@ import { withoutAddresses } from '../../cluster/backup/services.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { formatName, formatResource, type SourceObject } from './contract.ts'
+import { formatResource, type SourceObject } from './contract.ts'
 import { adaptJob, isFinishedJob } from './jobs.ts'
 import { CRDS, type SkipContext } from './skips.ts'
 
@@ -28,19 +28,7 @@ const WITHOUT_FINALIZERS: ReadonlySet<string> = new Set([
   'resourceclaims.resource.k8s.io',
 ])
 
-/** ConfigMaps that configure a component which a virtual cluster does not have, and the field that replaces each. */
-const REPLACED_CONFIG_MAPS: ReadonlyMap<string, string> = new Map([
-  ['kube-system/coredns-custom', 'spec.dns'],
-  ['kube-system/aws-auth', 'spec.authentication'],
-])
-
 const ADAPTERS: Readonly<Record<string, Adapter>> = {
-  configmaps(configMap, { warn }) {
-    const field = REPLACED_CONFIG_MAPS.get(formatName(configMap))
-    if (field !== undefined)
-      warn(`they have no effect in a virtual cluster; set ${field} of the VirtualCluster instead`)
-    return configMap
-  },
   services(service, { warn }) {
     const { spec } = service
     if (spec.type === 'NodePort' || spec.type === 'LoadBalancer' || spec.externalIPs !== undefined)

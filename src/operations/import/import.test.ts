@@ -5,8 +5,9 @@ import { HttpsClient } from '../../client/https.ts'
 import { createCluster, resources } from '../../index.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { createProgressDisplay } from '../../cli/import-display.ts'
+import { predictDestination } from './destination.ts'
 import { planImport } from './plan.ts'
-import { findObstacles } from './preflight.ts'
+import { findObstacles, predictObstacles } from './preflight.ts'
 import { listAll, readSource, ReadOnlyWire } from './source.ts'
 import { writePlan } from './write.ts'
 
@@ -190,6 +191,8 @@ test('findObstacles names unserved resources and missing StorageClasses, unless 
   ]
   const options = { storageClasses: new Map(Object.entries({ io1: 'fast', kept: 'kept', typo: 'fsat' })) }
   const reasons = reasonsOf(await findObstacles(cluster.client, plan(objects, options), options, async () => undefined))
+  assert.deepEqual(reasonsOf(predictObstacles(plan(objects, options), options, ['fast'])), reasons)
+  assert.deepEqual(Object.keys(reasonsOf(predictObstacles(plan(objects), options, undefined))), ['default/old'])
   assert.deepEqual(Object.keys(reasons).toSorted(), ['default/db', 'default/old', 'default/typo'])
   assert.match(reasons['default/old'], /--exclude-resources poddisruptionbudgets.policy/)
   assert.match(reasons['default/db'], /--map-storage-class gp2=CLASS/)
@@ -230,6 +233,58 @@ test('planImport warns of configuration that has no effect', () => {
   const { warnings } = plan(['kube-system', 'a'].map((name) => source('configmaps', `${name}/coredns-custom`)))
   assert.deepEqual(Object.keys(reasonsOf(warnings)), ['kube-system/coredns-custom'])
   assert.match(warnings[0].reason, /no effect.*spec\.dns/)
+})
+
+test('planImport warns of customized DNS, and of ConfigMaps that only skipped workloads read', () => {
+  const reading = (...names) => ({
+    spec: { template: { spec: { volumes: names.map((name) => ({ configMap: { name } })) } } },
+  })
+  const chart = source('configmaps', 'kube-system/traefik')
+  const { warnings } = plan([
+    source('daemonsets', 'kube-system/cni', reading('cni-config', 'shared')),
+    source('deployments', 'kube-system/copied', reading('shared')),
+    ...['kube-system/cni-config', 'kube-system/shared', 'a/cni-config'].map((name) => source('configmaps', name)),
+    source('configmaps', 'kube-system/kube-dns', { data: { stubDomains: '{}' } }),
+    { ...chart, resource: { group: 'helm.cattle.io', resource: 'helmcharts' } },
+  ])
+  assert.deepEqual(
+    Object.keys(reasonsOf(warnings)),
+    ['cni-config', 'kube-dns', 'traefik'].map((name) => `kube-system/${name}`),
+  )
+  const count = (Corefile) =>
+    plan([source('configmaps', 'kube-system/coredns', { data: { Corefile } })]).warnings.length
+  const zone = (line) => `.:53 {\n  hosts /etc/NodeHosts {\n    fallthrough\n  }\n  ${line}\n}\n`
+  const usual = zone('forward . /etc/resolv.conf')
+  assert.deepEqual([usual, zone('rewrite name regex .*\\.nodes\\.vcluster\\.com a')].map(count), [0, 0])
+  assert.deepEqual(
+    [`${usual}corp:53 {\n}`, zone('forward . 192.0.2.1'), zone('rewrite name a b')].map(count),
+    [1, 1, 1],
+  )
+})
+
+test('predictDestination applies the named or the default class, and rejects one that forks or pauses', async () => {
+  await using host = await createCluster({ nodes: 1 })
+  await host.manager()
+  await host.client.create(resources.storageclasses, { metadata: { name: 'fast' }, provisioner: 'a' })
+  const createClass = (name, spec, annotations) =>
+    host.client.create(resources.virtualclusterclasses, { metadata: { name, annotations }, spec })
+  const namespaceSelector = { matchLabels: { 'kubernetes.io/metadata.name': 'new' } }
+  await createClass(
+    'few',
+    { namespaceSelector, rules: { storageClasses: ['f*'] } },
+    { 'tenantry.dev/is-default-class': 'true' },
+  )
+  await createClass('own', { defaults: { nodes: 'own' } })
+  await createClass('forks', { defaults: { from: { name: 'base' } } })
+  await createClass('pauses', { defaults: { paused: true } })
+  const predict = (namespace, className) =>
+    predictDestination(host.client, { metadata: { name: 'a', namespace }, spec: className ? { className } : {} })
+  await host.client.create(resources.storageclasses, { metadata: { name: 'slow' }, provisioner: 'a' })
+  assert.deepEqual((await predict('new')).storageClasses, ['fast'])
+  assert.ok((await predict('default')).storageClasses.includes('slow'))
+  assert.deepEqual(await predict('new', 'own'), { spec: { className: 'own', nodes: 'own' }, storageClasses: [] })
+  await assert.rejects(predict('new', 'forks'), /the class "forks" forks one/)
+  await assert.rejects(predict('new', 'pauses'), /spec\.paused/)
 })
 
 test('readSource reports a resource that it may not list, and rejects a misspelt exclusion', async () => {

@@ -3,6 +3,7 @@ import { parseApiVersion, type KubeObject, type OwnerReference } from '../../mac
 import { adaptObject } from './adapt.ts'
 import { Findings, formatName, formatResource } from './contract.ts'
 import type { ImportOptions, Inventory, Plan, PlannedObject, SourceObject } from './contract.ts'
+import { findIneffective } from './ineffective.ts'
 import { API_SERVICES, CRDS, findSkipReason, type SkipContext } from './skips.ts'
 
 const ADMISSION_GROUP = 'admissionregistration.k8s.io'
@@ -60,6 +61,8 @@ export function planImport(inventory: Inventory, options: ImportOptions): Plan {
     if (mutatesPods(source))
       warnings.add(source, 'they were created after the workloads; run "kubectl rollout restart" where pods need them')
   }
+  for (const [source, warning] of findIneffective(inventory.objects, (object) => reasons.has(object)))
+    warnings.add(source, warning)
   return {
     stages: [...stages].map(([name, objects]) => ({ name, objects })).filter(({ objects }) => objects.length > 0),
     skipped: [...inventory.skipped, ...skipped.list()],

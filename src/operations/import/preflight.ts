@@ -4,6 +4,7 @@ import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { retryTransient } from '../../client/retry.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
+import { typeTable } from '../../machinery/types/index.ts'
 import { isUnserved } from '../errors.ts'
 import { STORAGE_CLASSES } from './adapt.ts'
 import { Findings, formatResource } from './contract.ts'
@@ -14,45 +15,78 @@ import { CRDS } from './skips.ts'
 const CLASS_POLL_INTERVAL_MS = 250
 const MAX_CLASS_POLLS = 12
 
+type Mapping = Pick<ImportOptions, 'storageClasses'>
+
+/**
+ * Finds the obstacles that are certain before the virtual cluster exists. Pure.
+ * @param offered undefined if the StorageClasses are unknown
+ */
+export function predictObstacles(plan: Plan, options: Mapping, offered: readonly string[] | undefined): Finding[] {
+  // The host's rules may add CRDs of other groups.
+  const builtInGroups = new Set(typeTable.resources.map(({ group }) => group))
+  const unserved = groupWithoutCrd(plan).filter(([first]) => {
+    const { group, version, resource } = first!.resource
+    return builtInGroups.has(group) && typeTable.resource(group, version, resource) === undefined
+  })
+  return [
+    ...describeUnserved(unserved.flat()),
+    ...(offered === undefined ? [] : findMissingClasses(plan, options, offered)),
+  ]
+}
+
 /** Only reads. @throws ConnectionError, StatusError */
 export async function findObstacles(
   client: Client,
-  { stages }: Plan,
-  { storageClasses }: Pick<ImportOptions, 'storageClasses'>,
+  plan: Plan,
+  options: Mapping,
   wait: (ms: number) => Promise<void> = delay,
 ): Promise<Finding[]> {
-  const objects = stages.flatMap((stage) => stage.objects)
-  const byResource = Map.groupBy(objects, ({ resource }) => formatResource(resource))
-  const listNames = (resource: string): string[] =>
-    (byResource.get(resource) ?? []).map(({ copy }) => copy.metadata.name!)
-  const obstacles = new Findings()
-
-  const crds = new Set(listNames(CRDS))
-  for (const [name, group] of byResource) {
-    if (crds.has(name)) continue
-    const { resource } = group[0]!
+  const unserved: PlannedObject[][] = []
+  for (const group of groupWithoutCrd(plan))
     try {
-      await retryTransient(() => client.list(resource, { limit: 1 }))
+      await retryTransient(() => client.list(group[0]!.resource, { limit: 1 }))
     } catch (error) {
       if (!isUnserved(error)) throw error
-      const reason = `the virtual cluster does not serve this resource in ${apiVersionOf(resource)}; add --exclude-resources ${name}`
-      for (const planned of group) obstacles.add(planned, reason)
+      unserved.push(group)
     }
-  }
-
-  const kept = [...storageClasses].flatMap(([from, to]) => (from === to ? [from] : []))
-  const missing = new Set(objects.flatMap(listStorageClasses)).difference(
-    new Set([...kept, ...listNames(STORAGE_CLASSES)]),
-  )
-  let offered: string[] = []
-  for (let polls = 0; missing.size > 0 && polls < MAX_CLASS_POLLS; polls++) {
+  let missing = findMissingClasses(plan, options, [])
+  for (let polls = 0; missing.length > 0 && polls < MAX_CLASS_POLLS; polls++) {
     if (polls > 0) await wait(CLASS_POLL_INTERVAL_MS)
     const { items } = await retryTransient(() => client.list(resources.storageclasses))
-    offered = items.map(({ metadata }) => metadata.name!)
-    for (const name of offered) missing.delete(name)
+    const offered = items.map(({ metadata }) => metadata.name!)
+    missing = findMissingClasses(plan, options, offered)
   }
+  return [...describeUnserved(unserved.flat()), ...missing]
+}
+
+const listObjects = ({ stages }: Plan): PlannedObject[] => stages.flatMap(({ objects }) => objects)
+
+const listNames = (plan: Plan, name: string): string[] =>
+  listObjects(plan).flatMap(({ resource, copy }) => (formatResource(resource) === name ? copy.metadata.name! : []))
+
+/** Returns the objects of each resource that the plan does not define itself. */
+function groupWithoutCrd(plan: Plan): PlannedObject[][] {
+  const byResource = Map.groupBy(listObjects(plan), ({ resource }) => formatResource(resource))
+  for (const name of listNames(plan, CRDS)) byResource.delete(name)
+  return [...byResource.values()]
+}
+
+function describeUnserved(objects: readonly PlannedObject[]): Finding[] {
+  const obstacles = new Findings()
   for (const planned of objects)
-    for (const name of missing.intersection(new Set(listStorageClasses(planned)))) {
+    obstacles.add(
+      planned,
+      `the virtual cluster does not serve this resource in ${apiVersionOf(planned.resource)}; add --exclude-resources ${formatResource(planned.resource)}`,
+    )
+  return obstacles.list()
+}
+
+function findMissingClasses(plan: Plan, { storageClasses }: Mapping, offered: readonly string[]): Finding[] {
+  const kept = [...storageClasses].flatMap(([from, to]) => (from === to ? [from] : []))
+  const accepted = new Set([...offered, ...kept, ...listNames(plan, STORAGE_CLASSES)])
+  const obstacles = new Findings()
+  for (const planned of listObjects(plan))
+    for (const name of new Set(listStorageClasses(planned)).difference(accepted)) {
       const original = [...storageClasses].find(([, to]) => to === name)?.[0] ?? name
       obstacles.add(
         planned,

@@ -3,6 +3,7 @@ import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
+import { isSourceUnconfirmed } from '../../manager/api/class-source.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { IMPORT_ANNOTATION, IMPORT_MARKER } from '../../manager/api/import.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
@@ -10,9 +11,11 @@ import { openTenant } from '../connect/tenant.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { checkManagerLease } from '../manager-liveness.ts'
 import { createOnHost, explainRejection } from '../new-cluster.ts'
-import { waitUntilRunning } from '../readiness.ts'
+import { waitUntilSettled } from '../readiness.ts'
+import { undoCreation } from '../undo-creation.ts'
 import type { Host } from '../virtual-clusters.ts'
 import type { ImportOptions, Plan, Report, OnProgress } from './contract.ts'
+import { createForkingClassError } from './destination.ts'
 import { findObstacles } from './preflight.ts'
 import { writePlan } from './write.ts'
 
@@ -37,7 +40,12 @@ export async function startCluster(host: Host, object: VirtualCluster, seconds: 
   }
   const managerWarning = await checkManagerLease(host.client)
   if (managerWarning !== undefined) host.notify(managerWarning)
-  return waitUntilRunning(host, { namespace, name, seconds })
+  const cluster = await waitUntilSettled(host, { namespace, name, seconds })
+  if (!isSourceUnconfirmed(cluster)) return cluster
+  // The user could not read the class in advance. The cluster has never started, so it has no data.
+  const isDeleted = await undoCreation(host, cluster)
+  host.notify(isDeleted ? `virtual cluster "${name}" deleted` : `to remove it, run "${host.again(`delete ${name}`)}"`)
+  throw createForkingClassError(cluster.spec.className!)
 }
 
 /** Writes nothing if it finds an obstacle in advance. */
