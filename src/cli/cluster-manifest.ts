@@ -13,6 +13,7 @@ import { readNamespace } from './namespace.ts'
 import { printMessage } from './output.ts'
 import { readSleepFlags } from './flags/sleep.ts'
 import { describeFile } from './user-file.ts'
+import { joinObjects } from './vcluster/objects.ts'
 import { readValuesFile } from './vcluster/values-file.ts'
 
 const API_VERSION = 'tenantry.dev/v1alpha1'
@@ -99,7 +100,13 @@ export function applySetFlags(input: Input, spec: object): Values {
 
 /** A file has a whole VirtualCluster, a part of one, or only the fields of its spec. */
 function readObject(file: string, input: Input): Values {
-  const documents = readValuesFile(file, input)
+  const all = readValuesFile(file, input)
+  const joined = joinObjects(all)
+  if (joined !== undefined)
+    printMessage(
+      `${describeFile(file)}: the settings of the class go into the ${KIND}, and no class is created; if the host has the class, add --class`,
+    )
+  const documents = joined === undefined ? all : [joined]
   const reject = (problem: string, hint?: string): CliError =>
     new CliError(`${describeFile(file)} ${problem}`, exitCodes.usage, hint)
   if (documents.length > 1) {

@@ -27,3 +27,12 @@ test('parseInput rejects names that are malformed or disagree on the namespace',
   await assert.rejects(parse('delete team/a b'), /do not name the same namespace/)
   await assert.rejects(parse('delete team/a other/b'), /do not name the same namespace/)
 })
+
+test('restore, convert and create --dry-run reject an empty namespace', async () => {
+  for (const [name, ...args] of ['restore a.backup', 'convert a.yaml', 'create a --dry-run'].map((one) =>
+    one.split(' '),
+  )) {
+    const command = (await loadCommand(name!))!
+    await assert.rejects(command.run(parseInput(command, [...args, '-n', ''])), /--namespace is empty/)
+  }
+})

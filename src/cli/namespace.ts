@@ -22,9 +22,7 @@ const ACCESS_REVIEWS: Resource = {
 
 /** Returns the namespace of the virtual clusters that a command names. */
 export async function resolveNamespace({ client, connection }: OpenHost, input: Input): Promise<string> {
-  const given = readString(input, 'namespace')
-  if (given === '')
-    throw new CliError('--namespace is empty', exitCodes.usage, 'Name a namespace, or leave out the option.')
+  const given = readNamespaceOption(input)
   if (given !== undefined) return given
   const { namespace = DEFAULT_NAMESPACE } = connection
   if (namespace === DEFAULT_NAMESPACE || (await hasAccess(client, DEFAULT_NAMESPACE))) return DEFAULT_NAMESPACE
@@ -90,5 +88,12 @@ export async function listVirtualClusters(host: OpenHost, input: Input): Promise
 }
 
 export function readNamespace(input: Input): string {
-  return readString(input, 'namespace') ?? DEFAULT_NAMESPACE
+  return readNamespaceOption(input) ?? DEFAULT_NAMESPACE
+}
+
+/** @throws CliError for an empty value, as from an unset variable, which must not select a default */
+export function readNamespaceOption(input: Input): string | undefined {
+  const given = readString(input, 'namespace')
+  if (given !== '') return given
+  throw new CliError('--namespace is empty', exitCodes.usage, 'Name a namespace, or leave out the option.')
 }

@@ -25,7 +25,8 @@ test('an option of create overrides the class, a restored copy keeps the class a
   await host.create(resources.virtualclusterclasses, { metadata: { name: 'team' }, spec })
   await run('create a --class team --placement namespaces')
   await run(`backup a -o ${backup}`)
-  await run(`restore ${backup} --as b`)
+  assert.match((await cli.run(`restore ${backup} other/a`)).stderr, /has no virtual cluster "other\/a"/)
+  await run(`restore ${backup} tenantry/a --as tenantry/b`)
   const status = await run('status b')
   for (const line of [
     /^Class: +team$/m,

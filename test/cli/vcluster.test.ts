@@ -129,7 +129,10 @@ test('keys that grant more on the host need the permissions of their equivalents
 })
 
 test('convert prints a class and a VirtualCluster that the host accepts, for users of one namespace only', async () => {
-  const [virtualClass, cluster] = loadAll((await succeed(`convert ${VALUES} --name moved`)).stdout)
+  const { stdout } = await succeed(`convert ${VALUES} --name moved`)
+  const [virtualClass, cluster] = loadAll(stdout)
+  const [joined] = loadAll((await succeed(`create -f ${write('moved.yaml', stdout)} --dry-run=server`)).stdout)
+  assert.deepEqual([joined.spec.className, joined.spec.rules.schedulers], [undefined, ['volcano']])
   assert.deepEqual(new Set(Object.keys(cluster.spec)), new Set(['className', 'placement', 'dns', 'expose']))
   const createStrictly = (client, resource, object) =>
     client.raw(

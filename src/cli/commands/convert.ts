@@ -1,18 +1,19 @@
 import type { Values } from '../../install/set.ts'
 import { mergeSources } from '../../install/values.ts'
 import { isObject } from '../../machinery/json-value.ts'
-import type { KubeObject } from '../../machinery/object.ts'
-import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
+import { isDns1123Label, isDns1123Subdomain } from '../../machinery/names.ts'
+import { MAX_NAME_LENGTH } from '../../manager/api/virtual-cluster.ts'
+import { findCommonNamespace, parseClusterName } from '../cluster-names.ts'
 import { hostOptions, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { warnIfExposed } from '../../operations/init-secret-content.ts'
-import { readNamespace } from '../namespace.ts'
+import { readNamespaceOption } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
 import { describeFile } from '../user-file.ts'
+import { splitIntoObjects } from '../vcluster/objects.ts'
 import { readValuesFile, valuesFileOptions } from '../vcluster/values-file.ts'
 import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
 
-const API_VERSION = 'tenantry.dev/v1alpha1'
 const DEFAULT_NAME = 'vcluster'
 
 export const command: Command = {
@@ -45,11 +46,14 @@ export const command: Command = {
   ],
 
   async run(input) {
+    const metadata = readMetadata(input)
     const values = mergeSources({ files: input.words.map((file) => readValues(file, input)) })
     const { convertAndReport } = await import('../vcluster/report.ts')
-    const spec = await convertAndReport(values, input)
-    const metadata = { name: readString(input, 'name') ?? DEFAULT_NAME, namespace: readNamespace(input) }
-    const items = buildObjects(spec, metadata.name, metadata.namespace)
+    const spec = await convertAndReport(values, {
+      ...input,
+      options: { ...input.options, namespace: metadata.namespace },
+    })
+    const items = splitIntoObjects(spec, metadata.name, metadata.namespace)
     const advice = 'Refer to a Secret with secretKeyRef or valuesFrom, or use "tenantry create -f", which creates one.'
     warnIfExposed({ metadata, spec }, advice, printMessage)
     if (readString(input, 'output') === 'json') print('json', { apiVersion: 'v1', kind: 'List', items }, () => '')
@@ -77,23 +81,15 @@ function readValues(file: string, input: Input): Values {
   )
 }
 
-/** The class has what grants access to the host. Its selector keeps the users of other namespaces from getting that too. */
-function buildObjects(spec: Partial<VirtualClusterSpec>, name: string, namespace: string): KubeObject[] {
-  const { rules, isolation, nodeView, ...own } = spec
-  const namespaceSelector = { matchLabels: { 'kubernetes.io/metadata.name': namespace } }
-  const defaults = (isolation ?? nodeView) && { isolation, nodeView }
-  return [
-    {
-      apiVersion: API_VERSION,
-      kind: 'VirtualClusterClass',
-      metadata: { name },
-      spec: { namespaceSelector, defaults, rules },
-    },
-    {
-      apiVersion: API_VERSION,
-      kind: 'VirtualCluster',
-      metadata: { name, namespace },
-      spec: { className: name, ...own },
-    },
-  ]
+/** @throws CliError for a name that the host rejects */
+function readMetadata(input: Input): { readonly name: string; readonly namespace: string } {
+  const given = parseClusterName(readString(input, 'name') ?? DEFAULT_NAME)
+  const namespace = findCommonNamespace([given], readNamespaceOption(input)) ?? DEFAULT_NAMESPACE
+  const { name } = given
+  const isLong = name.length > MAX_NAME_LENGTH
+  const [problem] = isLong ? [`must have at most ${MAX_NAME_LENGTH} characters`] : isDns1123Subdomain(name)
+  if (problem !== undefined) throw new CliError(`--name "${name}" is invalid: ${problem}`, exitCodes.usage)
+  const [namespaceProblem] = isDns1123Label(namespace)
+  if (namespaceProblem === undefined) return { name, namespace }
+  throw new CliError(`the namespace "${namespace}" is invalid: ${namespaceProblem}`, exitCodes.usage)
 }

@@ -15,6 +15,7 @@ import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { locationOptions, readLocationSettings } from '../flags/backup-location.ts'
 import { findCommonNamespace, parseClusterName } from '../cluster-names.ts'
 import { openHost } from '../host.ts'
+import { readNamespaceOption } from '../namespace.ts'
 import { formatTable, print, printMessage } from '../output.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
@@ -70,7 +71,7 @@ export const command: Command = {
     }
     const as = readString(input, 'as')
     const copies = as === undefined ? [] : [parseClusterName(as)]
-    const namespace = findCommonNamespace(copies, readString(input, 'namespace'))
+    const namespace = findCommonNamespace(copies, readNamespaceOption(input))
     using spool = await spoolBackup(readLocationSettings(input), file)
     const options = {
       as: copies[0]?.name,

@@ -27,13 +27,22 @@ export async function convertAndReport(values: Values, input: Input): Promise<Pa
   printMessage(describeDefaultSecret(spec))
   for (const line of formatVerdicts(verdicts)) printMessage(line)
   const rejected = verdicts.filter(({ outcome }) => outcome === 'unsupported').length
-  if (hasUnknownKeys && Object.keys(spec).length === 0 && input.options['skip-unsupported'] === true)
+  const isSkipping = input.options['skip-unsupported'] === true
+  if (isSkipping && hasUnknownKeys && Object.keys(spec).length === 0)
     throw new CliError(
       'the vcluster.yaml has unknown keys, and no key that converts',
       exitCodes.failed,
       'Correct the keys. Values of vcluster before 0.20 need "vcluster convert config" first.',
     )
-  if (rejected === 0 || input.options['skip-unsupported'] === true) return spec
+  if (rejected > 0 && rejected === verdicts.length && Object.keys(spec).length === 0)
+    throw new CliError(
+      `the vcluster.yaml has ${formatCount(rejected, 'unsupported key')}, and no key that converts`,
+      exitCodes.failed,
+      'Replace the keys. For a virtual cluster with the default settings, leave out the file.',
+    )
+  if (Object.keys(spec).length === 0 && (rejected === 0 || isSkipping))
+    printMessage('note: no key has an equivalent, so the virtual cluster gets the default settings')
+  if (rejected === 0 || isSkipping) return spec
   throw new CliError(
     `the vcluster.yaml has ${formatCount(rejected, 'unsupported key')}`,
     exitCodes.failed,

@@ -3,6 +3,9 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { parseInput } from '../command.ts'
+import { command as convert } from '../commands/convert.ts'
+import { joinObjects, splitIntoObjects } from './objects.ts'
 import { convertAndReport } from './report.ts'
 import { readValuesFile } from './values-file.ts'
 
@@ -30,8 +33,12 @@ test('readValuesFile finds the values in a HelmRelease, an Application and a par
 
 test('readValuesFile rejects a release whose values are incomplete or ambiguous', () => {
   const release = `{kind: HelmRelease, spec: {chart: {spec: {chart: vcluster}}, valuesFrom: [{name: a}], values: ${VALUES}}}`
-  assert.throws(() => read(release), /further values in spec\.valuesFrom/)
+  assert.throws(() => read(release), /further settings in spec\.valuesFrom/)
   assert.deepEqual(read(release, SKIPPING), read(VALUES))
+  for (const fields of ['chart: {spec: {valuesFile: a.yaml}}', 'postRenderers: [{kustomize: {}}]'])
+    assert.throws(() => read(`{kind: HelmRelease, spec: {${fields}, values: ${VALUES}}}`), /valuesFile,|postRenderers,/)
+  const values = JSON.stringify(`${VALUES}\n---\npolicies: {}`)
+  assert.throws(() => read(`{kind: Application, spec: {source: {helm: {values: ${values}}}}}`), /has 2 documents/)
   assert.throws(() => read(`${release}\n---\n${release}`), /2 of its 2 Helm releases/)
 })
 
@@ -48,7 +55,34 @@ test('readValuesFile rejects the format before 0.20, also with --skip-unsupporte
     assert.equal(read(text).length, 1)
 })
 
-test('convertAndReport does not skip unknown keys if nothing else converts', async () => {
+test('convertAndReport does not skip keys if nothing else is left', async () => {
   await assert.rejects(convertAndReport({ replicas: 3 }, SKIPPING), /no key that converts/)
-  assert.deepEqual(await convertAndReport({ controlPlane: { distro: { k8s: { version: 'v1.20.0' } } } }, SKIPPING), {})
+  const distro = { k8s: { version: 'v1.20.0' } }
+  await assert.rejects(convertAndReport({ controlPlane: { distro } }, SKIPPING), /no key that converts/)
+  const unnecessary = { backingStore: { etcd: { deploy: { enabled: true } } } }
+  assert.deepEqual(await convertAndReport({ controlPlane: { distro, ...unnecessary } }, SKIPPING), {})
+})
+
+test('convertAndReport rejects authentication that the manager rejects', async () => {
+  const run = (...extraArgs) =>
+    convertAndReport({ controlPlane: { distro: { k8s: { apiServer: { extraArgs } } } } }, { words: [], options: {} })
+  const oidc = ['--oidc-client-id=a', '--oidc-issuer-url=https://id.example']
+  assert.ok((await run(...oidc)).authentication)
+  await assert.rejects(run('--oidc-client-id=a', '--oidc-issuer-url=http://id.example'), /unsupported key/)
+  await assert.rejects(run('--service-account-issuer=https://id.example/{team}'), /unsupported key/)
+  await assert.rejects(run(...oidc, '--service-account-issuer=https://id.example'), /unsupported key/)
+})
+
+test('convert rejects a name or a namespace that the host rejects', async () => {
+  for (const words of ['--name=Shop_1', `--name=${'a'.repeat(64)}`, '--namespace=a.b', '--name=a.b/shop'])
+    await assert.rejects(convert.run(parseInput(convert, ['unread.yaml', words])), /is invalid/)
+})
+
+test('joinObjects undoes splitIntoObjects, and joins no other class', () => {
+  const spec = { placement: 'single', nodeView: 'all', isolation: { podSecurity: 'restricted' }, rules: { a: [] } }
+  const [virtualClass, cluster] = JSON.parse(JSON.stringify(splitIntoObjects(spec, 'a', 'b')))
+  assert.deepEqual(joinObjects([virtualClass, cluster]), { ...cluster, spec })
+  assert.equal(joinObjects([{ ...virtualClass, metadata: { name: 'other' } }, cluster]), undefined)
+  assert.equal(joinObjects([{ ...virtualClass, spec: { defaults: { ttl: '1h' } } }, cluster]), undefined)
+  assert.equal(joinObjects([virtualClass, cluster, cluster]), undefined)
 })

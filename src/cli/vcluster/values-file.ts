@@ -39,12 +39,12 @@ export function readValuesFile(file: string, input: Input): unknown[] {
 function reportEmbeddedValues(file: string, { values, location, unreadFields }: EmbeddedValues, input: Input): void {
   printMessage(`${describeFile(file)}: reading only ${location}`)
   if (unreadFields.length === 0) return
-  const problem = `${describeFile(file)} has further values in ${unreadFields.join(' and ')}, which are not read`
+  const problem = `${describeFile(file)} has further settings in ${unreadFields.join(' and ')}, which are not read`
   if (input.options['skip-unsupported'] === true && Object.keys(values).length > 0) printMessage(`warning: ${problem}`)
   else
     throw new CliError(
       problem,
       exitCodes.failed,
-      'Pass the output of "helm get values RELEASE -o yaml", or a file that has all values.',
+      'Pass the output of "helm get values RELEASE -o yaml", or a file that has all values and no post-renderers.',
     )
 }

@@ -9,7 +9,7 @@ export interface EmbeddedValues {
   readonly values: Mapping
   /** Where the values are, such as `spec.values of the HelmRelease`. */
   readonly location: string
-  /** The fields that supply further values, which `values` lacks. */
+  /** The fields that supply further values or change the rendered objects. */
   readonly unreadFields: readonly string[]
 }
 
@@ -79,13 +79,22 @@ export function findEmbeddedValues(documents: readonly unknown[]): EmbeddedValue
     return documents.length === 1 && isObject(only) && !('kind' in only) ? findSubchart(only) : undefined
   }
   const { location, unreadFields, values: given } = release
-  const values = (typeof given === 'string' ? decodeUserFile(Buffer.from(given))[0] : given) ?? {}
+  const [first, ...others] = typeof given === 'string' ? decodeUserFile(Buffer.from(given)) : [given]
+  if (others.length > 0) throw new Error(`${location} has ${others.length + 1} documents; merge them into one`)
+  const values = first ?? {}
   if (!isObject(values)) throw new Error(`${location} must be a mapping`)
   const subchart = findSubchart(values)
   return subchart === undefined
     ? { values, location, unreadFields }
     : { values: subchart.values, location: `${subchart.location} in ${location}`, unreadFields }
 }
+
+const UNREAD_RELEASE_FIELDS: readonly string[] = [
+  'spec.valuesFrom',
+  'spec.chart.spec.valuesFiles',
+  'spec.chart.spec.valuesFile',
+  'spec.postRenderers',
+]
 
 interface Release extends Omit<EmbeddedValues, 'values'> {
   readonly chart: string
@@ -101,7 +110,7 @@ function listReleases(document: unknown): Release[] {
       chart: typeof chart === 'string' ? chart : '',
       values: lookUp(document, 'spec.values'),
       location: 'spec.values of the HelmRelease',
-      unreadFields: ['spec.valuesFrom', 'spec.chart.spec.valuesFiles'].filter((one) => hasItems(document, one)),
+      unreadFields: UNREAD_RELEASE_FIELDS.filter((one) => hasItems(document, one)),
     }
     return [release]
   }

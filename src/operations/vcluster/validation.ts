@@ -11,6 +11,8 @@ import { resolveIsolation } from '../../manager/isolation/profiles.ts'
 import { validateSleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { resolveDns } from '../../manager/networking/dns-settings.ts'
 import { resolveKubeconfigSecrets } from '../../manager/runtime/kubeconfigs/formats.ts'
+import { resolveAuthenticationAndAudit } from '../../manager/runtime/settings/authentication-audit.ts'
+import { resolveIssuer } from '../../manager/runtime/settings/issuer.ts'
 import { checkTenantRules } from '../../syncer/policy/tenant-rules.ts'
 
 const EXAMPLE_OWNER = { namespace: 'default', name: 'default' }
@@ -49,6 +51,8 @@ export function findSpecProblem(spec: Partial<VirtualClusterSpec>): string | und
     checkSchema(spec)
     checkInit(spec.init)
     resolveKubeconfigSecrets(spec.kubeconfigSecrets, EXAMPLE_OWNER)
+    const whole = spec as VirtualClusterSpec
+    resolveAuthenticationAndAudit(whole, undefined, resolveIssuer({ spec: whole, metadata: EXAMPLE_OWNER }))
     return undefined
   } catch (error) {
     return `its equivalent is invalid: ${(error as Error).message}`
