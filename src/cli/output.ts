@@ -2,7 +2,7 @@
  * Results go to standard output: a table for people, JSON or YAML for programs. Progress goes to standard error. Every
  * function here escapes control characters, so commands need not know which text came from a tenant.
  */
-import { dump } from 'js-yaml'
+import { dumpYaml } from '../machinery/codec/yaml/dump.ts'
 import { createJsonLog } from '../cluster/log.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
@@ -38,7 +38,7 @@ export function formatYaml(value: unknown): string {
   const marked = JSON.stringify(value).replace(/[^ -~]/g, (character) =>
     escapeForTerminal(character).replace('\\u', `\\u0001${marker}`),
   )
-  return dump(parseJson(marked), { noRefs: true, lineWidth: -1 }).replaceAll(`\\x01${marker}`, '\\u')
+  return dumpYaml(parseJson(marked), { noRefs: true, lineWidth: -1 }).replaceAll(`\\x01${marker}`, '\\u')
 }
 
 /** Prints a message for people on standard error. */

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
-import { dump } from 'js-yaml'
+import { dumpYaml } from '../machinery/codec/yaml/dump.ts'
 import { decodeUserFile } from '../machinery/codec/user-file.ts'
 import { readNonEmptyString } from '../machinery/json-value.ts'
 import type { Connection } from './connection.ts'
@@ -291,5 +291,5 @@ export function formatKubeconfig(name: string, connection: Connection, proxyUrl?
     'current-context': name,
   }
   // The JSON round trip removes undefined fields.
-  return dump(parseJson(JSON.stringify(config)), { lineWidth: -1 })
+  return dumpYaml(parseJson(JSON.stringify(config)), { lineWidth: -1 })
 }

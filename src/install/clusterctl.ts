@@ -2,7 +2,7 @@
  * Generates the files from which clusterctl installs Tenantry. There are two providers, because clusterctl looks for
  * cluster templates in the infrastructure provider.
  */
-import { dump } from 'js-yaml'
+import { dumpYaml } from '../machinery/codec/yaml/dump.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { infrastructureCrds } from '../manager/cluster-api/crds.ts'
@@ -81,7 +81,7 @@ function parseVersionPart(version: string, part: number): number {
 }
 
 function formatYaml(...objects: readonly object[]): string {
-  return objects.map((one) => dump(one, { noRefs: true, lineWidth: -1 })).join('---\n')
+  return objects.map((one) => dumpYaml(one, { noRefs: true, lineWidth: -1 })).join('---\n')
 }
 
 function formatComponents(namespace: string, objects: readonly KubeObject[]): string {

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { dump } from 'js-yaml'
+import { dumpYaml } from '../../machinery/codec/yaml/dump.ts'
 import { buildClusterctlConfig, buildClusterctlFiles } from '../../install/clusterctl.ts'
 import { readManagerDefaults } from '../../install/manager-defaults.ts'
 import { usesVolume } from '../../install/database.ts'
@@ -130,6 +130,6 @@ function printObjects(objects: readonly KubeObject[], format: string): void {
   const text =
     format === 'json'
       ? `${JSON.stringify(list, null, 2)}\n`
-      : objects.map((one) => dump(one, { noRefs: true, lineWidth: -1 })).join('---\n')
+      : objects.map((one) => dumpYaml(one, { noRefs: true, lineWidth: -1 })).join('---\n')
   process.stdout.write(text)
 }

@@ -1,5 +1,6 @@
 /** Formats a kubeconfig with inline certificates. */
-import { dump, load } from 'js-yaml'
+import { load } from 'js-yaml'
+import { dumpYaml } from '../../machinery/codec/yaml/dump.ts'
 
 export interface KubeconfigParts {
   /** The name of the cluster, user and context. */
@@ -17,7 +18,7 @@ interface AdminKubeconfig {
 }
 
 /** The manager compares the text with stored Secrets, so another layout would rewrite all of them. */
-const formatYaml = (config: object): string => dump(config, { lineWidth: -1, seqNoIndent: true })
+const formatYaml = (config: object): string => dumpYaml(config, { lineWidth: -1, seqNoIndent: true })
 
 /** Returns an admin kubeconfig with a different server URL. Every reconciliation calls this, so it parses nothing. */
 export function withServer(text: string, server: string): string {

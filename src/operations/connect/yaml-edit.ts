@@ -3,7 +3,8 @@
  * original lines of every top-level key and list item whose value is unchanged.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { CORE_SCHEMA, dump, load } from 'js-yaml'
+import { CORE_SCHEMA, load } from 'js-yaml'
+import { dumpYaml } from '../../machinery/codec/yaml/dump.ts'
 
 type Mapping = Readonly<Record<string, unknown>>
 
@@ -16,7 +17,7 @@ interface Block {
 
 const isComment = (line: string): boolean => /^\s*#/.test(line)
 const isContent = (line: string): boolean => line.trim() !== '' && !isComment(line)
-const formatLines = (value: unknown): string[] => dump(value, { lineWidth: -1, noRefs: true }).trimEnd().split('\n')
+const formatLines = (value: unknown): string[] => dumpYaml(value, { lineWidth: -1, noRefs: true }).trimEnd().split('\n')
 
 /** Returns YAML text for `value` that keeps as much of `original` as possible. */
 export function updateYamlText(original: string, value: Mapping): string {

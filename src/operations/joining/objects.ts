@@ -2,7 +2,8 @@
  * The objects that let nodes join a virtual cluster. `kubeadm init` creates them in an ordinary cluster, and `kubeadm
  * join` looks them up by name.
  */
-import { dump, load } from 'js-yaml'
+import { load } from 'js-yaml'
+import { dumpYaml } from '../../machinery/codec/yaml/dump.ts'
 import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -58,7 +59,7 @@ export function refreshClusterConfiguration(stored: string, { server, version }:
   const before = load(stored) as Readonly<Record<string, unknown>>
   const current = { controlPlaneEndpoint: formatEndpoint(server), kubernetesVersion: version }
   const isCurrent = Object.entries(current).every(([field, value]) => before[field] === value)
-  return isCurrent ? stored : dump({ ...before, ...current })
+  return isCurrent ? stored : dumpYaml({ ...before, ...current })
 }
 
 /** Returns a stored configuration in which the current cluster domain replaces an earlier one. A domain of the tenant's stays. */
@@ -104,14 +105,14 @@ export function buildJoinObjects(facts: JoinFacts): ResourceObject[] {
     ...grantConfigMapRead('kubeadm:bootstrap-signer-clusterinfo', 'kube-public', CLUSTER_INFO, [
       { kind: 'User', name: 'system:anonymous' },
     ]),
-    buildConfigMap({ ...system, name: KUBEADM_CONFIG }, { ClusterConfiguration: dump(cluster) }),
+    buildConfigMap({ ...system, name: KUBEADM_CONFIG }, { ClusterConfiguration: dumpYaml(cluster) }),
     ...grantConfigMapRead(
       'kubeadm:nodes-kubeadm-config',
       'kube-system',
       KUBEADM_CONFIG,
       groups(BOOTSTRAP_GROUP, NODES_GROUP),
     ),
-    buildConfigMap({ ...system, name: KUBELET_CONFIG }, { kubelet: dump(kubelet) }),
+    buildConfigMap({ ...system, name: KUBELET_CONFIG }, { kubelet: dumpYaml(kubelet) }),
     ...grantConfigMapRead(
       'kubeadm:kubelet-config',
       'kube-system',

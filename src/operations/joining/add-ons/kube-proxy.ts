@@ -1,5 +1,5 @@
 /** The add-on that routes Service traffic: kube-proxy. */
-import { dump } from 'js-yaml'
+import { dumpYaml } from '../../../machinery/codec/yaml/dump.ts'
 import { buildServerEnv, type AddOn } from './contract.ts'
 import { buildServiceAccount, bindServiceAccount, buildConfigMap, kernel, buildDaemonSet } from './objects.ts'
 
@@ -13,7 +13,7 @@ export const kubeProxy: AddOn = {
       kind: 'KubeProxyConfiguration',
       clusterCIDR: facts.pods,
     }
-    const map = buildConfigMap(NAME, { 'config.conf': dump(config) })
+    const map = buildConfigMap(NAME, { 'config.conf': dumpYaml(config) })
     const pod = {
       containers: [
         {
