@@ -7,7 +7,7 @@
  * ```
  */
 export { resources } from './client/resources.ts'
-export { createLimitedKubeconfig, extendVirtualCluster } from './manager/api/operations.ts'
+export { extendVirtualCluster } from './manager/api/operations.ts'
 export type { LimitedAccess } from './client/limited-access.ts'
 export { StatusError } from './machinery/status.ts'
 export type { Client, Informer, InformerEvent, Resource, WatchEvent } from './client/contract.ts'
@@ -19,6 +19,7 @@ export type { HostRules, VirtualCluster, VirtualClusterClass, VirtualClusterSpec
 export { createCluster, HostCluster, type CreateClusterOptions, type TestCluster } from './in-process/host.ts'
 export type { TestVirtualCluster } from './in-process/handle.ts'
 export {
+  createLimitedKubeconfig,
   createVirtualCluster,
   deleteVirtualClusters,
   forkVirtualCluster,

@@ -77,7 +77,7 @@ export async function openHandle(
     client: new DefaultingClient(remote ?? (await host.manager()).controlPlane(metadata.uid!)!.admin),
     url: endpoint!,
     kubeconfig,
-    addUser: (user) => addUser(kubeconfig, user, host.reporting.warn, clients),
+    addUser: (user) => addUser(parseKubeconfig(kubeconfig), user, host.reporting.warn, clients),
     close,
     [Symbol.asyncDispose]: close,
   }

@@ -2,18 +2,17 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
+import type { Connection } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
+import { HttpsClient } from '../client/https.ts'
 import { waitForReadyNodes, waitForDefaultServiceAccount } from '../client/informer/wait.ts'
-import { parseKubeconfig } from '../client/kubeconfig.ts'
+import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import { startHost, createManager } from '../manager/setup.ts'
-import type { Cluster } from '../cluster/contract.ts'
 import { silentLog } from '../cluster/log.ts'
 import { Runtime } from '../cluster/runtime/runtime.ts'
 import { openStore } from '../cluster/storage/store.ts'
 import type { Log } from '../controllers/contract.ts'
 import type { HostControllerSet } from '../controllers/controller-sets.ts'
-import type { HostRules } from '../syncer/policy/host-rules.ts'
 import type { Manager } from '../manager/manager.ts'
 import { checkPatches } from '../syncer/policy/patches/compile.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
@@ -33,13 +32,11 @@ export interface CreateClusterOptions extends Definitions, HostSettings {
   readonly controllers?: HostControllerSet
   /** Receives the clusters' log messages. @default no logging */
   readonly log?: Log
-  /** Receives the library's warnings, such as those about a fork. @default `log`, else `process.emitWarning` */
-  readonly onWarning?: (message: string) => void
 }
 
 /** A cluster in this process. */
 export interface TestCluster extends AsyncDisposable {
-  /** An in-process client that acts as a member of system:masters. */
+  /** An in-process client that acts as a member of system:masters, or the kubeconfig's user for an existing cluster. */
   readonly client: Client
   /** The URL of the API server, such as `https://127.0.0.1:40123`. */
   readonly url: string
@@ -51,10 +48,9 @@ export interface TestCluster extends AsyncDisposable {
   close(): Promise<void>
 }
 
-/** Starts an embedded cluster with a scheduler and simulated nodes, and resolves when it is ready. */
+/** Starts an embedded cluster with a scheduler and simulated nodes, or connects to an existing one. Resolves when it is ready. */
 export async function createCluster(options: CreateClusterOptions = {}): Promise<HostCluster> {
-  const log = options.log ?? silentLog
-  const store = options.store ?? 'memory'
+  const { existing, log = silentLog, controllers = 'all', nodes = 3 } = options
   if (options.rules?.patches !== undefined) checkPatches(options.rules.patches, options.rules.customResources ?? {})
   const warn =
     options.onWarning ??
@@ -62,27 +58,13 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
       options.log === undefined ? process.emitWarning(message, 'TenantryWarning') : log.warn(message))
   for (const warning of listUnknownOptions(options, HOST_OPTIONS)) warn(warning)
   const definitions = await readDefinitions(options.crds, warn)
-  const temporary = options.dataDir === undefined
-  const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'tenantry-'))
-  const runtime = new Runtime({ log, store: await openStore({ store, dataDir }) })
-  const cluster = await startHost(runtime, options)
-  const { rules, controllers = 'all', nodes = 3 } = options
-  const egress = options.egress ?? options.reach
-  const host = new HostCluster({
-    cluster,
-    runtime,
-    log,
-    warn,
-    store,
-    dataDir,
-    temporary,
-    ...(egress === undefined ? {} : { egress }),
-    ...(rules === undefined ? {} : { rules }),
-  })
+  const backend = existing === undefined ? await startEmbedded(options, log) : await connectExisting(existing, log)
+  const host = new HostCluster(backend, { log, warn })
   try {
-    if (controllers === 'all' || controllers === 'nodes') await waitForReadyNodes(host.client, nodes)
-    if (controllers === 'all') await waitForDefaultServiceAccount(host.client)
-    await installDefinitions(parseKubeconfig(host.kubeconfig), definitions, log)
+    if (existing === undefined && (controllers === 'all' || controllers === 'nodes'))
+      await waitForReadyNodes(host.client, nodes)
+    if (existing === undefined && controllers === 'all') await waitForDefaultServiceAccount(host.client)
+    await installDefinitions(backend.connection, definitions, log)
   } catch (error) {
     await host[Symbol.asyncDispose]()
     throw error
@@ -90,16 +72,65 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   return host
 }
 
-interface HostParts {
-  readonly cluster: Cluster
-  readonly runtime: Runtime
+/** The API server behind a host. */
+interface Backend {
+  readonly client: Client
+  /** Unlike `kubeconfig`, this includes a credential plugin. */
+  readonly connection: Connection
+  readonly kubeconfig: string
+  /** Absent for an existing cluster. */
+  readonly createManager?: () => Manager
+  stop(): Promise<void>
+}
+
+interface Reporting {
   readonly log: Log
   readonly warn: (message: string) => void
-  readonly store: 'sqlite' | 'memory'
-  readonly dataDir: string
-  readonly temporary: boolean
-  readonly egress?: EgressOptions
-  readonly rules?: Partial<HostRules>
+}
+
+async function startEmbedded(options: CreateClusterOptions, log: Log): Promise<Backend> {
+  const { store = 'memory', rules, egress = options.reach } = options
+  const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'tenantry-'))
+  const runtime = new Runtime({ log, store: await openStore({ store, dataDir }) })
+  const cluster = await startHost(runtime, options)
+  const { client, kubeconfig } = cluster
+  const connection = parseKubeconfig(kubeconfig)
+  return {
+    client,
+    connection,
+    kubeconfig,
+    createManager: () =>
+      createManager({
+        runtime,
+        log,
+        store,
+        dataDir,
+        ...(egress !== undefined && { egress }),
+        ...(rules !== undefined && { rules }),
+        connection,
+        host: client,
+        embedded: cluster,
+        keepsDedicated: true,
+      }),
+    async stop() {
+      await cluster.stop()
+      await runtime.close()
+      if (options.dataDir === undefined) rmSync(dataDir, { recursive: true, force: true })
+    },
+  }
+}
+
+async function connectExisting(
+  { kubeconfig: path, context }: NonNullable<HostSettings['existing']>,
+  log: Log,
+): Promise<Backend> {
+  const connection = await loadKubeconfig({
+    ...(path !== undefined && { path }),
+    ...(context !== undefined && { context }),
+  })
+  log.info(`using the existing cluster at ${connection.server}`)
+  const client = new HttpsClient(connection)
+  return { client, connection, kubeconfig: formatKubeconfig('existing', connection), stop: () => client.close() }
 }
 
 /** A cluster that can run virtual clusters. The manager starts with the first virtual cluster. */
@@ -107,43 +138,41 @@ export class HostCluster implements TestCluster {
   readonly client: Client
   readonly url: string
   readonly kubeconfig: string
-  readonly #parts: HostParts
+  readonly #backend: Backend
+  readonly #reporting: Reporting
   readonly #clients = new AsyncDisposableStack()
   #manager: Promise<Manager> | undefined
   #closing: Promise<void> | undefined
 
-  constructor(parts: HostParts) {
-    this.#parts = parts
-    this.client = new DefaultingClient(parts.cluster.client)
-    this.url = parts.cluster.url
-    this.kubeconfig = parts.cluster.kubeconfig
+  constructor(backend: Backend, reporting: Reporting) {
+    this.#backend = backend
+    this.#reporting = reporting
+    this.client = new DefaultingClient(backend.client, backend.connection.namespace)
+    this.url = backend.connection.server
+    this.kubeconfig = backend.kubeconfig
   }
 
   /** @internal */
-  get reporting(): Pick<HostParts, 'log' | 'warn'> {
-    return this.#parts
+  get reporting(): Reporting {
+    return this.#reporting
+  }
+
+  /** @internal */
+  get connection(): Connection {
+    return this.#backend.connection
   }
 
   /** Returns the manager, and starts it on the first call. */
   manager(): Promise<Manager> {
-    return (this.#manager ??= this.#startManager())
-  }
-
-  async #startManager(): Promise<Manager> {
-    const connection = parseKubeconfig(this.#parts.cluster.kubeconfig)
-    const manager = createManager({
-      ...this.#parts,
-      connection,
-      host: this.#parts.cluster.client,
-      embedded: this.#parts.cluster,
-      keepsDedicated: true,
-    })
-    await manager.start()
-    return manager
+    const create = this.#backend.createManager
+    if (create !== undefined) return (this.#manager ??= startManager(create))
+    return Promise.reject(
+      new Error('an existing cluster has its own manager: create virtual clusters there with "tenantry create"'),
+    )
   }
 
   addUser(user: User): Promise<AddedUser> {
-    return addUser(this.kubeconfig, user, this.#parts.warn, this.#clients)
+    return addUser(this.connection, user, this.#reporting.warn, this.#clients)
   }
 
   /** A property, so that it can be passed to a hook of the test runner. */
@@ -166,8 +195,12 @@ export class HostCluster implements TestCluster {
   async #stop(): Promise<void> {
     await this.#clients.disposeAsync()
     await (await this.#manager)?.stop()
-    await this.#parts.cluster.stop()
-    await this.#parts.runtime.close()
-    if (this.#parts.temporary) rmSync(this.#parts.dataDir, { recursive: true, force: true })
+    await this.#backend.stop()
   }
+}
+
+async function startManager(create: () => Manager): Promise<Manager> {
+  const manager = create()
+  await manager.start()
+  return manager
 }

@@ -11,6 +11,15 @@ export interface Definitions {
 }
 
 export interface HostSettings {
+  /** Uses an existing cluster instead of starting one. Closing leaves that cluster running and unchanged. */
+  readonly existing?: {
+    /** The path of the kubeconfig. @default the files in KUBECONFIG, else ~/.kube/config */
+    readonly kubeconfig?: string
+    /** The context in the kubeconfig. @default the current context */
+    readonly context?: string
+  }
+  /** Receives the library's warnings, such as those about a fork. @default `log`, else `process.emitWarning` */
+  readonly onWarning?: (message: string) => void
   /** 'sqlite' is persistent; 'memory' loses its data when the process exits. @default 'memory' */
   readonly store?: 'sqlite' | 'memory'
   /** The directory for stored data. @default a temporary directory, removed on close */

@@ -1,6 +1,9 @@
 /** Finds misspelled options, which no compiler reports to JavaScript callers or under a test runner that strips types. */
+import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
+import type { LimitedAccess } from '../client/limited-access.ts'
 import { virtualClusterCrd } from '../manager/api/crd.ts'
 import { findSimilar } from '../operations/similar.ts'
+import { RULE_TYPES } from '../syncer/policy/rule-validation.ts'
 import type { BackupLocation, ClusterSelection, HostSettings, RestoreOptions, User } from './options.ts'
 
 /** The part of an OpenAPI schema that names fields. A schema without any of these members accepts everything. */
@@ -18,16 +21,16 @@ function defineOptions<T, Extra extends string = never>(
   return { properties }
 }
 
-export const HOST_OPTIONS = defineOptions<
-  HostSettings,
-  'crds' | 'nodes' | 'controllers' | 'log' | 'onWarning' | 'name' | 'address'
->({
+const EGRESS_OPTIONS = defineOptions<EgressOptions>({ denied: {}, allowed: {}, outside: {} })
+
+export const HOST_OPTIONS = defineOptions<HostSettings, 'crds' | 'nodes' | 'controllers' | 'log' | 'name' | 'address'>({
   store: {},
   dataDir: {},
   port: {},
-  egress: {},
-  reach: {},
-  rules: {},
+  existing: defineOptions<NonNullable<HostSettings['existing']>>({ kubeconfig: {}, context: {} }),
+  egress: EGRESS_OPTIONS,
+  reach: EGRESS_OPTIONS,
+  rules: { properties: Object.fromEntries(Object.keys(RULE_TYPES).map((name) => [name, {}])) },
   crds: {},
   nodes: {},
   controllers: {},
@@ -35,6 +38,11 @@ export const HOST_OPTIONS = defineOptions<
   onWarning: {},
   name: {},
   address: {},
+})
+export const ACCESS_OPTIONS = defineOptions<LimitedAccess>({
+  clusterRole: {},
+  serviceAccount: {},
+  expirationSeconds: {},
 })
 export const USER_OPTIONS = defineOptions<User>({ name: {}, groups: {} })
 export const SELECTION_OPTIONS = defineOptions<ClusterSelection>({ namespace: {}, name: {}, labelSelector: {} })

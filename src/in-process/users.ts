@@ -4,7 +4,7 @@ import type { Connection } from '../client/connection.ts'
 import type { Client, Resource } from '../client/contract.ts'
 import { HttpsClient } from '../client/https.ts'
 import { waitForObjects } from '../client/informer/wait.ts'
-import { formatKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
+import { formatKubeconfig } from '../client/kubeconfig.ts'
 import { ADDED_USER_PREFIX } from '../controllers/certificates/signers.ts'
 import { requestOf } from '../machinery/pki/new-request.ts'
 import { DefaultingClient } from './client.ts'
@@ -24,15 +24,15 @@ export interface AddedUser {
   readonly kubeconfig: string
 }
 
-/** Returns a client of a new user of the cluster with this admin kubeconfig. `cleanup` closes the client. */
+/** Returns a client of a new user of the cluster with this admin connection. `cleanup` closes the client. */
 export async function addUser(
-  kubeconfig: string,
+  admin: Connection,
   user: User,
   warn: (message: string) => void,
   cleanup: AsyncDisposableStack,
 ): Promise<AddedUser> {
   if (cleanup.disposed) throw new Error('this cluster is closed')
-  const connection = await createUser(parseKubeconfig(kubeconfig), user, warn)
+  const connection = await createUser(admin, user, warn)
   const client = cleanup.adopt(new DefaultingClient(new HttpsClient(connection)), (own) => own.close())
   return { client, kubeconfig: formatKubeconfig(user.name, connection) }
 }

@@ -2,13 +2,18 @@
 import type { Client } from '../client/contract.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
+import type { LimitedAccess } from '../client/limited-access.ts'
 import { resources } from '../client/resources.ts'
 import { listExposedFields } from '../operations/init-secret-content.ts'
 import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new-cluster.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
 import { buildForkOptions } from '../manager/api/fork.ts'
-import { readCurrent, rotateCredentials as rotate } from '../manager/api/operations.ts'
+import {
+  createLimitedKubeconfig as createUnchecked,
+  readCurrent,
+  rotateCredentials as rotate,
+} from '../manager/api/operations.ts'
 import type { VirtualClusterSpec } from '../manager/api/public-types.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -17,7 +22,7 @@ import { runCommand, TIMEOUT_SECONDS } from './commands.ts'
 import { deleteAndWait, openHandle, openOnHost, type ClusterReference, type TestVirtualCluster } from './handle.ts'
 import type { HostCluster } from './host.ts'
 import type { ClusterSelection, Definitions, ForkSettings, Upgrading } from './options.ts'
-import { listUnknownOptions, SELECTION_OPTIONS, VIRTUAL_CLUSTER_OPTIONS } from './unknown-options.ts'
+import { ACCESS_OPTIONS, listUnknownOptions, SELECTION_OPTIONS, VIRTUAL_CLUSTER_OPTIONS } from './unknown-options.ts'
 
 export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec>, Definitions, Upgrading {
   /** The name of the VirtualCluster, unique in its namespace. */
@@ -126,6 +131,19 @@ export function pauseVirtualCluster(cluster: ClusterReference): Promise<void> {
 export async function resumeVirtualCluster(cluster: ClusterReference): Promise<TestVirtualCluster> {
   await setPaused(cluster, false)
   return openHandle(cluster.host, await readCurrent(cluster))
+}
+
+/** Returns a kubeconfig with a service account token in place of the admin certificate. */
+export async function createLimitedKubeconfig(
+  cluster: Pick<TestVirtualCluster, 'host' | 'object' | 'client' | 'kubeconfig'>,
+  access: LimitedAccess,
+): Promise<string> {
+  warnOfUnknownAccess(cluster.host, access)
+  return createUnchecked(cluster, access)
+}
+
+export function warnOfUnknownAccess(host: HostCluster, access: LimitedAccess): void {
+  for (const warning of listUnknownOptions(access, ACCESS_OPTIONS)) host.reporting.warn(warning)
 }
 
 /** Revokes the admin kubeconfigs, including `cluster.kubeconfig`, and returns their replacements. */

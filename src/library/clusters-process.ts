@@ -21,20 +21,22 @@ export class ClustersProcess {
   readonly #child: ChildProcess
   readonly #waiting = new Map<number, PendingRequest>()
   readonly #log: Log | undefined
+  readonly #onWarning: ((message: string) => void) | undefined
   readonly #endHandlers: (() => void)[] = []
   readonly #exited: Promise<void>
   #last = 0
   #ended: Error | undefined
 
-  static async start(log: Log | undefined): Promise<ClustersProcess> {
+  static async start(log: Log | undefined, onWarning?: (message: string) => void): Promise<ClustersProcess> {
     const { NODE_OPTIONS: _, NODE_TEST_CONTEXT: __, NODE_V8_COVERAGE: ___, ...env } = process.env
     const worker = fileURLToPath(ownFile(import.meta.url, 'library/worker'))
     const child = spawn(await findNodeBinary(env), [worker], { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
-    return new ClustersProcess(child, log)
+    return new ClustersProcess(child, log, onWarning)
   }
 
-  private constructor(child: ChildProcess, log: Log | undefined) {
+  private constructor(child: ChildProcess, log: Log | undefined, onWarning?: (message: string) => void) {
     this.#child = child
+    this.#onWarning = onWarning
     this.#log = log
     child.on('message', (message) => this.#handleMessage(message as WorkerMessage))
     this.#exited = new Promise((resolve) => {
@@ -182,9 +184,10 @@ export class ClustersProcess {
     this.#child.send(message, () => undefined)
   }
 
-  /** Reports to the log, or without one as a process warning. */
+  /** Reports to `onWarning`, else to the log, else as a process warning. */
   warn(message: string): void {
-    if (this.#log === undefined) process.emitWarning(message, 'TenantryWarning')
+    if (this.#onWarning !== undefined) this.#onWarning(message)
+    else if (this.#log === undefined) process.emitWarning(message, 'TenantryWarning')
     else this.#log.warn(message)
   }
 

@@ -89,13 +89,6 @@ export interface List<T> {
 }
 
 export interface CreateClusterOptions extends Definitions, HostSettings {
-  /** Uses an existing cluster instead of starting one. Closing leaves that cluster running and unchanged. */
-  readonly existing?: {
-    /** The path of the kubeconfig. @default the files in KUBECONFIG, else ~/.kube/config */
-    readonly kubeconfig?: string
-    /** The context in the kubeconfig. @default the current context */
-    readonly context?: string
-  }
   /** The number of simulated nodes. They are ready when the promise resolves. @default 3 */
   readonly nodes?: number
   /**

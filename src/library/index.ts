@@ -10,6 +10,7 @@
  * ```
  */
 import { resolve } from 'node:path'
+import type { LimitedAccess } from '../client/limited-access.ts'
 import type {
   BackupLocation,
   ClusterSelection,
@@ -18,6 +19,7 @@ import type {
   StoredBackup,
 } from '../in-process/options.ts'
 import { createPausedHandle } from '../in-process/paused.ts'
+import { createLimitedKubeconfig as createUnchecked } from '../manager/api/operations.ts'
 import type { VirtualCluster } from '../manager/api/public-types.ts'
 import { openClient } from './client.ts'
 import { ClustersProcess } from './clusters-process.ts'
@@ -37,7 +39,7 @@ import { connectManager } from './remote-manager.ts'
 
 export { HostCluster } from './contract.ts'
 export { resources } from '../client/resources.ts'
-export { createLimitedKubeconfig, extendVirtualCluster, rotateCredentials } from '../manager/api/operations.ts'
+export { extendVirtualCluster, rotateCredentials } from '../manager/api/operations.ts'
 export type { LimitedAccess } from '../client/limited-access.ts'
 export type { BackupLocation, ClusterSelection, RestoreOptions, StoredBackup } from '../in-process/options.ts'
 export { StatusError } from '../machinery/status.ts'
@@ -64,8 +66,8 @@ export type {
 
 /** Starts a cluster with a scheduler and simulated nodes, or connects to an existing one. Resolves when it is ready. */
 export async function createCluster(options: CreateClusterOptions = {}): Promise<HostCluster> {
-  const { log, ...rest } = options
-  const running = await ClustersProcess.start(log)
+  const { log, onWarning, ...rest } = options
+  const running = await ClustersProcess.start(log, onWarning)
   try {
     const started = await running.request<Started>({
       do: 'start',
@@ -117,6 +119,15 @@ export async function pauseVirtualCluster({ host, object }: TestVirtualCluster):
 /** Starts a paused or sleeping virtual cluster. Use the result instead of the argument; closing either deletes the cluster. */
 export function resumeVirtualCluster({ host, object }: TestVirtualCluster): Promise<TestVirtualCluster> {
   return open(host, { name: 'resume', args: [object] })
+}
+
+/** Returns a kubeconfig with a service account token in place of the admin certificate. */
+export async function createLimitedKubeconfig(
+  cluster: Pick<TestVirtualCluster, 'host' | 'object' | 'client' | 'kubeconfig'>,
+  access: LimitedAccess,
+): Promise<string> {
+  await run(cluster.host, { name: 'checkAccess', args: [access] })
+  return createUnchecked(cluster, access)
 }
 
 export function listVirtualClusters(host: HostCluster, selection: ClusterSelection = {}): Promise<VirtualCluster[]> {

@@ -10,7 +10,7 @@ export type Request = Omit<Call, 'signal' | 'guard'>
 
 /** A request to the clusters' process. `cluster` is the number from a {@link Started}. */
 export type WorkerRequest =
-  | { readonly do: 'start'; readonly options: Omit<CreateClusterOptions, 'log'>; readonly logs: boolean }
+  | { readonly do: 'start'; readonly options: Omit<CreateClusterOptions, 'log' | 'onWarning'>; readonly logs: boolean }
   | { readonly do: 'virtual'; readonly call: OperationCall }
   | { readonly do: 'operate'; readonly call: OperationCall }
   | { readonly do: 'user'; readonly cluster: number; readonly user: User }

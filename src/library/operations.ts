@@ -1,6 +1,7 @@
 /** The functions of `tenantry/in-process` that the clusters' process runs for the test. A VirtualCluster stands for a handle. */
 import { waitForDefaultServiceAccount } from '../client/informer/wait.ts'
 import { deleteAndWait, type ClusterReference } from '../in-process/handle.ts'
+import { warnOfUnknownAccess } from '../in-process/virtual-clusters.ts'
 import * as library from '../index.ts'
 import type { OperationCall } from './contract.ts'
 
@@ -16,6 +17,7 @@ const operations = {
     library.forkVirtualCluster({ host, object }, options),
   pause: (host: Host, object: Reference) => library.pauseVirtualCluster({ host, object }),
   resume: (host: Host, object: Reference) => library.resumeVirtualCluster({ host, object }),
+  checkAccess: warnOfUnknownAccess,
   list: library.listVirtualClusters,
   delete: library.deleteVirtualClusters,
   backup: (host: Host, object: Reference, file: string) => library.backupVirtualCluster({ host, object }, file),

@@ -1,10 +1,9 @@
 /** The child process that runs a test's clusters. It serves requests until the test's process disconnects. */
 import type { Client } from '../client/contract.ts'
-import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
+import { formatKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import type { Connection } from '../client/connection.ts'
 import { Transport } from '../client/transport.ts'
 import { createCluster, type HostCluster } from '../index.ts'
-import { HOST_OPTIONS, listUnknownOptions } from '../in-process/unknown-options.ts'
 import { createUser } from '../in-process/users.ts'
 import type { Log } from '../controllers/contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
@@ -12,7 +11,6 @@ import { StatusError } from '../machinery/status.ts'
 import type { ControlPlane } from '../manager/engines/engine.ts'
 import type { Manager } from '../manager/manager.ts'
 import { serveBlockingCalls } from './blocking-channel.ts'
-import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import type { OperationCall } from './contract.ts'
 import type {
   Abort,
@@ -55,36 +53,13 @@ function serve(connection: Connection, kubeconfig: string): Started {
 }
 
 async function start({ options, logs }: WorkerRequest & { do: 'start' }): Promise<Started> {
-  const { existing, crds, ...rest } = options
-  const definitions = await readDefinitions(crds, warn)
-  if (existing !== undefined) {
-    const known = {
-      properties: { ...HOST_OPTIONS.properties, existing: { properties: { kubeconfig: {}, context: {} } } },
-    }
-    for (const warning of listUnknownOptions(options, known)) warn(warning)
-    const { kubeconfig: path, context } = existing
-    const connection = await loadKubeconfig({
-      ...(path !== undefined && { path }),
-      ...(context !== undefined && { context }),
-    })
-    log.info(`using the existing cluster at ${connection.server}`)
-    await installDefinitions(connection, definitions, log)
-    return serve(connection, formatKubeconfig('existing', connection))
-  }
-  host = await createCluster({ ...rest, ...(logs && { log }), onWarning: warn })
-  log.info(`host cluster is ready at ${host.url}`)
-  const connection = parseKubeconfig(host.kubeconfig)
-  await installDefinitions(connection, definitions, log)
-  return serve(connection, host.kubeconfig)
-}
-
-function requireEmbeddedHost(): HostCluster {
-  if (host !== undefined) return host
-  throw new Error('an existing cluster has its own manager: create virtual clusters there with "tenantry create"')
+  host = await createCluster({ ...options, ...(logs && { log }), onWarning: warn })
+  if (options.existing === undefined) log.info(`host cluster is ready at ${host.url}`)
+  return serve(host.connection, host.kubeconfig)
 }
 
 async function startVirtual({ call }: { readonly call: OperationCall }): Promise<Opened> {
-  const { object, kubeconfig } = await openVirtualCluster(requireEmbeddedHost(), call)
+  const { object, kubeconfig } = await openVirtualCluster(host!, call)
   return { object, ...(kubeconfig !== undefined && { started: serve(parseKubeconfig(kubeconfig), kubeconfig) }) }
 }
 
@@ -152,10 +127,10 @@ async function callClient(id: number, request: ForwardedRequest, signal: AbortSi
 async function handleRequest(id: number, request: WorkerRequest, signal: AbortSignal): Promise<unknown> {
   if (request.do === 'start') return start(request)
   if (request.do === 'virtual') return startVirtual(request)
-  if (request.do === 'operate') return runOperation(requireEmbeddedHost(), request.call)
-  if (request.do === 'manage') return callManager(await requireEmbeddedHost().manager(), request.call, signal)
+  if (request.do === 'operate') return runOperation(host!, request.call)
+  if (request.do === 'manage') return callManager(await host!.manager(), request.call, signal)
   if (request.do === 'manager') {
-    const manager = await requireEmbeddedHost().manager()
+    const manager = await host!.manager()
     return serveBlockingCalls<ManagerCall>((call) => callManager(manager, call))
   }
   if ('client' in request) return callClient(id, request, signal)

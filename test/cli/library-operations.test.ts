@@ -67,13 +67,38 @@ for (const [title, library] of Object.entries({ tenantry: published, 'tenantry/i
       ])
     })
 
+    it('connects to an existing cluster, and reports unknown options of a host to onWarning', async () => {
+      using folder = mkdtempDisposableSync(join(tmpdir(), 'tenantry-library-'))
+      const kubeconfig = join(folder.path, 'kubeconfig')
+      writeFileSync(kubeconfig, host.kubeconfig)
+      const received: string[] = []
+      const existing = await library.createCluster({
+        existing: { kubeconfig, contxt: 'a' },
+        egress: { alowed: [] },
+        reach: { outside: false, denid: [] },
+        rules: { serviceAccount: 'a', storageClases: [] },
+        onWarning: (message) => received.push(message),
+      })
+      await using _ = existing
+      assert.deepEqual(
+        received.map((message) => /did you mean "(.*)"/.exec(message)?.[1]),
+        ['existing.context', 'egress.allowed', 'reach.denied', 'rules.storageClasses'],
+      )
+      await writeNote(existing, 'through-existing')
+      await assert.rejects(readNote(await existing.addUser({ name: 'bob' }), 'through-existing'), { code: 403 })
+      await assert.rejects(library.createVirtualCluster({ host: existing, name: 'a' }), /has its own manager/)
+      await existing.close()
+      await readNote(host, 'through-existing')
+    })
+
     it('extends a virtual cluster, limits access to it and rotates its credentials', async () => {
       await using cluster = await library.createVirtualCluster({ host, name: 'a', ttl: '1h', labels: { suite: 'x' } })
       assert.deepEqual(cluster.object.metadata.labels, { suite: 'x' })
       const time = Date.parse(await library.extendVirtualCluster(cluster, '1d'))
       assert.equal(Math.round((time - Date.parse(cluster.object.metadata.creationTimestamp)) / 3_600_000), 25)
 
-      const viewer = await library.createLimitedKubeconfig(cluster, { clusterRole: 'view' })
+      const viewer = await library.createLimitedKubeconfig(cluster, { clusterRole: 'view', expiration: 600 })
+      assert.match(warnings.splice(0).join(), /^the option "expiration" is unknown/)
       const rotated = await library.rotateCredentials(cluster)
       await assert.rejects(listPods(cluster.kubeconfig), { code: 401 })
       await Promise.all([listPods(viewer), listPods(rotated.kubeconfig), rotated.client.list(resources.secrets)])
