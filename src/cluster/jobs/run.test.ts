@@ -4,16 +4,24 @@ import { Registry } from '../../apiserver/metrics/registry.ts'
 import { JobLimitError } from './contract.ts'
 import { registerJobMetrics } from './limits.ts'
 import { limitProcessMemory } from './process-memory.ts'
+import { JobReservations } from './reservations.ts'
 import { runJob } from './run.ts'
 
 const worker = new URL('testdata/job.ts', import.meta.url)
-const run = (input, more = {}) => runJob({ activity: 'the test', worker, input, ...more })
+const reservations = new JobReservations(() => 0)
+const run = (input, more = {}) => runJob(reservations, { activity: 'the test', worker, input, ...more })
 const isLimit = (pattern) => (error) => error instanceof JobLimitError && pattern.test(error.message)
 
 test('runJob returns the result after the process has exited', async () => {
   let pid
   assert.deepEqual(await run('return', { onItem: (item) => void (pid = item) }), Buffer.from('done'))
   assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
+})
+
+test('runJob starts no process while another parser has the only reservation', async () => {
+  // A started job would fail at its time limit, whose timer is due first.
+  const start = () => run('block', { timeoutMs: 1, signal: AbortSignal.timeout(50) })
+  await assert.rejects(reservations.take('parser', 1, start), { name: 'TimeoutError' })
 })
 
 test('runJob passes on the error of a job', () =>

@@ -8,6 +8,7 @@ import { Semaphore } from '../../machinery/semaphore.ts'
 import { JOB_MEMORY_BYTES, JOB_TIMEOUT_MS, JobFailedError, type Job, type JobMessage } from './contract.ts'
 import { abortAtLimit, type JobLimit } from './limits.ts'
 import { limitProcessMemory, measureProcess } from './process-memory.ts'
+import type { JobReservations } from './reservations.ts'
 
 export const MAX_JOBS = 2
 /** The heap limit is below the job's limit, so that V8 collects garbage before the process is killed for it. */
@@ -20,11 +21,12 @@ const slots = new Semaphore(MAX_JOBS)
  * Returns the result of a job, after its process has exited.
  * @throws JobLimitError, JobFailedError, the reason of the signal, or the error of `onItem`
  */
-export function runJob<Result, Item = never>(job: Job<Item>): Promise<Result> {
-  return slots.take(() => runUnqueuedJob<Result, Item>(job), job.signal)
+export function runJob<Result, Item = never>(reservations: JobReservations, job: Job<Item>): Promise<Result> {
+  const run = (): Promise<Result> => runUnqueuedJob<Result, Item>(job)
+  return slots.take(() => reservations.take('parser', JOB_MEMORY_BYTES, run, job.signal), job.signal)
 }
 
-/** Like {@link runJob}, for a job that waits for a tenant's server and would block the queue. The caller bounds their number. */
+/** Like {@link runJob}, for a job that waits for a tenant's server and would block the queue. The caller reserves its memory. */
 export async function runUnqueuedJob<Result, Item = never>(job: Job<Item>): Promise<Result> {
   const { activity, timeoutMs = JOB_TIMEOUT_MS } = job
   const failure = new AbortController()

@@ -122,20 +122,24 @@ export class CopyAdmission {
   admitBackup(
     target: CopyTarget,
     upload: Omit<InspectionRequest, 'rules'>,
+    stopped: AbortSignal,
   ): Promise<{ readonly usage: Usage; readonly isCopy: boolean }> {
-    const { store, signal, measureFreeBytes } = this.#options
+    const { store, budget, measureFreeBytes } = this.#options
+    const signal = AbortSignal.any([this.#options.signal, stopped])
     return this.#decide(target, async () => {
       const replaced = await store.measure(getKeyspaceId(target.id))
       const subject = 'the first part of the backup'
-      const result = await this.#inspecting.take(() =>
-        runJob<Inspection, Usage>({
-          activity: 'parsing the backup',
-          worker: ownFile(import.meta.url, 'cluster/backup/worker'),
-          input: { ...upload, rules: target.rules } satisfies InspectionRequest,
-          signal,
-          timeoutMs: INSPECTION_TIMEOUT_MS,
-          onItem: (usage) => this.#checkRoom(target, { subject, usage, replaced, hasHeadroom: true }),
-        }),
+      const result = await this.#inspecting.take(
+        () =>
+          runJob<Inspection, Usage>(budget.jobs, {
+            activity: 'parsing the backup',
+            worker: ownFile(import.meta.url, 'cluster/backup/worker'),
+            input: { ...upload, rules: target.rules } satisfies InspectionRequest,
+            signal,
+            timeoutMs: INSPECTION_TIMEOUT_MS,
+            onItem: (usage) => this.#checkRoom(target, { subject, usage, replaced, hasHeadroom: true }),
+          }),
+        signal,
       )
       if ('rejection' in result)
         throw result.hint ? new BackupError(result.rejection, result.hint) : new ContentError(result.rejection)

@@ -34,7 +34,7 @@ import { Semaphore } from '../../machinery/semaphore.ts'
 import { OWN_FIELDS_ANNOTATION } from '../api/effective-spec.ts'
 import { BackupServer, sha256Hex, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
 import { getUid, type StateId } from '../api/ids.ts'
-import { getQuarantineLevel } from '../api/quarantine.ts'
+import { getQuarantineLevel, type QuarantineLevel } from '../api/quarantine.ts'
 import type { Trials } from '../quarantine/trials.ts'
 import { readBackup } from '../../cluster/backup/file.ts'
 import { replaceAnnotations } from '../api/annotations.ts'
@@ -67,6 +67,12 @@ export interface SpoolOptions {
   readonly signal: AbortSignal
 }
 
+interface RunningTransfer extends Disposable {
+  readonly id: StateId
+  readonly verb: ExpectedTransfer['verb']
+  readonly stopped: AbortController
+}
+
 const REQUEST_PATTERN = /^(backup|restore):([0-9a-f]{64})$/
 /** Free space is checked after this many bytes. */
 const SPACE_CHECK_BYTES = 16 << 20
@@ -81,6 +87,8 @@ export class Transfers {
   readonly #uploaded = new Map<StateId, string>()
   /** The virtual clusters whose scheduled backup is being read. */
   readonly #spooling = new Set<string>()
+  /** The uploads and scheduled backups in progress. */
+  readonly #running = new Set<RunningTransfer>()
   /** Copies to and from the store run one at a time, which also bounds their memory. */
   readonly #copying = new Semaphore(1)
 
@@ -176,6 +184,14 @@ export class Transfers {
     this.#server.cancel(cluster)
   }
 
+  /** Ends the transfers of a state that a quarantine forbids. */
+  enforceQuarantine(id: StateId, level: QuarantineLevel): void {
+    for (const transfer of this.#running) {
+      const rejection = transfer.id === id ? findRejection(level, transfer.verb) : undefined
+      if (rejection !== undefined) transfer.stopped.abort(rejection)
+    }
+  }
+
   async forget(id: StateId): Promise<void> {
     this.#options.copies.release(id)
     await this.#options.uploads?.remove(id)
@@ -202,7 +218,7 @@ export class Transfers {
       authorize: (hash) =>
         this.#authorize(object, state, request.verb, hash).then(() => this.#begin(object, state.id, request.verb)),
       download: () => this.#download(object, state),
-      upload: (file, newVolumes) => this.#upload(object, findTarget, file, newVolumes),
+      upload: (file, newVolumes) => this.#upload(object, state.id, findTarget, file, newVolumes),
     }
     if (request.verb === 'backup' && state.state === 'kept') await this.#ensureTransferSecret(object)
     const endpoint = await this.#server.expect(request.hash, transfer, (await this.#kubeconfigHash(object)) ?? '')
@@ -213,8 +229,9 @@ export class Transfers {
   }
 
   /** Writes a backup to a temporary file, which the caller must delete, and returns its path. It loads no cluster. */
-  async spoolBackup(object: VirtualCluster, id: StateId, { transform, signal }: SpoolOptions): Promise<string> {
-    this.#begin(object, id, 'backup')
+  async spoolBackup(object: VirtualCluster, id: StateId, options: SpoolOptions): Promise<string> {
+    using transfer = this.#follow(object, id, 'backup')
+    const signal = AbortSignal.any([options.signal, transfer.stopped.signal])
     await this.#requireCurrentData(object, id)
     const place = this.#pendingRestores.createUploadPath()
     const scanned = await this.#options.storage.scanBackup(id, this.#describe(object, id))
@@ -223,11 +240,12 @@ export class Transfers {
     const bytes = file instanceof Readable ? file : Readable.from(file)
     this.#spooling.add(keyOf(object))
     try {
-      const checked = checkSpaceWhileWriting(transform?.(bytes) ?? bytes, place)
+      const checked = checkSpaceWhileWriting(options.transform?.(bytes) ?? bytes, place)
       await pipeline(checked, createWriteStream(place, { mode: 0o600 }), { signal })
       return place
     } catch (error) {
       await rm(place, { force: true })
+      transfer.stopped.signal.throwIfAborted()
       throw error
     } finally {
       bytes.destroy()
@@ -240,12 +258,18 @@ export class Transfers {
     const { trials } = this.#options
     // A strike may be newer than the request.
     const level = trials.blamed.get(getUid(object))?.level ?? getQuarantineLevel(object.status?.quarantine)
-    if (level === 'stopped' || (level !== 'none' && verb === 'restore'))
-      throw new TransferError(
-        409,
-        `the quarantine of the virtual cluster allows no ${verb}; see its condition Quarantined`,
-      )
+    const rejection = findRejection(level, verb)
+    if (rejection !== undefined) throw rejection
     trials.beginStep(id)
+  }
+
+  /** Like `#begin`, and lets a later quarantine abort the result until it is disposed. */
+  #follow(object: VirtualCluster, id: StateId, verb: ExpectedTransfer['verb']): RunningTransfer {
+    this.#begin(object, id, verb)
+    const forget = (): void => void this.#running.delete(transfer)
+    const transfer: RunningTransfer = { id, verb, stopped: new AbortController(), [Symbol.dispose]: forget }
+    this.#running.add(transfer)
+    return transfer
   }
 
   async #authorize(
@@ -330,10 +354,12 @@ export class Transfers {
 
   async #upload(
     object: VirtualCluster,
+    id: StateId,
     findTarget: () => Promise<CopyTarget>,
     file: AsyncIterable<Uint8Array>,
     newVolumes: boolean,
   ) {
+    using transfer = this.#follow(object, id, 'restore')
     const place = this.#pendingRestores.createUploadPath()
     try {
       await pipeline(
@@ -343,8 +369,11 @@ export class Transfers {
       )
       const { copies, markers } = this.#options
       const target = await findTarget()
-      const { id } = target
-      const { isCopy, usage } = await copies.admitBackup(target, { file: place, cluster: keyOf(object) })
+      const { isCopy, usage } = await copies.admitBackup(
+        target,
+        { file: place, cluster: keyOf(object) },
+        transfer.stopped.signal,
+      )
       await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage).catch(
         (error: unknown) => {
           copies.release(id)
@@ -373,6 +402,14 @@ export class Transfers {
       await markers.add(id, upload)
     })
   }
+}
+
+function findRejection(level: QuarantineLevel, verb: ExpectedTransfer['verb']): TransferError | undefined {
+  if (level === 'none' || (level !== 'stopped' && verb === 'backup')) return undefined
+  return new TransferError(
+    409,
+    `the quarantine of the virtual cluster allows no ${verb}; see its condition Quarantined`,
+  )
 }
 
 function parseRequest({

@@ -133,6 +133,7 @@ export class Reconciler {
     const adoption = describeAdoption(bound, state)
     const object = await context.statusWriter.ensureMetadata(bound, state.id, takes)
     if (adoption !== undefined) context.event(object, 'Warning', 'StateAdopted', adoption)
+    context.transfers.enforceQuarantine(state.id, getQuarantineLevel(object.status?.quarantine))
     await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
     return { ...subject, object, wantedClass: wanted }
   }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { systemClock } from '../../client/clock.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { formatAdminKubeconfig } from '../../cluster/pki/kubeconfig.ts'
+import { JobReservations } from '../../cluster/jobs/reservations.ts'
 import { createCluster, resources } from '../../index.ts'
 import { ensureInit } from '../runtime/actions/init.ts'
 import { applyContent } from './apply.ts'
@@ -17,7 +18,8 @@ const read = async ({ configMapKeyRef, secretKeyRef }) =>
 function buildTarget(t, { client, kubeconfig }, more = {}) {
   const wire = openWire(parseKubeconfig(kubeconfig), () => undefined)
   t.after(() => wire.close())
-  return { client, wire, clock: systemClock, signal: t.signal, onWait() {}, reserve() {}, ...more }
+  const jobs = new JobReservations(() => Infinity)
+  return { client, wire, jobs, clock: systemClock, signal: t.signal, onWait() {}, reserve() {}, ...more }
 }
 
 const INIT = {
@@ -135,25 +137,45 @@ test("applyContent keeps the values from a Secret out of Helm's messages", async
   assert.equal(await apply('key: [hunter2', 'error near hunter2'), 'spec.init.charts[0].valuesFrom is not valid YAML')
 })
 
-test('applyContent deletes the Job of a chart that was removed during its installation', async (t) => {
-  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
-  const { client } = cluster
-  const apply = async (init, signal = new AbortController().signal, clock = systemClock) =>
-    applyContent(buildTarget(t, cluster, { clock, signal }), await resolveContent(init, read), installWithJob)
-  const count = async () => {
-    const kinds = [resources.jobs, resources.secrets, resources.clusterrolebindings, resources.serviceaccounts]
-    const lists = await Promise.all(
-      kinds.map((one) => client.list(one, { fieldSelector: 'metadata.name=tenantry-helm' })),
-    )
-    return lists.flatMap(({ items }) => items).length
-  }
-  // The first pause is the wait for the Job.
+async function countJobParts({ client }) {
+  const kinds = [resources.jobs, resources.secrets, resources.clusterrolebindings, resources.serviceaccounts]
+  const lists = await Promise.all(
+    kinds.map((one) => client.list(one, { fieldSelector: 'metadata.name=tenantry-helm' })),
+  )
+  return lists.flatMap(({ items }) => items).length
+}
+
+/** Stops the installation at its first pause, which is the wait for the Job. */
+async function startJob(t, cluster, init) {
   const stopped = new AbortController()
   const clock = { after: () => (queueMicrotask(() => stopped.abort()), () => undefined) }
-  await assert.rejects(apply({ charts: [{ name: 'db', archive: 'H4sI' }] }, stopped.signal, clock))
-  assert.equal(await count(), 4)
-  await apply({ manifests: [{ inline: formatMap('rest') }] })
-  assert.equal(await count(), 0)
+  const target = buildTarget(t, cluster, { clock, signal: stopped.signal })
+  await assert.rejects(applyContent(target, await resolveContent(init, read), installWithJob))
+  assert.equal(await countJobParts(cluster), 4)
+}
+
+test('applyContent deletes the Job of a chart that was removed during its installation', async (t) => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  await startJob(t, cluster, { charts: [{ name: 'db', archive: 'H4sI' }] })
+  const rest = await resolveContent({ manifests: [{ inline: formatMap('rest') }] }, read)
+  await applyContent(buildTarget(t, cluster), rest, installWithJob)
+  assert.equal(await countJobParts(cluster), 0)
+})
+
+test('ensureInit deletes the Helm Job of a quarantined cluster and its permissions, once', async (t) => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  const init = { charts: [{ name: 'db', archive: 'H4sI' }] }
+  await startJob(t, cluster, init)
+  const strike = { time: '2026-01-01T00:00:00Z', cause: 'Crash', work: 'Reconcile' }
+  const object = { metadata: {}, spec: { init }, status: { quarantine: { strikes: { a: strike, b: strike } } } }
+  const context = { statusWriter: { getLatest: () => object }, signal: t.signal }
+  const runtime = { running: {} }
+  await ensureInit(context, { object, runtime }, {}, {}, cluster)
+  await runtime.running.helmJobDeletion
+  assert.equal(await countJobParts(cluster), 0)
+  const { helmJobDeletion } = runtime.running
+  await ensureInit(context, { object, runtime }, {}, {}, cluster)
+  assert.equal(runtime.running.helmJobDeletion, helmJobDeletion)
 })
 
 test('ensureInit starts no work for the content that a stored status describes', async () => {

@@ -15,7 +15,7 @@ const BATCH_LENGTH = 1 << 20
 
 /** Returns the objects of each entry, in the order in which they are applied. @throws InitError */
 export async function encodeManifests(
-  { signal, reserve }: Target,
+  { signal, jobs, reserve }: Target,
   all: readonly ManifestEntry[],
 ): Promise<Map<ManifestEntry, EncodedObject[]>> {
   const encoded = new Map<ManifestEntry, EncodedObject[]>()
@@ -42,7 +42,7 @@ export async function encodeManifests(
         entries: takeBatch(all.slice(encoded.size)),
         maxBodyBytes: MAX_BODY_BYTES,
       } as const
-      await runJob({ ...buildJob('parsing the manifest', task, signal), onItem })
+      await runJob(jobs, { ...buildJob('parsing the manifest', task, signal), onItem })
     }
     return encoded
   } catch (error) {

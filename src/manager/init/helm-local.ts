@@ -70,7 +70,8 @@ export function createLocalInstaller(memoryLimitBytes: number, egress: EgressOpt
   }
   return (target, chart, image) => {
     target.onWait('Helm waits for the charts of other virtual clusters')
-    return processes.take(() => install(target, chart, image), target.signal)
+    const { jobs, signal } = target
+    return processes.take(() => jobs.take('helm', memoryBytes, () => install(target, chart, image), signal), signal)
   }
 }
 

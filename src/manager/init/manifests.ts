@@ -5,6 +5,7 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { queryString, resourcePath } from '../../client/path.ts'
 import { retryTransient } from '../../client/retry.ts'
 import type { Call, Wire } from '../../client/transport.ts'
+import type { JobReservations } from '../../cluster/jobs/reservations.ts'
 import { decodeJson } from '../../machinery/codec/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
@@ -23,6 +24,7 @@ export interface Target {
   readonly wire: Wire
   readonly clock: Clock
   readonly signal: AbortSignal
+  readonly jobs: JobReservations
   /** Counts memory in the manager's budget until the attempt ends. @throws Error if the budget has no room */
   reserve(bytes: number): void
 }

@@ -8,13 +8,16 @@ import { buildJob, MAX_MASKED_LENGTH } from './tasks.ts'
 const MASK = '***'
 
 /** Returns a function that hides what the chart has from Secrets, in plain text and in base64. @throws InitError */
-export async function createMask({ signal, reserve }: Target, chart: ChartEntry): Promise<(message: string) => string> {
+export async function createMask(
+  { signal, jobs, reserve }: Target,
+  chart: ChartEntry,
+): Promise<(message: string) => string> {
   const password = chart.credentials?.password ?? ''
   const values = chart.spec.valuesFrom?.secretKeyRef === undefined ? '' : chart.values[0]!
   let words = ''
   try {
     if (password || values)
-      words = await runJob(buildJob('parsing the values', { type: 'secrets', password, values }, signal))
+      words = await runJob(jobs, buildJob('parsing the values', { type: 'secrets', password, values }, signal))
     reserve(Buffer.byteLength(words))
   } catch (error) {
     const cause = error instanceof JobFailedError ? ' is not valid YAML' : `: ${(error as Error).message}`

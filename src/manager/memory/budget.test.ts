@@ -99,3 +99,24 @@ test('budgetMetrics shows the usage and limit of each loaded cluster', () => {
   budget.release('a')
   assert.doesNotMatch(registry.render(), /ns\/a/)
 })
+
+test('MemoryBudget runs a second job only while the data leaves room for it', async () => {
+  const { budget, state } = createBudget()
+  const countStarted = async () => {
+    let count = 0
+    const { promise, resolve } = Promise.withResolvers()
+    const jobs = [1, 2].map(() => budget.jobs.take('parser', 96 * MIB, () => (count++, promise)))
+    await new Promise(setImmediate)
+    const started = count
+    resolve()
+    await Promise.all(jobs)
+    return started
+  }
+  const account = budget.admit(cluster('a'), 'packed', usage(430 * MIB))
+  assert.equal(await countStarted(), 2)
+  state.isShort = true
+  assert.equal(await countStarted(), 1)
+  state.isShort = false
+  account.report(usage(440 * MIB))
+  assert.equal(await countStarted(), 1)
+})

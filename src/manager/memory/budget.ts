@@ -7,11 +7,13 @@
 import { formatBytes, type StoreLimits } from '../../apiserver/registry/store-limit.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
+import { JobReservations } from '../../cluster/jobs/reservations.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import {
   BUDGET_SHARE,
+  computeJobBytes,
   computeLoadableBytes,
   computeSmallBytes,
   computeThresholdBytes,
@@ -69,6 +71,9 @@ export class MemoryBudget implements Totals {
   #cancelReview: (() => void) | undefined
   #closed = false
   readonly charges: Charges = new Charges(this)
+  readonly jobs: JobReservations = new JobReservations(() =>
+    this.isShort ? 0 : computeJobBytes(this.usableBytes, this.totalBytes),
+  )
   totalBytes = 0
   dedicatedBytes = 0
   processes = 0

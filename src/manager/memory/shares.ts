@@ -54,6 +54,11 @@ export function hasRoomForProcess(usableBytes: number, totalBytes: number): bool
   return totalBytes + IDLE_PROCESS_BYTES <= usableBytes * RESERVE_SHARE
 }
 
+/** Returns the memory for jobs. They are short-lived, so they use what data and processes leave, and displace neither. */
+export function computeJobBytes(usableBytes: number, totalBytes: number): number {
+  return usableBytes * RESERVE_SHARE - totalBytes
+}
+
 /** The heap of a process that holds nothing yet. It is part of MANAGER_BYTES and PROCESS_BYTES. */
 const BASE_HEAP_BYTES = { manager: 48 * MIB, dedicated: 24 * MIB }
 /** Measured memory may reach this share of the usable memory. */

@@ -45,6 +45,8 @@ export interface Running {
   /** Whether its pods were taken off the host. Only a start makes them pending again. */
   hasLostPods: boolean
   syncing: Syncing | undefined
+  /** The deletion of the Helm Job during a quarantine. It never rejects. */
+  helmJobDeletion?: Promise<void> | undefined
 }
 
 export interface Syncing {

@@ -1,7 +1,6 @@
 /** Applies the `spec.init` of one cluster outside the reconcile workers, because a chart can take minutes. */
 import { pause, type Clock } from '../../client/clock.ts'
 import type { Connection } from '../../client/connection.ts'
-import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { StateId } from '../api/ids.ts'
@@ -9,14 +8,12 @@ import type { InitSpec } from '../api/init.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { applyContent } from '../init/apply.ts'
 import { fingerprintContent, InitError, resolveContent, type InitContent } from '../init/content.ts'
-import { deleteAbandonedJob } from '../init/helm-job.ts'
 import type { InstallChart } from '../init/helm.ts'
 import { openWire } from '../init/wire.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
 import { BudgetExceededError } from '../memory/charges.ts'
 import type { Trials } from '../quarantine/trials.ts'
 import { getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
-import { keyOf } from '../state/registry.ts'
 import { ConfigReferenceError, ConfigReferences } from './settings/config-references.ts'
 import { describeHolder, type ReferencedObjects } from './settings/referenced-objects.ts'
 
@@ -138,14 +135,6 @@ export class Initializer {
     return progress
   }
 
-  /** Cleans up after `spec.init` was removed unfinished. It does not wait, because the tenant's webhooks may be slow. */
-  abandon(object: VirtualCluster, client: Client): void {
-    const { signal, log } = this.#options
-    deleteAbandonedJob({ client, signal }).catch((error: unknown) =>
-      log.warn('cannot delete the Helm Job of the removed spec.init', { cluster: keyOf(object), error: String(error) }),
-    )
-  }
-
   /** A reconciliation that still has this initializer starts nothing more with it. */
   stop(): void {
     this.#isStopped = true
@@ -184,7 +173,8 @@ export class Initializer {
           trials.beginStep(this.#id)
           charge.resize(charge.bytes + bytes)
         }
-        await applyContent({ client, wire, connection, clock, signal, onWait, reserve }, content, installChart)
+        const target = { client, wire, connection, clock, signal, jobs: budget.jobs, onWait, reserve }
+        await applyContent(target, content, installChart)
         return report(APPLIED.reason, APPLIED.message)
       } catch (error) {
         const { message } = error as Error

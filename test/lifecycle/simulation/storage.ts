@@ -108,6 +108,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     hasUpload: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
     getPendingRestore: (id: string) => world.uploads.get(id) && { file: EMPTY_BACKUP, done: () => forget(id) },
+    enforceQuarantine: () => undefined,
     async acceptRequest(object: VirtualCluster) {
       const request = readRequest(object)
       if (request !== undefined && !accepted.has(request)) await process.write('host', () => accepted.add(request))

@@ -1,11 +1,15 @@
 /** Applies `spec.init`. Only the first application holds back the condition Ready. */
 import { parseKubeconfig } from '../../../client/kubeconfig.ts'
+import type { Client } from '../../../client/contract.ts'
 import { describeImportHold, isImporting } from '../../api/import.ts'
 import { listInitSecretNames } from '../../api/init-secret.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { digestContent, digestForStatus } from '../../init/content.ts'
+import { deleteAbandonedJob } from '../../init/helm-job.ts'
+import { keyOf } from '../../state/registry.ts'
+import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { APPLIED, type InitProgress } from '../initializer.ts'
 import type { ApiAddresses, Publication } from './expose.ts'
@@ -14,6 +18,7 @@ import type { ConditionUpdate } from '../../api/reasons.ts'
 
 /** Allows for a slow host, and for a difference between its clock and the manager's. */
 const SECRET_GRACE_MS = 30_000
+const DELETION_RETRY_MS = 60_000
 
 /** `tenantry create` needs the uid of the VirtualCluster for its Secret, so a new cluster may start before that exists. */
 function tolerateLateSecret(context: ReconcileContext, object: VirtualCluster, progress: InitProgress): InitProgress {
@@ -23,6 +28,35 @@ function tolerateLateSecret(context: ReconcileContext, object: VirtualCluster, p
   if (remainingMs <= 0) return progress
   context.requeue(object, remainingMs)
   return { ...progress, reason: 'Initializing' }
+}
+
+/** Returns whether the Job is gone. No reconciliation waits for it, because the tenant's webhooks may be slow. */
+function deleteHelmJob({ signal, log }: ReconcileContext, object: VirtualCluster, client: Client): Promise<boolean> {
+  return deleteAbandonedJob({ client, signal }).then(
+    () => true,
+    (error: unknown) => {
+      log.warn('cannot delete the Helm Job of spec.init', { cluster: keyOf(object), error: String(error) })
+      return false
+    },
+  )
+}
+
+/**
+ * Deletes the Job of a quarantined cluster once, because each request would keep an idle control plane loaded. If nothing is
+ * synced, the pod stays on the host, and Helm fails for lack of its ServiceAccount.
+ */
+function followQuarantine(context: ReconcileContext, object: VirtualCluster, running: Running, client: Client): void {
+  const latest = context.statusWriter.getLatest(object)
+  const isUnfinished = latest.status?.conditions?.some(
+    ({ type, status }) => type === 'Initialized' && status === 'False',
+  )
+  if (!isQuarantined(latest)) running.helmJobDeletion = undefined
+  else if (object.spec.init?.charts !== undefined || isUnfinished === true)
+    running.helmJobDeletion ??= deleteHelmJob(context, object, client).then((isDeleted) => {
+      if (isDeleted) return
+      running.helmJobDeletion = undefined
+      context.requeue(object, DELETION_RETRY_MS)
+    })
 }
 
 /** `status.init`, the condition Initialized, and Ready if that is held back. */
@@ -42,11 +76,12 @@ export async function ensureInit(
   // The status saves a request that would start a lazy control plane, but it does not describe replaced data.
   const isReplaced = runtime.isDataReplaced
   const applied = isReplaced ? undefined : init
+  if (runtime.running !== undefined) followQuarantine(context, object, runtime.running, plane.client)
   // The last valid spec has no `init`, so new content waits for the correction.
   if (isPrevious === true) return { status: applied, conditions: [] }
   if (object.spec.init === undefined) {
     if (conditions.some(({ type, status }) => type === 'Initialized' && status === 'False'))
-      runtime.initializer.abandon(object, plane.client)
+      void deleteHelmJob(context, object, plane.client)
     runtime.stopInit()
     return { status: undefined, conditions: [] }
   }
