@@ -1,5 +1,6 @@
 /** The WebSocket protocol of exec and attach (`v5.channel.k8s.io`): each message starts with its channel number. */
 import type { Duplex } from 'node:stream'
+import { FrameWriter } from '../../client/streams/frame-writer.ts'
 import { BINARY, closeFrame, frameHead, Frames } from '../../client/streams/websocket-frames.ts'
 
 export const PROTOCOL = 'v5.channel.k8s.io'
@@ -22,16 +23,18 @@ export interface ChannelListener {
 
 export class Channels {
   readonly #socket: Duplex
+  readonly #writer: FrameWriter
   readonly #listener: ChannelListener
   #channel = -1
   #over = false
 
   constructor(socket: Duplex, head: string, listener: ChannelListener) {
     this.#socket = socket
+    this.#writer = new FrameWriter(socket)
     this.#listener = listener
     socket.write(head)
     const listeners = {
-      pong: (frame: Buffer) => void (this.#over || socket.write(frame)),
+      pong: (frame: Buffer) => this.#writer.writePong(frame),
       close: () => this.close(),
       data: (piece: Buffer, start: boolean) => this.#message(piece, start),
     }
@@ -47,11 +50,11 @@ export class Channels {
   /** Returns false if the caller must wait for `onDrain` before writing more. */
   write(channel: number, piece: Buffer): boolean {
     if (this.#over || this.#socket.destroyed) return true
-    return this.#socket.write(Buffer.concat([frameHead(BINARY, piece.length + 1), Buffer.from([channel]), piece]))
+    return this.#writer.write(Buffer.concat([frameHead(BINARY, piece.length + 1), Buffer.from([channel]), piece]))
   }
 
   onDrain(listener: () => void): void {
-    this.#socket.on('drain', listener)
+    this.#writer.onDrain(listener)
   }
 
   pause(): void {

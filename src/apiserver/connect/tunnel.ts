@@ -1,5 +1,6 @@
 /** Port-forwarding over WebSocket for kubelets that support only SPDY: tunnels SPDY frames in binary messages. */
 import type { Duplex } from 'node:stream'
+import { FrameWriter } from '../../client/streams/frame-writer.ts'
 import { BINARY, closeFrame, frameHead, Frames } from '../../client/streams/websocket-frames.ts'
 import { errors } from '../../machinery/status.ts'
 import { DialedAgent, openStreamed } from '../dial/streamed.ts'
@@ -56,11 +57,13 @@ export async function tunnelSpdy(
   const client = reply.takeOver(101)
   client.write(head)
   if (streamed.head.length > 0) socket.unshift(streamed.head)
-  await join(client, socket)
+  await joinTunnel(client, socket)
 }
 
-/** Wait until both connections have closed. */
-function join(client: Duplex, server: Duplex): Promise<void> {
+/** Resolves when both connections have closed. */
+export function joinTunnel(client: Duplex, server: Duplex): Promise<void> {
+  const toClient = new FrameWriter(client)
+  const toServer = new FrameWriter(server)
   return new Promise((resolve) => {
     let open = 2
     const over = (other: Duplex) => (): void => {
@@ -73,13 +76,13 @@ function join(client: Duplex, server: Duplex): Promise<void> {
       client.end(closeFrame())
     }
     const listeners = {
-      pong: (frame: Buffer) => void (client.writableEnded || client.write(frame)),
+      pong: (frame: Buffer) => toClient.writePong(frame),
       close: () => {
         leave()
         finish(server)
       },
       data: (piece: Buffer) => {
-        if (!server.write(piece)) client.pause()
+        if (!toServer.write(piece)) client.pause()
       },
     }
     const frames = new Frames(listeners, 'client')
@@ -88,13 +91,13 @@ function join(client: Duplex, server: Duplex): Promise<void> {
       if (!frames.push(piece)) client.destroy()
     })
     client.on('end', () => client.destroy())
-    client.on('drain', () => server.resume())
+    toClient.onDrain(() => server.resume())
     server.on('error', () => undefined).once('close', over(client))
     server.on('data', (piece: Buffer) => {
       if (client.writableEnded) return
-      if (!client.write(Buffer.concat([frameHead(BINARY, piece.length), piece]))) server.pause()
+      if (!toClient.write(Buffer.concat([frameHead(BINARY, piece.length), piece]))) server.pause()
     })
-    server.on('drain', () => client.resume())
+    toServer.onDrain(() => client.resume())
     server.on('end', leave)
   })
 }

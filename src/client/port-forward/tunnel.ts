@@ -1,5 +1,6 @@
 /** Tunnels SPDY in the binary messages of a WebSocket, for proxies that allow no other upgrade. */
 import { Duplex } from 'node:stream'
+import { FrameWriter } from '../streams/frame-writer.ts'
 import { BINARY, Frames, maskedFrame } from '../streams/websocket-frames.ts'
 
 /** A byte stream of the messages' payloads. */
@@ -11,8 +12,9 @@ export class Tunnel extends Duplex {
   constructor(socket: Duplex, head: Buffer) {
     super()
     this.#socket = socket
+    const writer = new FrameWriter(socket)
     const listener = {
-      pong: (frame: Buffer) => void socket.write(frame),
+      pong: (frame: Buffer) => writer.writePong(frame),
       close: () => this.#end(),
       data: (chunk: Buffer) => {
         if (!this.#ended && !this.push(chunk)) socket.pause()

@@ -3,6 +3,7 @@
  * both directions, and no flow control (upstream's library has none either). Response headers are ignored.
  */
 import type { Duplex } from 'node:stream'
+import { FrameWriter } from './frame-writer.ts'
 
 const SYN_STREAM = 1
 const RST_STREAM = 3
@@ -27,6 +28,8 @@ export interface SpdyListener {
 
 export class SpdyClient {
   readonly #socket: Duplex
+  readonly #writer: FrameWriter
+  readonly #halfClosed = new Set<number>()
   readonly #listener: SpdyListener
   #last = -1
   #ping = -1
@@ -41,6 +44,7 @@ export class SpdyClient {
 
   constructor(socket: Duplex, head: Buffer, listener: SpdyListener) {
     this.#socket = socket
+    this.#writer = new FrameWriter(socket)
     this.#listener = listener
     socket.on('error', () => undefined)
     socket.on('close', () => this.#onClose())
@@ -55,7 +59,7 @@ export class SpdyClient {
     const block = this.#block(headers)
     const body = Buffer.alloc(10)
     body.writeUInt32BE(stream, 0)
-    this.#control(SYN_STREAM, Buffer.concat([body, block]))
+    this.#writer.write(buildControlFrame(SYN_STREAM, Buffer.concat([body, block])))
     return stream
   }
 
@@ -64,18 +68,20 @@ export class SpdyClient {
     let more = true
     for (let at = 0; at < piece.length; at += MAX_DATA_BYTES) {
       const part = piece.subarray(at, at + MAX_DATA_BYTES)
-      more = this.#socket.write(Buffer.concat([dataHead(stream, 0, part.length), part]))
+      more = this.#writer.write(Buffer.concat([dataHead(stream, 0, part.length), part]))
     }
     return more
   }
 
-  /** Half-closes a stream. `sent` is called when all its data has been flushed. */
+  /** Half-closes a stream; further calls do nothing. `sent` is called when all its data has been flushed. */
   end(stream: number, sent?: () => void): void {
-    this.#socket.write(dataHead(stream, FIN, 0), () => sent?.())
+    if (this.#halfClosed.has(stream)) return
+    this.#halfClosed.add(stream)
+    this.#writer.write(dataHead(stream, FIN, 0), sent)
   }
 
   ping(): void {
-    this.#control(PING, uint32((this.#ping += 2)))
+    this.#writer.write(buildControlFrame(PING, uint32((this.#ping += 2))))
   }
 
   close(): void {
@@ -92,15 +98,7 @@ export class SpdyClient {
   }
 
   onDrain(listener: () => void): void {
-    this.#socket.on('drain', listener)
-  }
-
-  #control(type: number, body: Buffer): void {
-    const head = Buffer.alloc(8)
-    head.writeUInt16BE(0x80_03, 0)
-    head.writeUInt16BE(type, 2)
-    head.writeUInt32BE(body.length, 4)
-    this.#socket.write(Buffer.concat([head, body]))
+    this.#writer.onDrain(listener)
   }
 
   /**
@@ -163,7 +161,7 @@ export class SpdyClient {
 
   #onControlFrame(type: number, body: Buffer): void {
     // Odd ids are replies to this client's own pings.
-    if (type === PING && (body[3]! & 1) === 0) this.#control(PING, body)
+    if (type === PING && (body[3]! & 1) === 0) this.#writer.writePong(buildControlFrame(PING, body))
     else if (type === RST_STREAM && body.length >= 4) this.#listener.end(body.readUInt32BE(0), false)
   }
 
@@ -178,6 +176,14 @@ function uint32(value: number): Buffer {
   const out = Buffer.alloc(4)
   out.writeUInt32BE(value)
   return out
+}
+
+function buildControlFrame(type: number, body: Buffer): Buffer {
+  const head = Buffer.alloc(8)
+  head.writeUInt16BE(0x80_03, 0)
+  head.writeUInt16BE(type, 2)
+  head.writeUInt32BE(body.length, 4)
+  return Buffer.concat([head, body])
 }
 
 function dataHead(stream: number, flags: number, length: number): Buffer {

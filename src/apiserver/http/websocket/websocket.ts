@@ -1,5 +1,6 @@
 /** Watches and logs over WebSocket, for browsers. Implements only the parts that a one-way stream needs. */
 import type { Duplex } from 'node:stream'
+import { FrameWriter } from '../../../client/streams/frame-writer.ts'
 import { BINARY, closeFrame, frameHead, Frames, TEXT } from '../../../client/streams/websocket-frames.ts'
 import type { ResponseStream } from '../../exchange.ts'
 
@@ -41,8 +42,8 @@ export class WebSocketStream implements ResponseStream {
     this.#socket = socket
     this.#framing = framing
     socket.write(head)
-    const pong = (frame: Buffer): void => void (this.#over || socket.write(frame))
-    const frames = new Frames({ pong, close: () => this.end() }, 'client')
+    const writer = new FrameWriter(socket)
+    const frames = new Frames({ pong: (frame) => writer.writePong(frame), close: () => this.end() }, 'client')
     socket.on('data', (piece: Buffer) => {
       if (!frames.push(piece)) this.abort()
     })
