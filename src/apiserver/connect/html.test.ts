@@ -35,7 +35,7 @@ test('chunk boundaries may fall anywhere', () => {
 })
 
 test('an unterminated tag is passed through quickly', () => {
-  for (const part of ['<a ', '<a "', '<!--', '<a \'"', '<script>', '</', '< ']) {
+  for (const part of ['<a', '<a ', '<a "', '<!--', '<a \'"', '<script>', '</', '< ']) {
     const text = part.repeat(400_000 / part.length)
     const before = process.cpuUsage().user
     assert.ok(whole(text, 65_536) === text, part)
@@ -50,4 +50,11 @@ test('a compressed body is recompressed, and an unknown encoding is left unchang
   for await (const piece of body) pieces.push(piece as Buffer)
   assert.equal(gunzipSync(Buffer.concat(pieces)).toString('latin1'), REWRITTEN)
   assert.equal(rewrittenBody(Readable.from(['x']), 'br', rewrite), undefined)
+})
+
+test('rewrittenBody returns short chunks when the links grow', async () => {
+  const page = Buffer.from('<a href=/>'.repeat(6000))
+  const chunks = await Array.fromAsync(rewrittenBody(Readable.from([page]), undefined, () => 'a'.repeat(500)))
+  assert.equal(Buffer.concat(chunks).length, 6000 * 511)
+  assert.ok(chunks.every(({ length }) => length < 256 << 10))
 })

@@ -35,7 +35,10 @@ const ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
 const RAW = new Set(['script', 'style', 'textarea', 'title', 'xmp', 'iframe', 'noembed', 'noframes', 'noscript'])
 /** Maximum buffered length of a tag in characters. A longer tag is passed through unchanged. */
 const LONGEST = 8192
-const TAG = /^<([A-Za-z][^\s/>]*)((?:[^>"']|"[^"]*"|'[^']*')*)>/
+/** Rewritten links are longer, so a chunk is rewritten in slices of this length. */
+const SLICE_BYTES = 4096
+// The lookahead fixes the end of the name. Without it, an unfinished tag is scanned again for each shorter name.
+const TAG = /^<([A-Za-z][^\s/>]*)(?=[\s/>])((?:[^>"']|"[^"]*"|'[^']*')*)>/
 // The value is optional, so that no character is scanned twice.
 const ATTRIBUTE = /([^\s=/>"']+)(?:(\s*=\s*)("[^"]*"|'[^']*'|[^\s>"']+))?/g
 
@@ -140,7 +143,9 @@ export function rewrittenBody(
   // Decodes one character per byte, so that untouched content is preserved in any charset.
   async function* rewritten(source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
     const rewriter = new HtmlRewriter(rewrite)
-    for await (const piece of source) yield Buffer.from(rewriter.push(piece.toString('latin1')), 'latin1')
+    for await (const piece of source)
+      for (let at = 0; at < piece.length; at += SLICE_BYTES)
+        yield Buffer.from(rewriter.push(piece.toString('latin1', at, at + SLICE_BYTES)), 'latin1')
     yield Buffer.from(rewriter.end(), 'latin1')
   }
   // Failures reach the reader of the result.

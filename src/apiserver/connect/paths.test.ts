@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { escapePath, joinPath, throughProxy } from './paths.ts'
+import { createLinkRewriter, escapePath, joinPath, throughProxy } from './paths.ts'
 
 test('paths are joined as Go joins them; a slash at the end stays', () => {
   assert.equal(joinPath(''), '')
@@ -21,4 +21,10 @@ test('URLs of the same host are rewritten to go through the proxy', () => {
   assert.equal(throughProxy('https://api:6443/x', mount), 'https://api:6443/p/x')
   for (const same of ['x/y', '', '#top', 'https://elsewhere/x', '//elsewhere/x', 'mailto:a@b', '/p/x'])
     assert.equal(throughProxy(same, mount), same)
+})
+
+test('createLinkRewriter accepts the longest names, and rejects a padded port', () => {
+  const toPrefix = (port) => `/api/v1/namespaces/${'n'.repeat(63)}/pods/https:${'p'.repeat(253)}:${port}/proxy`
+  assert.equal(createLinkRewriter({ prefix: toPrefix(65_535) })('/a'), `${toPrefix(65_535)}/a`)
+  assert.throws(() => createLinkRewriter({ prefix: toPrefix('80'.padStart(200, '0')) }), /limit of 512 characters/)
 })

@@ -1,5 +1,6 @@
 /** Path and URL handling for proxied requests, compatible with Go's `net/url` and `path`. Pure. */
 import { posix } from 'node:path'
+import { errors } from '../../machinery/status.ts'
 
 /** Go's `path.Clean` of a joined path; '' stays ''. A slash at the end of the last part stays. */
 export function joinPath(...parts: readonly string[]): string {
@@ -41,4 +42,16 @@ export function throughProxy(reference: string, { prefix, source, clientHost: re
   if (isExternal || !path.startsWith('/')) return reference
   const start = host !== '' && host === requested ? `${scheme === undefined ? '' : `${scheme}:`}//${host}` : ''
   return `${start}${path.startsWith(prefix) ? path : joinPath(prefix, path)}${rest}`
+}
+
+/** Every link of a page repeats the prefix. The longest names of a namespace, a pod and a port give about 370. */
+export const MAX_PREFIX_CHARACTERS = 512
+
+/** Returns {@link throughProxy} for the links of one page. @throws StatusError 400 */
+export function createLinkRewriter(mount: Mount): (reference: string) => string {
+  if (mount.prefix.length > MAX_PREFIX_CHARACTERS)
+    throw errors.badRequest(
+      `cannot rewrite the links of the page: the path up to /proxy exceeds the limit of ${MAX_PREFIX_CHARACTERS} characters; remove leading zeros from the port, and repeated slashes`,
+    )
+  return (reference) => throughProxy(reference, mount)
 }

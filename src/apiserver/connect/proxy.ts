@@ -9,7 +9,7 @@ import { filterResponseHeaders, requestedHost, forwardResponse, forwardedHeaders
 import type { Exchange } from '../exchange.ts'
 import type { Reply } from '../http/reply.ts'
 import { rewrittenBody } from './html.ts'
-import { escapePath, joinPath, throughProxy, type Mount } from './paths.ts'
+import { createLinkRewriter, escapePath, joinPath, throughProxy, type Mount } from './paths.ts'
 import type { NodeTunnels } from './node-tunnels.ts'
 import type { ConnectLocation } from './location.ts'
 
@@ -199,7 +199,7 @@ async function relayResponse(response: IncomingMessage, mount: Mount, reply: Rep
   const code = response.statusCode ?? 502
   if (location !== undefined && location !== '') headers['location'] = throughProxy(location, mount)
   else if (isHtml(headers['content-type'])) {
-    const body = rewrittenBody(response, headers['content-encoding'], (reference) => throughProxy(reference, mount))
+    const body = rewrittenBody(response, headers['content-encoding'], createLinkRewriter(mount))
     if (body !== undefined) {
       delete headers['content-length']
       return forwardResponse(code, headers, body, reply)
