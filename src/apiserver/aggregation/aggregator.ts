@@ -93,8 +93,8 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   constructor(options: AggregatorOptions) {
     this.#options = options
     this.#backends = new Backends(options.dialer, options.client)
-    this.#discovery = new RemoteDiscovery(this.#backends)
-    this.#openapi = new RemoteOpenApi(this.#backends)
+    this.#discovery = new RemoteDiscovery(this.#backends, options.log)
+    this.#openapi = new RemoteOpenApi(this.#backends, options.log)
     this.#services = new ApiServices(options)
     this.#services.onChange((before, now) => this.#changed(before, now))
     for (const remote of this.#services.all()) this.#changed(undefined, remote)
@@ -207,13 +207,17 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     if (now === undefined) {
       this.#due.delete(before!.name)
       this.#failures.delete(before!.name)
-      this.#discovery.keep(this.#services.all())
-      this.#openapi.keep(this.#services.all())
+      this.#evictUnused()
       if (this.#services.empty) this.#rest()
       return
     }
     if (this.#watches.length === 0) this.#startWatches()
     this.#scheduleCheck(now.name, before?.available !== now.available || !hasSameBackend(before, now))
+  }
+
+  #evictUnused(): void {
+    this.#discovery.keep([...this.#services.all()])
+    this.#openapi.keep(this.#services.all())
   }
 
   #grow(): void {
@@ -324,6 +328,8 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   async #refresh(remote: RemoteService): Promise<void> {
     const together = [...this.#services.all()].filter((one) => serviceKey(one) === serviceKey(remote))
     const changed = await Promise.all([this.#discovery.refresh(remote), this.#openapi.refresh(together)])
+    // The documents of an APIService that was deleted or moved meanwhile would count in the limits forever.
+    this.#evictUnused()
     if (changed.includes(true)) this.#grow()
   }
 

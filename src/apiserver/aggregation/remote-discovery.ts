@@ -3,11 +3,15 @@ import type { RemoteService } from './apiservice.ts'
 import { serviceKey } from './apiservice.ts'
 import type { Backends } from './backend.ts'
 import { parseUntrustedJson } from '../../machinery/codec/json.ts'
+import { measureJson } from '../../machinery/codec/decoded-size.ts'
+import type { HttpLog } from '../http/contract.ts'
 
 const TIMEOUT = 5000
 const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
 /** Maximum number of Services whose documents are cached. */
 const MAX_SERVICES = 16
+/** The decoded size of all served entries of a cluster, and again of all cached responses. */
+export const MAX_DISCOVERY_BYTES = 4 << 20
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
 /** APIVersionDiscovery, as it appears in an aggregated document. */
@@ -39,7 +43,20 @@ interface LegacyResource {
   readonly categories?: readonly string[]
 }
 
-interface Fetched {
+interface Sized {
+  /** The decoded size. */
+  readonly bytes: number
+}
+
+interface Entry extends Sized {
+  readonly discovery: VersionDiscovery
+}
+
+/** Whether a value can replace that of `key` within {@link MAX_DISCOVERY_BYTES}. */
+const hasRoom = (kept: ReadonlyMap<string, Sized>, key: string, { bytes }: Sized): boolean =>
+  kept.entries().reduce((sum, [name, one]) => (name === key ? sum : sum + one.bytes), bytes) <= MAX_DISCOVERY_BYTES
+
+interface Fetched extends Sized {
   readonly etag: string | undefined
   /** Resources by `group/version`. */
   readonly versions: ReadonlyMap<string, readonly object[]>
@@ -48,31 +65,35 @@ interface Fetched {
 /** Keeps each service's last response, which is served as stale while the service does not respond. */
 export class RemoteDiscovery {
   readonly #backends: Backends
+  readonly #log: HttpLog
   readonly #fetched = new Map<string, Fetched>()
   /** By name of the APIService. */
-  readonly #entries = new Map<string, VersionDiscovery>()
+  readonly #entries = new Map<string, Entry>()
 
-  constructor(backends: Backends) {
+  constructor(backends: Backends, log: HttpLog) {
+    this.#log = log
     this.#backends = backends
   }
 
   entry(remote: RemoteService): VersionDiscovery {
-    return this.#entries.get(remote.name) ?? { version: remote.version, freshness: 'Stale' }
+    return this.#entries.get(remote.name)?.discovery ?? { version: remote.version, freshness: 'Stale' }
   }
 
   forget(remote: RemoteService): void {
     this.#entries.delete(remote.name)
   }
 
-  /** Evicts the Services that none of these APIServices use. */
-  keep(remotes: Iterable<RemoteService>): void {
-    const used = new Set([...remotes].map(serviceKey))
+  /** Evicts all other APIServices, and the Services that none of these use. */
+  keep(remotes: readonly RemoteService[]): void {
+    const names = new Set(remotes.map(({ name }) => name))
+    for (const name of this.#entries.keys()) if (!names.has(name)) this.#entries.delete(name)
+    const used = new Set(remotes.map(serviceKey))
     for (const key of this.#fetched.keys()) if (!used.has(key)) this.#fetched.delete(key)
   }
 
   /** Queries the service. Returns true if the served discovery has changed. */
   async refresh(remote: RemoteService): Promise<boolean> {
-    const before = this.#entries.get(remote.name)
+    const before = this.#entries.get(remote.name)?.discovery
     const key = `${remote.group}/${remote.version}`
     let now: VersionDiscovery
     try {
@@ -89,8 +110,17 @@ export class RemoteDiscovery {
       const last = this.#fetched.get(serviceKey(remote))?.versions.get(key)
       now = { version: remote.version, ...known(last ?? before?.resources), freshness: 'Stale' }
     }
-    this.#entries.set(remote.name, now)
-    return JSON.stringify(before) !== JSON.stringify(now)
+    const text = JSON.stringify(now)
+    const entry = { discovery: now, bytes: measureJson(text) }
+    if (hasRoom(this.#entries, remote.name, entry)) {
+      this.#entries.set(remote.name, entry)
+      return JSON.stringify(before) !== text
+    }
+    this.#log.warn(
+      `the discovery of all aggregated API servers exceeds the limit of ${MAX_DISCOVERY_BYTES >> 20} MiB, so an APIService is listed as stale; delete APIServices, or serve fewer resources`,
+      { name: remote.name },
+    )
+    return this.#entries.delete(remote.name)
   }
 
   async #resources(remote: RemoteService): Promise<readonly object[]> {
@@ -107,8 +137,13 @@ export class RemoteDiscovery {
     if (response.status === 304 && before !== undefined) return before.versions.get(version) ?? []
     if (response.status === 503) throw new Error(`service ${key} returned non-success response code: 503`)
     if (response.status === 200 && /as=APIGroupDiscoveryList/.test(response.headers['content-type'] ?? '')) {
-      const fetched = { etag: response.headers['etag'], versions: versionsOf(response.body) }
-      if (before !== undefined || this.#fetched.size < MAX_SERVICES) this.#fetched.set(key, fetched)
+      const fetched = {
+        etag: response.headers['etag'],
+        versions: versionsOf(response.body),
+        bytes: measureJson(response.body),
+      }
+      this.#fetched.delete(key)
+      if (this.#fetched.size < MAX_SERVICES && hasRoom(this.#fetched, key, fetched)) this.#fetched.set(key, fetched)
       return fetched.versions.get(version) ?? []
     }
     return this.#legacy(remote)

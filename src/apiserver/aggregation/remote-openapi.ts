@@ -3,6 +3,8 @@
  * is converted to v3 and shared by all of its group versions.
  */
 import { createHash } from 'node:crypto'
+import { measureJson } from '../../machinery/codec/decoded-size.ts'
+import type { HttpLog } from '../http/contract.ts'
 import { urlOf } from '../openapi/documents.ts'
 import { runSteps } from '../registry/steps.ts'
 import type { RemoteService } from './apiservice.ts'
@@ -16,8 +18,8 @@ const TIMEOUT = 10_000
 const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
 /** Maximum bytes of a converted v3 document. */
 const MAX_CONVERTED = 4 * MAX_RESPONSE_BYTES
-/** Maximum total bytes of cached documents per cluster. */
-const MAX_KEPT = 16 * 1024 * 1024
+/** Maximum total bytes of cached documents and indexes per cluster. */
+export const MAX_OPENAPI_BYTES = 16 * 1024 * 1024
 
 /** The v2 document of one Service's remote group versions, with its members as JSON strings. */
 export interface SpecV2 {
@@ -30,6 +32,8 @@ interface Kept {
   indexTag: string | undefined
   /** Version 3: `apis/G/V` → URL. */
   index: ReadonlyMap<string, string>
+  /** The decoded size of the response that `index` was read from. */
+  indexBytes: number
   /** Whether the server lacks OpenAPI v3. */
   legacy: boolean
   specTag: string | undefined
@@ -44,9 +48,11 @@ interface Kept {
 
 export class RemoteOpenApi {
   readonly #backends: Backends
+  readonly #log: HttpLog
   readonly #kept = new Map<string, Kept>()
 
-  constructor(backends: Backends) {
+  constructor(backends: Backends, log: HttpLog) {
+    this.#log = log
     this.#backends = backends
   }
 
@@ -84,12 +90,15 @@ export class RemoteOpenApi {
     const now: Kept = before === undefined ? empty() : { ...before }
     await settled(this.#index(remote, now))
     await settled(this.#spec(remote, remotes, now))
-    const total = [...this.#kept].reduce((sum, [name, { size }]) => (name === key ? sum : sum + size), now.size)
-    if (total > MAX_KEPT) {
+    this.#kept.set(key, now)
+    if (this.#kept.values().reduce((sum, { size, indexBytes }) => sum + size + indexBytes, 0) > MAX_OPENAPI_BYTES) {
       this.#kept.delete(key)
+      this.#log.warn(
+        `the OpenAPI documents of all aggregated API servers exceed the limit of ${MAX_OPENAPI_BYTES >> 20} MiB, so those of a Service are not published; delete APIServices, or serve smaller documents`,
+        { service: key },
+      )
       return before !== undefined
     }
-    this.#kept.set(key, now)
     if (before?.spec?.hash !== now.spec?.hash || before?.converted?.hash !== now.converted?.hash) return true
     return !sameMap(before?.index ?? NONE, now.index)
   }
@@ -100,6 +109,7 @@ export class RemoteOpenApi {
     if (response.status !== 200 && response.status !== 404) return
     kept.indexTag = response.status === 200 ? response.headers['etag'] : undefined
     kept.index = response.status === 200 ? indexOf(response.body) : NONE
+    kept.indexBytes = response.status === 200 ? measureJson(response.body) : 0
     kept.legacy = response.status === 404
   }
 
@@ -144,6 +154,7 @@ const NONE: ReadonlyMap<string, string> = new Map()
 const empty = (): Kept => ({
   indexTag: undefined,
   index: NONE,
+  indexBytes: 0,
   legacy: false,
   specTag: undefined,
   spec: undefined,
