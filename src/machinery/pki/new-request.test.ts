@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { createPublicKey } from 'node:crypto'
 import { test } from 'node:test'
+import { slowness } from '../time-fixture.ts'
 import { newKey, stubRequest } from './new-request.ts'
-import { readRequestDer } from './request.ts'
+import { readRequest, readRequestDer } from './request.ts'
 
 test('a certificate request proves possession of the key, for every key type', async () => {
   for (const type of ['RSA3072', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519']) {
@@ -13,4 +14,10 @@ test('a certificate request proves possession of the key, for every key type', a
     assert.equal(commonName, '')
   }
   await assert.rejects(newKey('toString'), /there is no key type "toString"/)
+})
+
+test('readRequest scans unfinished blocks once', () => {
+  const before = process.cpuUsage()
+  assert.throws(() => readRequest('-----BEGIN A-----\n'.repeat(30_000)), /PEM block type/)
+  assert.ok(process.cpuUsage(before).user / 1000 < 500 * slowness())
 })

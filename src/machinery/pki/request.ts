@@ -45,7 +45,8 @@ function hex(dotted: string): string {
 
 /** Parses a request and verifies that the requester holds the key. @throws RangeError that describes the problem */
 export function readRequest(text: string): CertificateRequest {
-  const block = /-----BEGIN ([^-\n]*)-----\r?\n[\s\S]*?-----END \1-----/.exec(text)
+  // A block ends before the next one begins, so that unfinished blocks are scanned once.
+  const block = /-----BEGIN ([^-\n]*)-----\r?\n(?:(?!-----BEGIN )[\s\S])*?-----END \1-----/.exec(text)
   if (block?.[1] !== 'CERTIFICATE REQUEST') throw new RangeError('PEM block type must be CERTIFICATE REQUEST')
   return readRequestDer(derOf(block[0]))
 }

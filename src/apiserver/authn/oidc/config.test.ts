@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { slowness } from '../../../machinery/time-fixture.ts'
 import { checkAuthentication, readAuthentication } from './config.ts'
 
 const issuer = { url: 'https://a.example', audiences: ['one'] }
@@ -85,4 +86,33 @@ test('an invalid configuration is rejected with upstream’s messages', () => {
   for (const [config, message] of cases)
     assert.throws(() => checkAuthentication(config, ['https://own']), { name: 'AuthenticationConfigError', message })
   assert.throws(() => readAuthentication('kind: X'), { name: 'AuthenticationConfigError' })
+})
+
+test('checkAuthentication scans long fields in linear time', () => {
+  for (const fields of [
+    { issuer: { ...issuer, certificateAuthority: '-----BEGIN CERTIFICATE-----'.repeat(30_000) } },
+    { issuer: { ...issuer, discoveryURL: `http://a${'/'.repeat(100_000)}a` } },
+    { claimValidationRules: [{ expression: '"\\'.repeat(50_000) }] },
+    { claimValidationRules: [{ expression: `claims.${' '.repeat(100_000)}` }] },
+  ]) {
+    const before = process.cpuUsage()
+    assert.throws(() => checkAuthentication(jwt(fields)), { name: 'AuthenticationConfigError' })
+    const spentMs = process.cpuUsage(before).user / 1000
+    assert.ok(spentMs < 500 * slowness(), `${JSON.stringify(fields).slice(0, 100)} took ${spentMs} ms`)
+  }
+})
+
+test('checkAuthentication bounds the total length of expressions, and counts a repeated one once', () => {
+  const build = (toClaim) => ({
+    jwt: Array.from({ length: 33 }, (_, n) => ({
+      issuer: { ...issuer, url: `https://a.example/${n}` },
+      claimMappings,
+      claimValidationRules: [{ expression: `claims.${toClaim(n)} == "${'a'.repeat(16_000)}"` }],
+    })),
+  })
+  assert.equal(checkAuthentication(build(() => 'a')).programs.size, 1)
+  assert.throws(
+    () => checkAuthentication(build((n) => `a${n}`)),
+    /jwt\[32\]\.claimValidationRules\[0\]\.expression: .* limit of 524288 characters/,
+  )
 })

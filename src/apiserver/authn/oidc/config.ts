@@ -7,6 +7,7 @@ import { isObject } from '../../../machinery/json-value.ts'
 import { isDns1123Subdomain } from '../../../machinery/names.ts'
 import { child, duplicate, index, invalid, required, type FieldError } from '../../../machinery/field.ts'
 import { DecodedSizeError } from '../../../machinery/codec/decoded-size.ts'
+import { MAX_EXPRESSION_CHARACTERS } from '../../../machinery/kinds/admissionregistration/limits.ts'
 
 interface ClaimOrExpression {
   readonly claim?: string
@@ -188,6 +189,7 @@ class Check {
   readonly problems: FieldError[] = []
   readonly programs = new Map<string, CelProgram>()
   readonly #disallowed: readonly string[]
+  #compiledCharacters = 0
   #email = false
   #verified = false
 
@@ -244,16 +246,13 @@ class Check {
     else this.#url(url, child(at, 'url'), this.#disallowed)
     if (discoveryURL !== '') {
       const path = child(at, 'discoveryURL')
-      const bare = (text: string): string => text.replace(/\/+$/, '')
+      const bare = (text: string): string => text.replace(/(?<!\/)\/+$/, '')
       if (url !== '' && bare(url) === bare(discoveryURL))
         this.problems.push(invalid(path, discoveryURL, 'discoveryURL must be different from URL'))
       this.#url(discoveryURL, path, [])
     }
     this.#audiences(audiences, audienceMatchPolicy, at)
-    if (
-      certificateAuthority !== '' &&
-      !/-----BEGIN CERTIFICATE-----[\s\S]+-----END CERTIFICATE-----/.test(certificateAuthority)
-    ) {
+    if (certificateAuthority !== '' && !hasCertificate(certificateAuthority)) {
       const detail = 'data does not contain any valid RSA or ECDSA certificates'
       this.problems.push(invalid(child(at, 'certificateAuthority'), '<omitted>', detail))
     }
@@ -395,19 +394,36 @@ class Check {
       this.problems.push(invalid(path, text.slice(0, 100), `must be at most ${MAX_EXPRESSION} characters`))
       return false
     }
+    const program = this.programs.get(programKey(variables, text)) ?? this.#compileNew(text, path, variables)
+    if (program === undefined) return false
+    if (condition && program.type.kind !== 'bool') {
+      this.problems.push(invalid(path, text, 'must evaluate to bool'))
+      return false
+    }
+    return true
+  }
+
+  /** @throws AuthenticationConfigError */
+  #compileNew(text: string, path: string, variables: ReadonlyMap<string, CelType>): CelProgram | undefined {
+    this.#compiledCharacters += text.length
+    if (this.#compiledCharacters > MAX_EXPRESSION_CHARACTERS)
+      throw new AuthenticationConfigError(
+        `${path}: Forbidden: the different expressions exceed the limit of ${MAX_EXPRESSION_CHARACTERS} characters in all; remove or shorten some`,
+      )
     const compiled = compile(text, { profile: 'authentication', variables })
     if (!compiled.ok) {
       const stage = compiled.stage === 'program' ? 'program instantiation failed' : 'compilation failed'
       this.problems.push(invalid(path, text, `${stage}: ${compiled.issues}`))
-      return false
-    }
-    if (condition && compiled.program.type.kind !== 'bool') {
-      this.problems.push(invalid(path, text, 'must evaluate to bool'))
-      return false
+      return undefined
     }
     this.programs.set(programKey(variables, text), compiled.program)
-    return true
+    return compiled.program
   }
+}
+
+function hasCertificate(pem: string): boolean {
+  const start = pem.indexOf('-----BEGIN CERTIFICATE-----')
+  return start >= 0 && pem.includes('-----END CERTIFICATE-----', start)
 }
 
 /** Expressions over claims and over users may have the same text. */
@@ -417,8 +433,12 @@ export function programKey(variables: ReadonlyMap<string, CelType>, text: string
 
 /** Whether an expression reads a claim, outside of string literals. */
 function usesClaim(expression: string, claim: string): boolean {
-  const code = expression.replaceAll(/"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g, '""')
-  return new RegExp(`\\bclaims\\s*\\.\\s*\\??\\s*${claim}\\b`).test(code)
+  // An unterminated literal matches too and stays, so that it is not scanned again from each escaped quote.
+  const code = expression.replaceAll(
+    /"(?:[^"\\]|\\.)*(")?|'(?:[^'\\]|\\.)*(')?/g,
+    (literal, double?: string, single?: string) => ((double ?? single) === undefined ? literal : '""'),
+  )
+  return new RegExp(`\\bclaims\\s*\\.\\s*(?:\\?\\s*)?${claim}\\b`).test(code)
 }
 
 function domainPrefixedProblems(key: string, path: string): FieldError[] {
