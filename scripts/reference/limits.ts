@@ -1,5 +1,9 @@
 /** The rows of the limits reference page. The numbers come from the code that enforces them. */
 import { MAX_EVALUATION_MS } from '../../src/apiserver/admission/policies/time-slicing.ts'
+import { MAX_DISCOVERY_BYTES } from '../../src/apiserver/aggregation/remote-discovery.ts'
+import { MAX_OPENAPI_BYTES } from '../../src/apiserver/aggregation/remote-openapi.ts'
+import { MAX_PREFIX_CHARACTERS } from '../../src/apiserver/connect/paths.ts'
+import { MAX_QUEUED_FRAMES } from '../../src/client/streams/frame-writer.ts'
 import { DEFAULT_CALL_LIMITS } from '../../src/apiserver/dial/call-limiter.ts'
 import { DEFAULT_MEMORY_LIMITS } from '../../src/apiserver/dial/memory-limiter.ts'
 import { GUARANTEED_BYTES, MIN_GUARANTEED_BYTES } from '../../src/apiserver/fairshare/client-memory.ts'
@@ -146,6 +150,27 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Memory for the requests and responses of these calls',
     `${mebibytes(DEFAULT_MEMORY_LIMITS.own)} guaranteed, up to ${mebibytes(DEFAULT_MEMORY_LIMITS.each)} if shared capacity is free`,
     'The call fails',
+  ],
+  [
+    'Decoded size of the discovery of all aggregated API servers',
+    mebibytes(MAX_DISCOVERY_BYTES),
+    'Further group versions are listed as stale and without resources, and the manager logs a warning',
+  ],
+  [
+    'OpenAPI documents and indexes of all aggregated API servers',
+    mebibytes(MAX_OPENAPI_BYTES),
+    'Those of further servers are not published, and the manager logs a warning',
+  ],
+  ['Path up to `/proxy` in a request for an HTML page', `${MAX_PREFIX_CHARACTERS} characters`, '400 Bad Request'],
+  [
+    'Unsent frames of a WebSocket or SPDY connection',
+    number(MAX_QUEUED_FRAMES),
+    'Only the latest ping gets a reply, and exec, attach and port-forward stop reading from the other side',
+  ],
+  [
+    'Different CEL expressions of one authentication configuration',
+    `${number(MAX_EXPRESSION_CHARACTERS)} characters`,
+    'The configuration is invalid',
   ],
   [
     'Size of a CustomResourceDefinition, over all versions',
