@@ -134,6 +134,19 @@ describe('spec.kubeconfigSecrets', () => {
     assert.deepEqual(await readAll(), original)
   })
 
+  it("creates no Secret whose name a cluster's name turns into that of another namespace", async () => {
+    await setAllowed(['argocd', 'flux-*'])
+    await host.create('early.other', { spec: { className: 'gitops' } })
+    await waitForReason(host, 'early.other', 'Written')
+    await host.client.create(namespaces, { metadata: { name: 'other' } })
+    await host.create('shop.other', { spec: { className: 'gitops' } })
+    assert.match(await waitForReason(host, 'shop.other', 'NameTaken'), /argocd\/shop.other: .* namespace "other"/)
+    assert.equal(await find('argocd', 'shop.other'), undefined)
+    assert.ok(await find('flux-system', 'shop.other.tenantry'))
+    await edit('early.other', { ttl: '1h' })
+    await waitForReason(host, 'early.other', 'Written')
+  })
+
   it('repairs a Secret while the cluster sleeps', async () => {
     await host.create('c', { spec: { sleep: { afterIdle: '1s' }, kubeconfigSecrets: [{ name: 'asleep' }] } })
     await host.phase('c', 'Sleeping')

@@ -85,7 +85,7 @@ export const REASONS = {
     Written: 'All Secrets of `spec.kubeconfigSecrets` are up to date.',
     Importing: 'The Secrets are not written until `tenantry import` is complete.',
     NamespaceNotAllowed: 'The namespace of a Secret is not in the host rule `kubeconfigNamespaces`.',
-    NameTaken: 'Another Secret has the name, and stays unchanged.',
+    NameTaken: 'Another Secret has the name and stays unchanged, or the name is reserved for another namespace.',
     Rejected: 'The host has not accepted a Secret. The message gives the cause.',
   },
   BackedUp: {

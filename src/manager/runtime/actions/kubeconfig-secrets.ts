@@ -7,7 +7,13 @@ import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
-import { buildSecret, expandNames, resolveKubeconfigSecrets, type ExportedSecret } from '../kubeconfigs/formats.ts'
+import {
+  buildSecret,
+  expandNames,
+  findImitatedNamespace,
+  resolveKubeconfigSecrets,
+  type ExportedSecret,
+} from '../kubeconfigs/formats.ts'
 import type { Publication } from './expose.ts'
 import { resolveRules } from '../settings/resolve.ts'
 
@@ -57,6 +63,7 @@ export async function exportKubeconfigs(
           context,
           owner,
           buildSecret(entry, owner, { kubeconfig: plane.kubeconfig, endpoint, internal }),
+          findImitatedNamespace(object.spec.kubeconfigSecrets![index]!.name, entry, owner),
         )
       : ['NamespaceNotAllowed', 'the namespace is not allowed; add it to the rule kubeconfigNamespaces of the class']
     if (problem !== undefined)
@@ -83,8 +90,14 @@ async function writeSecret(
   { kubeconfigs }: ReconcileContext,
   owner: Owner,
   secret: ExportedSecret,
+  imitated: string | undefined,
 ): Promise<Problem | undefined> {
   try {
+    if (imitated !== undefined && (await kubeconfigs.isReserved(owner, secret, imitated)))
+      return [
+        'NameTaken',
+        `the name is reserved for the virtual clusters of namespace "${imitated}"; use the name {name}.{namespace}, or create the virtual cluster under another name`,
+      ]
     if (await kubeconfigs.write(owner, secret)) return undefined
     return ['NameTaken', "it exists and is not this virtual cluster's; delete it, or choose another name"]
   } catch (error) {

@@ -73,6 +73,16 @@ export class KubeconfigExports {
     return true
   }
 
+  /** Whether `imitated` is a namespace of the host. A Secret that the cluster already has keeps its name. */
+  async isReserved(owner: Owner, { namespace, name }: Owner, imitated: string): Promise<boolean> {
+    const { host } = this.#options
+    // Such a manager may not read namespaces. It has no classes either, so the escalation policy checks every entry.
+    if (host.namespaces !== undefined) return false
+    const existing = (await this.#watch()).get(namespace, name)
+    if (existing !== undefined && readOwner(existing) === formatKey(owner)) return false
+    return (await ignoreNotFound(host.get(resources.namespaces, imitated))) !== undefined
+  }
+
   /** Deletes the cluster's other Secrets. One that the cache lacks causes another reconciliation when it arrives. */
   async retain(owner: Owner, wanted: readonly Owner[]): Promise<void> {
     const keys = new Set(wanted.map(formatKey))

@@ -53,6 +53,16 @@ export function resolveKubeconfigSecrets(
   return entries
 }
 
+/**
+ * In a shared namespace, the name NAME.NAMESPACE belongs to the clusters of NAMESPACE. Returns the other namespace that
+ * the cluster's name puts in that place, as `shop.other` does for `{name}`.
+ */
+export function findImitatedNamespace(template: string, entry: Owner, owner: Owner): string | undefined {
+  if (entry.namespace === owner.namespace || !entry.name.includes('.')) return undefined
+  const suffix = entry.name.split('.').at(-1)!
+  return suffix !== owner.namespace && template.split('.').at(-1)!.includes('{name}') ? suffix : undefined
+}
+
 function findProblem({ name, format, key, server, labels, annotations }: KubeconfigSecretSpec): string | undefined {
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name))
     return 'name: write a DNS name; the variables are {name} and {namespace}'
