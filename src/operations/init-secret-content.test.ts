@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { listExposedFields, separateSecrets } from './init-secret-content.ts'
+import { planInitSecret, reportInitSecret } from './init-secret.ts'
 
 const SECRET = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'hunter2' } }
 const separate = (init, metadata = {}) => separateSecrets({ metadata, spec: { init } }, 'own')
@@ -28,6 +29,18 @@ test('separateSecrets moves Helm values unless the chart has valuesFrom', () => 
   assert.deepEqual(object.spec.init, { charts: [{ name: 'a', valuesFrom: refer('values-0') }, both] })
   assert.deepEqual(data, { 'values-0': btoa('a: 1') })
   assert.deepEqual(listExposedFields(object.spec.init), ['spec.init.charts[1].values'])
+})
+
+test('reportInitSecret says who can read the values that stay beside a valuesFrom', async () => {
+  const charts = [{ name: 'a', values: 'a: 1', valuesFrom: refer('base') }]
+  const lines = []
+  const host = { notify: (line) => lines.push(line) }
+  const object = { metadata: { name: 'dev', namespace: 'team' }, spec: { init: { charts } } }
+  reportInitSecret(host, await planInitSecret(host, object, assert.fail))
+  assert.match(
+    lines.join(),
+    /^warning: .*charts\[0\]\.values\. Every user who may get or list VirtualClusters in namespace "team" .* only one valuesFrom/,
+  )
 })
 
 test('separateSecrets takes only the Secrets out of a manifest that is larger than a Secret', () => {
