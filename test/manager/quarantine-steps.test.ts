@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
+import { DEFAULT_CLASS_ANNOTATION } from '../../src/manager/api/class.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 import { FaultyManager, hasExited, liftQuarantine, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
@@ -34,6 +35,30 @@ for (const [spec, exits, reason] of [
       Array(exits).fill('Reconcile'),
     )
   })
+
+test('the first choice of a class earns strikes, and the cluster gets its class when the quarantine is lifted', async () => {
+  await using manager = await FaultyManager.start('--local-calls')
+  const { host } = manager
+  const annotations = { [DEFAULT_CLASS_ANNOTATION]: 'true' }
+  const spec = { defaults: { ttl: '1h' } }
+  await host.client.create(resources.virtualclusterclasses, { metadata: { name: 'team', annotations }, spec })
+  await eventually(
+    'the class is ready',
+    async () => (await host.client.get(resources.virtualclusterclasses, 'team')).status,
+  )
+  await host.create('guilty', { spec: { serviceAccountIssuer: 'https://fault.test/class' } })
+  for (let strikes = 1; strikes <= 3; strikes++) {
+    await eventually('the manager exits', () => hasExited(manager.child))
+    assert.equal(Object.keys((await host.get('guilty')).status?.quarantine?.strikes ?? {}).length, strikes)
+    // The next crash may come before the manager reports that it is ready.
+    await manager.restart().catch((error) => assert.match(error.message, /injected fault/))
+  }
+  await waitForReason(host, 'guilty', 'Quarantined', 'Ready')
+  const body = { spec: { serviceAccountIssuer: null } }
+  await host.client.patch(resources.virtualclusters, 'guilty', { type: 'merge', body }, at)
+  await liftQuarantine(host, 'guilty')
+  assert.partialDeepStrictEqual((await host.phase('guilty', 'Running')).spec, { className: 'team', ttl: '1h' })
+})
 
 test('a quarantine stops restores, and backups too at its last level, until it is lifted', async () => {
   await using host = await ManagedHost.start()

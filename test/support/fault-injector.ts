@@ -37,6 +37,8 @@ if (isMainThread && process.argv.includes('manager')) {
     // A reconciliation computes the digests of manifests, and measures the parsed authentication configuration.
     if (typeof given[0] === 'string' && given[0].endsWith('# fault.test/digest')) queueMicrotask(crash)
     if (text?.includes('"path":"/fault.test/measure"')) queueMicrotask(crash)
+    // The choice of a class computes the digest of the spec.
+    if (given[1] && text?.includes('fault.test/class')) queueMicrotask(crash)
     return text
   }
 }

@@ -19,7 +19,13 @@ import { attributeSteps, type Subject } from '../runtime/context.ts'
 import { OwnershipLostError } from '../runtime/status-writer.ts'
 import { describeAdoption, isLost } from '../state/recovery.ts'
 import { keyOf, type Tombstone } from '../state/registry.ts'
-import { assignDefaultClass, chooseClass, findRestoreTarget, type ClassAssignment } from './classes/choice.ts'
+import {
+  assignDefaultClass,
+  chooseClass,
+  findRestoreTarget,
+  type ClassAssignment,
+  type ClassChoice,
+} from './classes/choice.ts'
 import type { ControllerContext } from './context.ts'
 import { reviewDeletion } from './deletion/review.ts'
 import { chooseSettings, type SettingsChoice } from './desired.ts'
@@ -104,6 +110,8 @@ export class Reconciler {
   async #reconcileLive(pass: Pass, assigned: ClassAssignment, signal: AbortSignal): Promise<ReconcileResult> {
     const context = this.#context
     const { runtime } = pass.subject
+    // Not before the default class is assigned: a strike creates the status, after which the cluster would get none.
+    runtime.trial.observe(assigned.object, getEngineName(assigned.object) === 'packed')
     const step = attributeSteps(context, runtime)
     try {
       pass.subject = await step(this.#claim(pass.subject, assigned))
@@ -127,7 +135,10 @@ export class Reconciler {
   async #claim(subject: Subject, assigned: ClassAssignment): Promise<Subject> {
     const context = this.#context
     const { state } = subject
-    const { object: bound, wanted } = await chooseClass(context, assigned, state)
+    const level = getQuarantineLevel(assigned.object.status?.quarantine)
+    context.transfers.enforceQuarantine(state.id, level)
+    const { object: bound, wanted }: ClassChoice =
+      level === 'stopped' ? { object: assigned.object } : await chooseClass(context, assigned, state)
     // A cluster with a lost state is not claimed: the manager that has the state may return.
     const takes = !isLost(bound, state) || bound.metadata.annotations?.[LOST_STATE_ANNOTATION] !== undefined
     const adoption = describeAdoption(bound, state)

@@ -65,11 +65,13 @@ export async function chooseClass(
   const { className = '' } = object.spec
   if (className === '') return { object }
   const wanted = await findVersion(context, object, className, isDefault)
+  context.trials.beginStep(state.id)
   if ('reason' in wanted || !isNew(context, object, state)) return { object, wanted }
   const { statusWriter } = context
   // The CRD allows changes of the immutable fields only while the status shows a class and no endpoint.
   const { applied, condition } = describeClass(object, wanted)
   await statusWriter.updateClass(object, applied, condition)
+  context.trials.beginStep(state.id)
   const latest = statusWriter.getLatest(object)
   // After a concurrent change of the spec, the old resource version makes the next write fail with a conflict.
   const current = latest.metadata.generation === object.metadata.generation ? latest : object
@@ -134,7 +136,11 @@ export function isNew({ transfers }: ControllerContext, object: VirtualCluster, 
   const phase = object.status?.phase ?? 'Pending'
   // A pause has ended the creation, also if the resume fails.
   if (readStop(object.status) !== undefined) return false
-  return state === 'new' && (phase === 'Pending' || phase === 'Failed') && !transfers.isRestoreRequested(object)
+  const isQuarantined = object.status?.conditions?.some(
+    ({ type, reason }) => type === 'Ready' && reason === 'Quarantined',
+  )
+  const hasNotStarted = phase === 'Pending' || phase === 'Failed' || (phase === 'Waiting' && isQuarantined === true)
+  return state === 'new' && hasNotStarted && !transfers.isRestoreRequested(object)
 }
 
 /** Does not depend on the order of keys. */
