@@ -3,7 +3,8 @@ import { hash } from '../parity/case.ts'
 import { Random } from '../server/fuzz/random.ts'
 import { API_SCENARIOS, KIND_SCENARIOS, SLOW_SCENARIOS } from './api-scenarios.ts'
 import { grow, listGrowths } from './growth.ts'
-import { MANAGER_SCENARIOS } from './manager-scenarios.ts'
+import { MANAGER_SCENARIOS, SLOW_MANAGER_SCENARIOS } from './manager-scenarios.ts'
+import { SERVER_SCENARIOS } from './server-scenarios.ts'
 import type { Trial } from './trial.ts'
 
 export interface Scenario {
@@ -31,6 +32,8 @@ export const SCENARIOS: readonly Scenario[] = [
   ...MANAGER_SCENARIOS,
   ...KIND_SCENARIOS,
   ...SLOW_SCENARIOS,
+  ...SLOW_MANAGER_SCENARIOS,
+  ...SERVER_SCENARIOS,
 ]
 const SMALL_BYTES = 120_000
 

@@ -71,6 +71,29 @@ const BACKUP_SCALE = 20
 /** The largest archive is then about as long as a spec can be. */
 const CHART_SCALE = 4
 
+/** @param edit puts the grown part into the text of a backup */
+const restoring = (name, part, edit): Scenario => ({
+  name,
+  scale: BACKUP_SCALE,
+  buildParts: () => ({ spec: part }),
+  async run(trial, { spec }) {
+    const { host } = trial.subject
+    using cli = new Tenantry()
+    const file = host.path(`${trial.name}.backup`)
+    const flags = `--kubeconfig ${host.path('kubeconfig')} -n ${at.namespace}`
+    await define(trial)
+    await trial.create(buildNote({ placeholder: 1 }), '/apis/example.com/v1/notes')
+    const saved = await cli.run(`backup ${trial.name} -o ${file} ${flags}`)
+    assert.equal(saved.code, 0, saved.stderr)
+    const bytes = gzipSync(edit(gunzipSync(readFileSync(file)).toString(), spec))
+    writeFileSync(file, bytes)
+    await trial.step('restore', bytes.length, async () => {
+      const { code, stderr } = await cli.run(`restore ${file} ${flags}`)
+      return code === 0 ? 'restored' : stderr.replaceAll(/^(host:|waiting for) .*\n/gm, '').slice(0, 160)
+    })
+  },
+})
+
 export const MANAGER_SCENARIOS: readonly Scenario[] = [
   ...Object.entries(SPEC).map(([field, value]): Scenario => ({
     name: `spec.${field}`,
@@ -133,29 +156,77 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
       await trial.create(build('v1', 'Pod', { spec: { containers: [{ ...CONTAINERS[0], args }] } }))
     },
   },
+  restoring('backup file', { data: [{ a: 'a' }] }, (text, spec) =>
+    text.replace('{"placeholder":1}', JSON.stringify(spec)),
+  ),
+]
+
+const MORE_SPEC = {
+  backup: {
+    schedule: '0 3 * * *',
+    timeZone: 'UTC',
+    storage: { type: 's3', bucket: 'bucket', endpoint: 'https://127.0.0.1:1', credentialsSecret: { name: 'a' } },
+    retention: { maxAge: '1d' },
+  },
+  sleep: { afterIdle: '1h', schedule: '0 3 * * *', timeZone: 'UTC' },
+  controlPlaneResources: { limits: { memory: '1Gi' } },
+  dns: { stubZones: [{ zone: 'a.example', servers: ['127.0.0.1'] }], forwarders: ['127.0.0.1'] },
+}
+
+const AUTHENTICATION = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration' }
+const buildIssuer = (audiences, expressions, n = 0) => ({
+  issuer: { url: `https://127.0.0.1:1/${n}`, audiences: Object.values(audiences), audienceMatchPolicy: 'MatchAny' },
+  claimMappings: { username: { claim: 'sub', prefix: '' } },
+  claimValidationRules: Object.values(expressions).map((text) => ({ expression: `claims.a != "${String(text)}"` })),
+})
+
+/** They stay out of the sample of the short form. */
+export const SLOW_MANAGER_SCENARIOS: readonly Scenario[] = [
+  ...Object.entries(MORE_SPEC).map(([field, value]): Scenario => ({
+    name: `spec.${field}, more fields`,
+    buildParts: () => ({ value }),
+    run: (trial, parts) => submit(trial, { [field]: parts.value }),
+  })),
   {
-    name: 'backup file',
-    scale: BACKUP_SCALE,
-    buildParts: () => ({ spec: { data: [{ a: 'a' }] } }),
-    async run(trial, { spec }) {
-      const {
-        subject: { host },
-        name,
-      } = trial
-      using cli = new Tenantry()
-      const [file, flags] = [host.path(`${name}.backup`), `--kubeconfig ${host.path('kubeconfig')} -n ${at.namespace}`]
-      await define(trial)
-      await trial.create(buildNote({ placeholder: 1 }), '/apis/example.com/v1/notes')
-      const saved = await cli.run(`backup ${name} -o ${file} ${flags}`)
-      assert.equal(saved.code, 0, saved.stderr)
-      const bytes = gzipSync(
-        gunzipSync(readFileSync(file)).toString().replace('{"placeholder":1}', JSON.stringify(spec)),
-      )
-      writeFileSync(file, bytes)
-      await trial.step('restore', bytes.length, async () => {
-        const { code, stderr } = await cli.run(`restore ${file} ${flags}`)
-        return code === 0 ? 'restored' : stderr.replaceAll(/^(host:|waiting for) .*\n/gm, '').slice(0, 160)
-      })
+    name: 'spec.authentication with rules',
+    buildParts: () => ({ expressions: ['a'], audiences: ['a'] }),
+    run: (trial, { audiences, expressions }) =>
+      submit(trial, { authentication: { jwt: [buildIssuer(audiences, expressions)] } }),
+  },
+  {
+    name: 'spec.authenticationFrom with shared rules',
+    buildParts: () => ({ terms: [1], audience: 'a' }),
+    run(trial, { terms, audience }) {
+      const rules = times(7, (n) => ({ expression: `claims.a${n} in ${JSON.stringify(terms.slice(0, 3000))}` }))
+      const jwt = times(64, (n) => ({ ...buildIssuer([audience.slice(0, 64)], [], n), claimValidationRules: rules }))
+      return submit(trial, { authenticationFrom: refer(trial) }, writeWithAliases({ ...AUTHENTICATION, jwt }))
     },
   },
+  {
+    name: 'spec.authenticationFrom with a shared CA',
+    buildParts: () => ({ lines: ['-----BEGIN CERTIFICATE-----'], padding: 'a' }),
+    run(trial, { lines, padding }) {
+      const certificateAuthority = Object.values(lines).join('\n') + padding
+      const jwt = times(32, (n) => buildIssuer(['a'], [], n)).map((one) => ({
+        ...one,
+        issuer: { ...one.issuer, certificateAuthority },
+      }))
+      return submit(trial, { authenticationFrom: refer(trial) }, writeWithAliases({ ...AUTHENTICATION, jwt }))
+    },
+  },
+  restoring(
+    'backup header',
+    { labels: { a: 'a' }, annotations: { a: 'a' }, spec: { dns: { forwarders: ['127.0.0.1'] } } },
+    (text, fields) =>
+      text.replace(/^.*/, (line) => {
+        const head = JSON.parse(line)
+        return JSON.stringify({ ...head, virtualCluster: { ...head.virtualCluster, ...fields } })
+      }),
+  ),
+  restoring('backup identity', { dataId: 'a', taken: 'a' }, (text, fields) =>
+    text.replace(/^.*/, (line) => {
+      const head = JSON.parse(line)
+      return JSON.stringify({ ...head, dataId: fields.dataId, ...(fields.taken !== 'a' && { taken: fields.taken }) })
+    }),
+  ),
 ]

@@ -70,10 +70,14 @@ export class Subject implements AsyncDisposable {
     return !this.#child.killed && this.#readBytes('VmRSS') > 0
   }
 
-  async connect(name: string): Promise<Session> {
+  async readKubeconfig(name: string): Promise<string> {
     const { status } = await this.host.phase(name, 'Running')
     const secret = await this.host.client.get(resources.secrets, status.kubeconfigSecret, at)
-    const session = new Session(Buffer.from(secret.data.kubeconfig, 'base64').toString(), { quiet: true })
+    return Buffer.from(secret.data.kubeconfig, 'base64').toString()
+  }
+
+  async connect(name: string): Promise<Session> {
+    const session = new Session(await this.readKubeconfig(name), { quiet: true })
     await session.must('/api/v1/namespaces/default')
     return session
   }

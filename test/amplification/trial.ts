@@ -74,15 +74,22 @@ export class Trial {
     return eventually(what, () => !this.subject.isAlive || check())
   }
 
-  /** @param act resolves with the outcome, for the report */
-  async step(name: string, requestBytes: number, act): Promise<void> {
-    const { bytes, cpuMs } = this.#allow(requestBytes, this.#storedBytes)
+  /**
+   * @param act resolves with the outcome, for the report
+   * @param streamedBytes data that passes through the manager, and so may cost CPU time but no memory
+   */
+  async step(name: string, requestBytes: number, act, streamedBytes = 0): Promise<void> {
+    const allow = (): Cost => ({
+      bytes: this.#allow(requestBytes, this.#storedBytes).bytes,
+      cpuMs: this.#allow(requestBytes + streamedBytes, this.#storedBytes).cpuMs,
+    })
+    const { bytes, cpuMs } = allow()
     let outcome = ''
     const cost = await this.subject.measure(async () => (outcome = (await act()) ?? ''), {
       bytes: 3 * bytes,
       cpuMs: 1.5 * cpuMs,
     })
-    const allowed = this.#allow(requestBytes, this.#storedBytes)
+    const allowed = allow()
     const step = {
       name,
       outcome,
