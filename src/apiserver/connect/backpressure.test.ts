@@ -53,7 +53,7 @@ for (const [name, start, buildPing] of [
     (socket) => new SpdyClient(socket, NONE, IGNORE),
     (n) => Buffer.from([0x80, 3, 0, 6, 0, 0, 0, 4, 0, 0, 0, n & ~1]),
   ],
-])
+] as const)
   test(`${name} bounds its queue of pongs, and replies to the last ping`, async () => {
     const { socket, receive, release } = createStalledSocket()
     start(socket)
