@@ -85,7 +85,12 @@ export interface Seat {
 
 /** One call of a verb. */
 export interface Call {
+  /** Decides the permissions and privileges of the call. */
   readonly user: UserInfo
+  /** The user that webhooks, policies and the audit log see. Only calls of the engine have one. @default `user` */
+  readonly actor?: UserInfo
+  /** Whether the call skips webhooks and policies. Only calls of the engine do. @default false */
+  readonly isExempt?: boolean
   readonly signal?: AbortSignal
   /** Messages for Warning headers, in order and without duplicates. */
   readonly warnings?: string[]

@@ -52,7 +52,19 @@ export type WatchEvent<T extends KubeObject = KubeObject> =
 /** Called just before a request is sent. If it throws, the request fails with that error and is not sent. */
 export type Guard = () => void
 
+/**
+ * How a write appears to webhooks, policies and the audit log. It grants no permission, and an API server honours it only
+ * from its own engine: see apiserver/authn/engine.ts.
+ */
+export interface Actor {
+  /** The user that would write in Kubernetes. The server derives the groups. @default the client's own */
+  readonly user?: string
+  /** Whether the write exists only because of Tenantry, and so skips webhooks and policies. @default false */
+  readonly isExempt?: boolean
+}
+
 export interface WriteQuery extends Where {
+  readonly actor?: Actor
   /**
    * Allows the response to omit managed fields and fields that this release does not know. See {@link InformerOptions}.
    */
@@ -63,6 +75,7 @@ export interface WriteQuery extends Where {
 }
 
 export interface DeleteQuery extends Where {
+  readonly actor?: Actor
   /** See {@link WriteQuery}. */
   readonly unmanaged?: boolean
   readonly guard?: Guard

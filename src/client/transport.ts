@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Dispatcher } from 'undici'
 import type { Connection } from './connection.ts'
-import type { Guard } from './contract.ts'
+import { toActorHeaders } from './actors.ts'
+import type { Actor, Guard } from './contract.ts'
 import { systemClock, type Clock } from './clock.ts'
 import { Credentials } from './credentials/credentials.ts'
 import type { Credential } from './credentials/credentials.ts'
@@ -55,6 +56,7 @@ export interface Call {
   readonly repeatable?: boolean
   readonly signal?: AbortSignal | undefined
   readonly guard?: Guard | undefined
+  readonly actor?: Actor | undefined
 }
 
 /** With a longer Retry-After, the request fails instead of waiting. */
@@ -216,11 +218,12 @@ export class Transport implements Wire {
   }
 
   #request(
-    { method, path, body, contentType, accept }: Call,
+    { method, path, body, contentType, accept, actor }: Call,
     { authorization = this.#authorization }: Credential,
   ): Dispatcher.RequestOptions {
     const headers = ['accept', accept ?? 'application/json', ...this.#headers]
     if (authorization !== undefined) headers.push('authorization', authorization)
+    if (actor !== undefined) headers.push(...toActorHeaders(actor))
     if (body !== undefined) headers.push('content-type', contentType ?? 'application/json')
     // By default, undici closes the connection after a DELETE with a body, and the next request needs a TLS handshake.
     return { method, path: this.#prefix + path, headers, body: body ?? null, reset: false }

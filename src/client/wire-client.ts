@@ -145,13 +145,13 @@ export class WireClient implements Client {
     object: KubeObject,
     query: WriteQuery & { readonly name?: string } = {},
   ): Promise<T> {
-    const { dryRun, fieldManager, subresource, signal, guard, unmanaged } = query
+    const { dryRun, fieldManager, subresource, signal, guard, actor, unmanaged } = query
     const namespace = query.namespace ?? object.metadata.namespace
     const name = subresource === undefined ? undefined : (query.name ?? object.metadata.name)
     const path =
       resourcePath(resource, namespace, name, subresource) + queryString({ dryRun: dry(dryRun), fieldManager })
     const body = await this.#body(setObjectType(resource, object, subresource), unmanaged)
-    return this.#json<T>({ method: 'POST', path, ...body, signal, guard }, unmanaged)
+    return this.#json<T>({ method: 'POST', path, ...body, signal, guard, actor }, unmanaged)
   }
 
   async #body(object: KubeObject, unmanaged = false): Promise<Pick<Call, 'body' | 'contentType'>> {
@@ -164,13 +164,13 @@ export class WireClient implements Client {
     object: KubeObject,
     query: WriteQuery = {},
   ): Promise<T> {
-    const { dryRun, fieldManager, subresource, signal, guard, unmanaged } = query
+    const { dryRun, fieldManager, subresource, signal, guard, actor, unmanaged } = query
     const namespace = query.namespace ?? object.metadata.namespace
     const path =
       resourcePath(resource, namespace, object.metadata.name ?? '', subresource) +
       queryString({ dryRun: dry(dryRun), fieldManager })
     const body = await this.#body(setObjectType(resource, object, subresource), unmanaged)
-    return this.#json<T>({ method: 'PUT', path, ...body, repeatable: true, signal, guard }, unmanaged)
+    return this.#json<T>({ method: 'PUT', path, ...body, repeatable: true, signal, guard, actor }, unmanaged)
   }
 
   patch<T extends KubeObject = KubeObject>(
@@ -179,7 +179,7 @@ export class WireClient implements Client {
     patch: Patch,
     query: WriteQuery = {},
   ): Promise<T> {
-    const { dryRun, fieldManager, namespace, subresource, signal, guard } = query
+    const { dryRun, fieldManager, namespace, subresource, signal, guard, actor } = query
     const force = patch.type === 'apply' ? patch.force : undefined
     const path =
       resourcePath(resource, namespace, name, subresource) + queryString({ dryRun: dry(dryRun), fieldManager, force })
@@ -194,6 +194,7 @@ export class WireClient implements Client {
       repeatable,
       signal,
       guard,
+      actor,
     })
   }
 
@@ -208,6 +209,7 @@ export class WireClient implements Client {
         repeatable: query.preconditions?.uid !== undefined,
         signal: query.signal,
         guard: query.guard,
+        actor: query.actor,
       },
       query.unmanaged,
     )
@@ -218,9 +220,9 @@ export class WireClient implements Client {
     resource: Resource,
     query: DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string } = {},
   ): Promise<void> {
-    const { labelSelector, fieldSelector, namespace, signal, guard } = query
+    const { labelSelector, fieldSelector, namespace, signal, guard, actor } = query
     const path = resourcePath(resource, namespace) + queryString({ labelSelector, fieldSelector })
-    await this.#transport.call({ method: 'DELETE', path, body: deleteOptions(query), signal, guard })
+    await this.#transport.call({ method: 'DELETE', path, body: deleteOptions(query), signal, guard, actor })
   }
 
   raw(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: string, signal?: AbortSignal): Promise<string> {

@@ -182,6 +182,7 @@ export function createApiServer(
       new InProcessClient({
         api,
         raw,
+        getAuditor: () => audit,
         ...(user !== undefined && { user }),
         remote: remotes.forUser(user ?? PROCESS_USER),
       }),

@@ -3,6 +3,7 @@
  * APIs.
  */
 import { Readable } from 'node:stream'
+import { ACTOR_HEADER } from '../client/actors.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
 import type { ResponseStream, Exchange, Handler } from '../apiserver/exchange.ts'
 import type { RawHandler } from '../apiserver/inprocess/client.ts'
@@ -34,6 +35,7 @@ function dispatch(
   const bytes = body === undefined ? undefined : Buffer.from(body)
   const headers: Record<string, string> = { accept }
   if (bytes !== undefined) Object.assign(headers, { 'content-type': contentType, 'content-length': `${bytes.length}` })
+  if (call.actor?.user !== undefined) headers[ACTOR_HEADER] = call.actor.user
   const exchange: Exchange = {
     method,
     path: mark < 0 ? path : path.slice(0, mark),

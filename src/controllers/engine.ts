@@ -2,9 +2,11 @@
 import type { Client } from '../client/contract.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
+import { ActingClient } from '../client/middleware/acting.ts'
 import type { FairQueue, Taken } from '../client/queue.ts'
 import { TimeBudget } from '../client/time-budget.ts'
 import { StatusError } from '../machinery/status.ts'
+import { getControllerActor } from './actors.ts'
 import type { Controller, ControllerContext, ControllerFactory, Log } from './contract.ts'
 import { isQuotaRejection, QuotaRetries } from './quota-retries.ts'
 
@@ -148,7 +150,7 @@ export class ControllerEngine {
   #start(cluster: EngineCluster, factory: ControllerFactory, signal: AbortSignal, old: boolean): void {
     let finds = old
     const context: ControllerContext = {
-      client: cluster.client,
+      client: new ActingClient(cluster.client, () => getControllerActor(controller.name)),
       enqueue: (key, delay = 0) => {
         if (signal.aborted) return
         const name = `${controller.name}/${key}`

@@ -11,9 +11,11 @@ import { createHighResolutionClock } from './high-resolution-clock.ts'
 import { LEVELS, policyEvaluator, type AuditConfig, type AuditPolicy, type Level } from './policy.ts'
 import { AuditRecord, type AuditOutput } from './record.ts'
 
+type AuditedRequest = Pick<Exchange, 'path' | 'query' | 'headers' | 'remoteAddress'>
+
 export interface Auditor {
   /** Starts a record. Returns undefined if the policy does not log this request. */
-  start(exchange: Exchange, id: string, attributes: Attributes, authenticated: boolean): AuditRecord | undefined
+  start(exchange: AuditedRequest, id: string, attributes: Attributes, authenticated: boolean): AuditRecord | undefined
   /** Counts since startup: requests by audit level, and events written. */
   readonly counts: Readonly<Record<Level, number>> & { readonly events: number }
   /** The number of dropped events. */
@@ -59,7 +61,7 @@ export function auditor({ policy, output, now = createHighResolutionClock(Date.n
 }
 
 /** As upstream: the addresses that proxies report, then the peer address. */
-function sourceIpsOf({ headers, remoteAddress }: Exchange): string[] {
+function sourceIpsOf({ headers, remoteAddress }: AuditedRequest): string[] {
   const forwarded = (headers['x-forwarded-for'] ?? '').split(',').map((part) => part.trim())
   const ips = forwarded.filter((part) => part !== '' && part.length < 64 && /^[0-9a-fA-F.:]+$/.test(part))
   const real = headers['x-real-ip']?.trim() ?? ''

@@ -1,6 +1,6 @@
 /** Measures how long ago a user last worked with a cluster, which decides when it goes to sleep or leaves memory. */
 import type { Clock } from '../../client/clock.ts'
-import { PROCESS_USER, SYNCER_USER } from '../authn/engine.ts'
+import { isEngine } from '../authn/engine.ts'
 import { AUTHENTICATED } from '../authn/username.ts'
 import type { UserInfo } from '../contract.ts'
 import type { RequestInfo } from './request.ts'
@@ -15,7 +15,7 @@ export const isProbe = (info: RequestInfo): boolean =>
   info.resource === undefined && /^\/(?:livez|readyz|healthz)/.test(info.path)
 
 /** Whether the caller is neither the syncer nor a controller of the cluster. */
-export const isClient = (requester: UserInfo): boolean => requester !== SYNCER_USER && requester !== PROCESS_USER
+export const isClient = (requester: UserInfo): boolean => !isEngine(requester)
 
 /** @param requester the caller before impersonation */
 export function isActivity(info: RequestInfo, requester: UserInfo): boolean {

@@ -8,7 +8,7 @@ import type { Reply } from './reply.ts'
 /** Hop-by-hop headers. */
 const HOP = ['connection', 'expect', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade']
 /** Identity and credential headers. The backend must receive these only from this server, never from the client. */
-const IDENTITY = /^(?:authorization|proxy-auth|impersonate-|x-remote-)/
+const IDENTITY = /^(?:authorization|proxy-auth|impersonate-|x-remote-|tenantry-(?:actor|exempt)$)/
 /** Forwarding pauses while more than this many bytes are buffered for the client. */
 const AHEAD = 256 * 1024
 

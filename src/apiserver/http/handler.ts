@@ -2,12 +2,13 @@
  * The HTTP handler of one cluster: parses a request, authenticates the caller, waits for a fair-share seat and
  * dispatches the request. Every failure becomes a Status; the handler never throws.
  */
+import { parseActorHeaders } from '../../client/actors.ts'
 import { goDuration } from '../../machinery/duration.ts'
 import { StatusError, errors } from '../../machinery/status.ts'
 import { StoreError } from '../../store/error.ts'
 import { describeAttemptedMethods, triedBy } from '../audit/auditor.ts'
 import { isUrgent } from '../flowcontrol/classifier.ts'
-import { SYNCER_USER } from '../authn/engine.ts'
+import { attributeCall, isEngine, PROCESS_USER, SYNCER_USER } from '../authn/engine.ts'
 import { impersonate } from '../authn/impersonation.ts'
 import type { Attributes, UserInfo } from '../contract.ts'
 import type { Exchange, Handler } from '../exchange.ts'
@@ -204,7 +205,9 @@ async function respond(
       const remote = options.aggregation?.find(info.path)
       if (remote !== undefined) {
         authorizeRequest(options, attributesOf(info, user), reply)
-        await options.aggregation!.proxy(remote, user, reply)
+        // An aggregated server runs its own admission, which must see the user of a controller too.
+        const actor = user === PROCESS_USER ? reply.attribution?.actor : undefined
+        await options.aggregation!.proxy(remote, actor ?? user, reply)
       } else if (options.tunnels?.has(info.path) === true) {
         authorizeRequest(options, attributesOf(info, user), reply)
         await options.tunnels.serve(info.path, user, reply)
@@ -339,8 +342,11 @@ async function authenticateRequest(
   const { exchange } = reply
   const requester = await authenticated(options, reply)
   const attributes = attributesOf(info, requester ?? unknownUser)
+  if (requester !== undefined && isEngine(requester))
+    reply.attribution = attributeCall(requester, parseActorHeaders(exchange.headers))
   if (options.audit !== undefined) {
-    reply.audited(options.audit.start(exchange, reply.headers['audit-id']!, attributes, requester !== undefined))
+    const audited = { ...attributes, user: reply.attribution?.actor ?? attributes.user }
+    reply.audited(options.audit.start(exchange, reply.headers['audit-id']!, audited, requester !== undefined))
     if (requester === undefined) reply.audit?.status({ message: describeAttemptedMethods(exchange) })
     else reply.audit?.stage('RequestReceived')
     reply.announces = long || requester === undefined
@@ -350,6 +356,7 @@ async function authenticateRequest(
   if (isClient(requester)) (reply.activity = options.activity)?.begin(reply.isActive)
   const as = impersonate(exchange.headers, attributes, options.api.authorizer, options.metrics?.access)
   if (as === undefined) return requester
+  reply.attribution = undefined
   reply.audit?.impersonated(as.user, as.constraint)
   return as.user
 }

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { createGzip, gzip } from 'node:zlib'
 import { promisify } from 'node:util'
+import type { Attribution } from '../authn/engine.ts'
 import type { Emptied } from '../../machinery/codec/normalize.ts'
 import { writeYaml } from '../../machinery/codec/yaml/write.ts'
 import { StatusError, errors, orderStatus } from '../../machinery/status.ts'
@@ -62,6 +63,8 @@ export class Reply {
   /** The cluster that is charged for the memory of the request; absent if none is. */
   cluster: string | undefined
   #releaseBody: (() => void) | undefined
+  /** Undefined unless the caller is the engine. */
+  attribution: Attribution | undefined
   /** Undefined if the audit policy does not record the request. */
   audit: AuditRecord | undefined
   /** The metrics of the request's route. Set when the request is dispatched. */

@@ -218,6 +218,7 @@ function call(request: Request, write?: WriteOptions): Call {
   const { user, reply } = request
   const call: Writable<Call> = { user, warnings: reply.warnings, latency: reply, authorized: true }
   Object.defineProperty(call, 'signal', LAZY_SIGNAL)
+  if (reply.attribution !== undefined) Object.assign(call, reply.attribution)
   if (reply.audit !== undefined) call.audit = reply.audit
   if (reply.seat !== undefined) call.seat = reply.seat
   if (reply.large) call.large = true

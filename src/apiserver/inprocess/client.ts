@@ -2,7 +2,8 @@
  * An implementation of the client contract without HTTP or JSON, acting as one user. It returns the stored objects
  * themselves.
  */
-import type { Call, Target, UserInfo } from '../contract.ts'
+import type { Auditor } from '../audit/auditor.ts'
+import type { Call, DeleteOptions, Target, UserInfo } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type {
   Client,
@@ -19,10 +20,11 @@ import type {
 } from '../../client/contract.ts'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { apiVersionOf } from '../../machinery/object.ts'
-import { PROCESS_USER } from '../authn/engine.ts'
+import { attributeCall, PROCESS_USER } from '../authn/engine.ts'
 import { forbidden } from '../authz/forbidden.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Registry } from '../registry/api.ts'
+import { auditWrite, type AuditedWrite, type Written } from './audit.ts'
 import { SubscriptionHub } from './hub.ts'
 import { copyInput } from './copy-input.ts'
 import { RangeInformer } from './informer.ts'
@@ -54,6 +56,8 @@ export interface InProcessOptions {
   readonly raw?: RawHandler
   /** The client for resources of aggregated servers. @default none */
   readonly remote?: Remote
+  /** Returns the auditor of writes. Reads are not audited. @default none */
+  readonly getAuditor?: () => Auditor | undefined
 }
 
 /** `system:tenantry:syncer` → `tenantry-syncer`. In-process components use the names that tools know. */
@@ -65,12 +69,22 @@ function managerOf(user: UserInfo | undefined): string {
     .slice(0, 128)
 }
 
+type CallQuery = Pick<WriteQuery, 'signal' | 'dryRun' | 'fieldManager' | 'guard' | 'actor'>
+
+/** Webhooks and the audit log receive these options, so they must not contain the rest of the query. */
+const toDeleteOptions = ({ gracePeriodSeconds, preconditions, propagationPolicy }: DeleteQuery): DeleteOptions => ({
+  ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }),
+  ...(preconditions !== undefined && { preconditions }),
+  ...(propagationPolicy !== undefined && { propagationPolicy }),
+})
+
 export class InProcessClient implements Client {
   readonly #api: Registry
   readonly #user: UserInfo
   readonly #fieldManager: string
   readonly #raw: RawHandler | undefined
   readonly #remote: Remote | undefined
+  readonly #getAuditor: InProcessOptions['getAuditor']
   readonly #hubs = new Map<string, SubscriptionHub>()
   readonly #informers = new Map<string, RangeInformer>()
   readonly #watches = new Set<() => void>()
@@ -82,6 +96,7 @@ export class InProcessClient implements Client {
     this.#fieldManager = options.fieldManager ?? managerOf(options.user)
     this.#raw = options.raw
     this.#remote = options.remote
+    this.#getAuditor = options.getAuditor
   }
 
   async get<T extends KubeObject = KubeObject>(resource: Resource, name: string, where: Where = {}): Promise<T> {
@@ -131,7 +146,10 @@ export class InProcessClient implements Client {
     const namespace = query.namespace ?? object.metadata.namespace ?? ''
     const name = query.name ?? (query.subresource === undefined ? '' : (object.metadata.name ?? ''))
     const target = this.#target(resource, name, { ...query, namespace })
-    const created = await this.#api.create(this.#call(query), target, copyInput(object, target))
+    const body = copyInput(object, target)
+    const created = await this.#write(query, { verb: 'create', target, body }, (call) =>
+      this.#api.create(call, target, body),
+    )
     return created.object as T
   }
 
@@ -144,7 +162,10 @@ export class InProcessClient implements Client {
     if (other !== undefined) return other.update<T>(resource, object, query)
     const namespace = query.namespace ?? object.metadata.namespace ?? ''
     const target = this.#target(resource, object.metadata.name ?? '', { ...query, namespace })
-    const written = await this.#api.update(this.#call(query), target, copyInput(object, target))
+    const body = copyInput(object, target)
+    const written = await this.#write(query, { verb: 'update', target, body }, (call) =>
+      this.#api.update(call, target, body),
+    )
     return written.object as T
   }
 
@@ -158,15 +179,22 @@ export class InProcessClient implements Client {
     if (other !== undefined) return other.patch<T>(resource, name, patch, query)
     const force = patch.type === 'apply' ? patch.force : undefined
     const target = this.#target(resource, name, query)
-    const written = await this.#api.patch(this.#call(query), target, patch.type, patch.body, force)
+    const written = await this.#write(query, { verb: 'patch', target, body: patch.body }, (call) =>
+      this.#api.patch(call, target, patch.type, patch.body, force),
+    )
     return written.object as T
   }
 
   async delete(resource: Resource, name: string, query: DeleteQuery = {}): Promise<KubeObject | undefined> {
     const other = this.#remoteClient(resource)
     if (other !== undefined) return other.delete(resource, name, query)
-    const result = await this.#api.delete(this.#call(query), this.#target(resource, name, query), query)
-    return result.pending?.object
+    const target = this.#target(resource, name, query)
+    const body = toDeleteOptions(query)
+    const { pending } = await this.#write(query, { verb: 'delete', target, body }, async (call) => {
+      const { pending, deleted } = await this.#api.delete(call, target, body)
+      return { pending, object: call.audit && (pending ?? deleted?.last)?.object }
+    })
+    return pending?.object
   }
 
   async deleteCollection(
@@ -175,7 +203,12 @@ export class InProcessClient implements Client {
   ): Promise<void> {
     const other = this.#remoteClient(resource)
     if (other !== undefined) return other.deleteCollection(resource, query)
-    await this.#api.deleteCollection(this.#call(query), this.#target(resource, '', query), query, query)
+    const target = this.#target(resource, '', query)
+    const body = toDeleteOptions(query)
+    await this.#write(query, { verb: 'deletecollection', target, body }, async (call) => {
+      await this.#api.deleteCollection(call, target, body, query)
+      return {}
+    })
   }
 
   async raw(
@@ -244,7 +277,13 @@ export class InProcessClient implements Client {
     }
   }
 
-  #call(query: Pick<WriteQuery, 'signal' | 'dryRun' | 'fieldManager' | 'guard'>): Call {
+  #write<T extends Written>(query: CallQuery, write: AuditedWrite, run: (call: Call) => Promise<T>): Promise<T> {
+    const call = Object.assign(this.#call(query), attributeCall(this.#user, query.actor))
+    const auditor = this.#getAuditor?.()
+    return auditor === undefined ? run(call) : auditWrite(auditor, call, write, run)
+  }
+
+  #call(query: CallQuery): Call {
     if (this.#closed) throw new Error('the client is closed')
     query.guard?.()
     const fieldManager = query.fieldManager ?? this.#fieldManager

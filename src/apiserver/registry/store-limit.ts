@@ -8,7 +8,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Encoded, Entry, Range, Write } from '../../store/contract.ts'
 import { EVENTS_PREFIX, UsageCounter, type Usage } from '../../store/usage.ts'
-import { PROCESS_USER, SYNCER_USER } from '../authn/engine.ts'
+import { isEngine, SYNCER_USER } from '../authn/engine.ts'
 import { objectOf, type Call, type Target } from '../contract.ts'
 import { groupResource, type WriteLimiter } from './core.ts'
 import { createReencoder } from './stored.ts'
@@ -161,7 +161,7 @@ function countHeadroom(
   const countManagerBytes = ({ metadata }: KubeObject): number => JSON.stringify(metadata.managedFields ?? []).length
   const addsNoContent =
     old !== undefined && growth.storedBytes - countManagerBytes(object) + countManagerBytes(old) <= DIGITS_BYTES
-  const isSystem = call.user === SYNCER_USER || call.user === PROCESS_USER
+  const isSystem = isEngine(call.user)
   const { prefix } = target.resource
   if (old?.metadata.deletionTimestamp !== undefined && (isSystem || addsNoContent)) return 3
   if (addsNoContent && countFinalizers(object) < countFinalizers(old)) return 3

@@ -1,4 +1,5 @@
 /** The simulated kubelet: drives the lifecycle of pods on simulated nodes without running any program. */
+import { toNodeActor } from '../../client/actors.ts'
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -193,6 +194,7 @@ class SimulatedKubelet implements Controller {
         namespace: namespace!,
         gracePeriodSeconds: 0,
         preconditions,
+        actor: toNodeActor(pod.spec.nodeName!),
       })
     } catch (error) {
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
@@ -200,7 +202,8 @@ class SimulatedKubelet implements Controller {
   }
 
   async #write(pod: Pod, status: PodStatus): Promise<void> {
-    const where = { namespace: pod.metadata.namespace!, subresource: 'status', unmanaged: true }
+    const actor = toNodeActor(pod.spec.nodeName!)
+    const where = { namespace: pod.metadata.namespace!, subresource: 'status', unmanaged: true, actor }
     await ignoreNotFound(this.#context.client.update(resources.pods, { ...pod, status }, where))
   }
 

@@ -1,4 +1,5 @@
 /** Simulated nodes: Node objects with heartbeats and Leases. The simulated kubelet runs their pods. */
+import { toNodeActor } from '../../client/actors.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -89,7 +90,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
       const planned = nodeObject(name, index, simulator, options)
       if (node === undefined) {
         try {
-          const created = await client.create<Node>(resources.nodes, planned)
+          const created = await client.create<Node>(resources.nodes, planned, { actor: toNodeActor(name) })
           await writeStatus(created, index)
         } catch (error) {
           if (!isReason(error, 'AlreadyExists')) throw error
@@ -105,12 +106,15 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
       const patience = context.steady() - startedAt < FIRST ? Infinity : STATUS_INTERVAL
       const status = nodeStatus(node, index, options, context.now(), patience)
       if (sameValue(status, node.status)) return
-      await ignoreNotFound(client.update(resources.nodes, { ...node, status }, { subresource: 'status' }))
+      const where = { subresource: 'status', actor: toNodeActor(node.metadata.name!) }
+      await ignoreNotFound(client.update(resources.nodes, { ...node, status }, where))
     }
 
     async function remove(node: Node): Promise<void> {
       const { name, uid } = node.metadata
-      await ignoreNotFound(client.delete(resources.nodes, name!, { preconditions: { uid: uid! } }))
+      await ignoreNotFound(
+        client.delete(resources.nodes, name!, { preconditions: { uid: uid! }, actor: toNodeActor(name!) }),
+      )
     }
 
     async function beat(name: string): Promise<void> {
@@ -130,7 +134,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
 
     async function renew(node: Node, known: KubeObject | undefined, renewTime: string): Promise<KubeObject> {
       const name = node.metadata.name!
-      const where = { namespace: LEASES }
+      const where = { namespace: LEASES, actor: toNodeActor(name) }
       let lease = known
       if (lease === undefined) {
         try {

@@ -84,12 +84,14 @@ export class ToTenantReconciler {
     subresource?: string,
   ): Promise<void> {
     const { uid, namespace, name } = object.metadata
+    const host = this.#host.find(kind, session.tenant, namespace!, name!)
+    const actor = this.#hooksOf(kind).getActor?.(host, subresource) ?? {}
     await session.tenant.client
       .patch(
         session.caches.resource(kind),
         name!,
         { type, body: { metadata: { uid, ...metadata }, ...body } },
-        { namespace: namespace!, ...(subresource !== undefined && { subresource }) },
+        { namespace: namespace!, actor, ...(subresource !== undefined && { subresource }) },
       )
       // The informer reports a deletion.
       .catch(ignoreReasons('NotFound'))

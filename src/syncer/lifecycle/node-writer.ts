@@ -1,4 +1,6 @@
 /** Mirrors the host's nodes into virtual clusters. */
+import { exemptIf, toNodeActor } from '../../client/actors.ts'
+import { ActingClient } from '../../client/middleware/acting.ts'
 import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -15,6 +17,10 @@ import {
 } from '../from-host/nodes/mirrored-node.ts'
 import { NODE_INDEX } from './pod/tenant-watch.ts'
 
+/** Mirrored nodes exist only because of Tenantry, and a pod is bound only after its node is mirrored. */
+const actAsNode = ({ tenant }: Session, name: string): ActingClient =>
+  new ActingClient(tenant.client, () => exemptIf(true, toNodeActor(name)))
+
 export class NodeWriter {
   readonly #host: Host
 
@@ -24,7 +30,7 @@ export class NodeWriter {
 
   /** Creates or updates a mirrored node, or deletes it when the tenant no longer uses it. */
   async sync(session: Session, name: string, needed = this.#isInUse(session, name)): Promise<void> {
-    const { client } = session.tenant
+    const client = actAsNode(session, name)
     const host = this.#host.nodes.get('', name)
     const mirrored = session.nodes.get(name)
     // Leave a Node that the tenant created alone, even if it has a host node's name.
@@ -55,8 +61,9 @@ export class NodeWriter {
     }
   }
 
-  async #update({ tenant: { client } }: Session, host: KubeObject, mirrored: KubeObject): Promise<void> {
+  async #update(session: Session, host: KubeObject, mirrored: KubeObject): Promise<void> {
     const name = host.metadata.name!
+    const client = actAsNode(session, name)
     const desired = mergeDeclaredResources(host, mirrored, this.#host.resources())
     const status = buildNodeStatusPatch(desired, mirrored)
     // Write the status before the annotations. Otherwise a resource that the host removed would look tenant-declared.
@@ -82,9 +89,9 @@ export class NodeWriter {
     }
   }
 
-  async #create({ tenant }: Session, desired: KubeObject): Promise<KubeObject | undefined> {
+  async #create(session: Session, desired: KubeObject): Promise<KubeObject | undefined> {
     try {
-      return await tenant.client.create(resources.nodes, desired)
+      return await actAsNode(session, desired.metadata.name!).create(resources.nodes, desired)
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
       return undefined

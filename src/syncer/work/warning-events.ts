@@ -1,4 +1,5 @@
 /** The events that the syncer records on tenant objects. */
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import type { Client } from '../../client/contract.ts'
 import { createEventRecorder, type RecordOnceOptions } from '../../client/events.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -33,7 +34,11 @@ export function recordSyncerEvent(
   now: number,
 ): Promise<void> {
   const regarding = { apiVersion: object.apiVersion ?? 'v1', kind: object.kind! }
-  const recorder = createEventRecorder(client, { component: 'tenantry-syncer', regarding, now: () => now })
+  const recorder = createEventRecorder(exemptWrites(client), {
+    component: 'tenantry-syncer',
+    regarding,
+    now: () => now,
+  })
   return recorder.recordOnce(
     object,
     { type: reason === 'ChangedByHost' ? 'Normal' : 'Warning', reason, message },

@@ -1,6 +1,6 @@
 /** Reads webhook and policy configurations directly from the store, so that a change takes effect immediately. */
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { ClusterState } from '../contract.ts'
+import type { AdmissionRequest, ClusterState } from '../contract.ts'
 
 /** The API group of webhooks and policies. */
 export const ADMISSION_GROUP = 'admissionregistration.k8s.io'
@@ -31,6 +31,11 @@ export class StoredConfigurations<T> {
   constructor(resources: readonly string[], build: (...lists: Lists) => readonly T[]) {
     this.#resources = resources
     this.#build = build
+  }
+
+  /** Returns the configurations that apply to a request: none if its call is exempt. */
+  readFor({ call, state }: AdmissionRequest): readonly T[] {
+    return call.isExempt === true ? NONE : this.read(state)
   }
 
   read(state: ClusterState): readonly T[] {

@@ -16,7 +16,7 @@ export function buildAdmissionRequest(view: RequestView, resource: ServedResourc
     ...text('name', view.name),
     ...text('namespace', view.namespace),
     operation,
-    userInfo: userOf(request.call.user),
+    userInfo: userOf(request.call.actor ?? request.call.user),
     dryRun: request.call.dryRun === true,
     options: optionsOf(view),
   }

@@ -5,7 +5,7 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { VIEW_ANNOTATION } from '../../cluster-quota/contract.ts'
-import { PROCESS_USER, SYNCER_USER } from '../../authn/engine.ts'
+import { isEngine } from '../../authn/engine.ts'
 import { warn } from '../../registry/core.ts'
 import { HOST_SERVICE_VIEW, mirrorsHostService } from '../../registry/services/host-service.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
@@ -23,7 +23,7 @@ import {
 /** The annotations by which a class is the default. The host decides them. */
 const DEFAULT_CLASS_ANNOTATION = /\.kubernetes\.io\/is-default-class$/
 
-const isInternal = ({ call }: AdmissionRequest): boolean => call.user === SYNCER_USER || call.user === PROCESS_USER
+const isInternal = ({ call }: AdmissionRequest): boolean => isEngine(call.user)
 
 /** The rule `fromHost` marks its objects with a label, and all other mirrored objects have an annotation. */
 const isFromHost = ({ metadata }: KubeObject): boolean => metadata.labels?.[VIEW_ANNOTATION] === 'shown'

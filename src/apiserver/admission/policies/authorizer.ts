@@ -27,7 +27,7 @@ export function authorizerValues(view: RequestView): Readonly<Record<string, unk
 }
 
 function decide({ call, state }: AdmissionRequest, attributes: CheckAttributes): Decision {
-  const user = attributes.user === undefined ? call.user : accountOf(attributes.user)
+  const user = attributes.user === undefined ? (call.actor ?? call.user) : accountOf(attributes.user)
   return state.authorizer.authorize({ user, ...attributesOf(attributes) })
 }
 

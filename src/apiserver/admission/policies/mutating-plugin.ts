@@ -35,7 +35,7 @@ export const mutatingAdmissionPolicy: AdmissionPlugin = {
     (operation === 'CREATE' || operation === 'UPDATE') &&
     (group !== ADMISSION_GROUP || !EXEMPT_RESOURCES.has(resource)),
   mutate(request) {
-    const hooks = configured.read(request.state)
+    const hooks = configured.readFor(request)
     if (hooks.length === 0) return
     return runInTimeSlices(new Dispatch(request).run(hooks), request.call)
   },

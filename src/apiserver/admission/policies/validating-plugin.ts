@@ -35,7 +35,7 @@ export const validatingAdmissionPolicy: AdmissionPlugin = {
   name: 'ValidatingAdmissionPolicy',
   handles: (_operation, { group, resource }) => group !== ADMISSION_GROUP || !EXEMPT_RESOURCES.has(resource),
   validate(request) {
-    const hooks = configured.read(request.state)
+    const hooks = configured.readFor(request)
     if (hooks.length === 0) return
     return runInTimeSlices(new Dispatch(request).run(hooks), request.call)
   },

@@ -50,7 +50,7 @@ export function mutatingWebhooks(caller: WebhookCaller): AdmissionPlugin {
     name: NAME,
     handles: (_operation, info) => !isExempt(info),
     mutate(request) {
-      const hooks = configured.read(request.state)
+      const hooks = configured.readFor(request)
       if (hooks.length === 0) return
       const view = new RequestView(request)
       if (!hooks.some((hook) => matchByRules(hook, view) !== undefined)) return

@@ -25,7 +25,7 @@ export function validatingWebhooks(caller: WebhookCaller): AdmissionPlugin {
     name: 'ValidatingAdmissionWebhook',
     handles: (_operation, info) => !isExempt(info),
     validate(request) {
-      const hooks = configured.read(request.state)
+      const hooks = configured.readFor(request)
       if (hooks.length === 0) return
       const view = new RequestView(request)
       if (!hooks.some((hook) => matchByRules(hook, view) !== undefined)) return

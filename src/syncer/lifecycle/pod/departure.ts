@@ -5,7 +5,8 @@
  * The host may remove a pod without one (a forced deletion, a lost node), or faster than the syncer copies it. So the syncer
  * writes the terminal phase itself: from the host pod's last state where that is known, and `Failed` otherwise.
  */
-import type { Client } from '../../../client/contract.ts'
+import { toControllerActor, toNodeActor } from '../../../client/actors.ts'
+import type { Actor, Client } from '../../../client/contract.ts'
 import { ignoreReasons } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import type {
@@ -60,7 +61,7 @@ export class PodDepartures {
       await this.#writeStatus(session, pod, buildTerminalStatus(pod, known, this.#timestamp()))
     }
     await session.tenant.client
-      .delete(resources.pods, name, { namespace, gracePeriodSeconds: 0, preconditions: { uid } })
+      .delete(resources.pods, name, { namespace, gracePeriodSeconds: 0, preconditions: { uid }, actor: getActor(pod) })
       .catch(ignoreReasons('NotFound', 'Conflict'))
   }
 
@@ -81,7 +82,7 @@ export class PodDepartures {
   async #writeStatus({ tenant }: PodSource, pod: Pod, status: PodStatus): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
     const body = { metadata: { uid }, status: buildPodStatusPatch(pod.status ?? {}, status) }
-    const where = { namespace, subresource: 'status' }
+    const where = { namespace, subresource: 'status', actor: getActor(pod) }
     await tenant.client
       .patch(resources.pods, name, { type: 'strategic', body }, where)
       .catch(ignoreReasons('NotFound', 'Conflict'))
@@ -91,6 +92,9 @@ export class PodDepartures {
     return timestamp(this.#now())
   }
 }
+
+const getActor = ({ spec }: Pod): Actor =>
+  spec.nodeName === undefined ? toControllerActor('pod-garbage-collector') : toNodeActor(spec.nodeName)
 
 function buildTerminalStatus(pod: Pod, known: PodStatus = {}, now: string): PodStatus {
   // Without a deletion by the tenant, the host took the pod away. Pod failure policies can ignore that.

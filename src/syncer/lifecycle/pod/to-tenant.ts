@@ -1,4 +1,5 @@
 /** What the sync to the tenant does for pods beyond copying their status. */
+import { exemptIf, SCHEDULER_ACTOR, toNodeActor } from '../../../client/actors.ts'
 import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -24,6 +25,9 @@ export function createToTenantHooks(
   }
 
   return {
+    getActor: (hostPod) =>
+      hostPod?.spec.nodeName === undefined ? SCHEDULER_ACTOR : toNodeActor(hostPod.spec.nodeName),
+
     interceptStatusSync(session, namespace, name, pod, hostPod) {
       if (
         hostPod === undefined &&
@@ -76,6 +80,8 @@ async function createBinding(session: Session, pod: Pod, node: string): Promise<
     await session.tenant.client.create(resources.pods, binding, {
       namespace: pod.metadata.namespace!,
       subresource: 'binding',
+      // The binding only records the host's decision, and is repeated after a resume, when no webhook is running yet.
+      actor: exemptIf(true, SCHEDULER_ACTOR),
       name: pod.metadata.name!,
     })
   } catch (error) {
