@@ -1,4 +1,6 @@
 /** Adapts the objects of a backup for a restore, depending on what exists on the host cluster. */
+import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
+import { isRestored, RESTORED_CONDITION } from '../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
 import { withoutAddresses } from './services.ts'
@@ -30,7 +32,7 @@ export function adaptForRestore(
 ): KubeObject | null {
   if (object === null || isStrayObject(key, object)) return null
   if (key.startsWith(INTERNAL_KEY_PREFIX)) return mode.copy ? null : object
-  if (key.startsWith('core/pods/')) return restorePod(object, mode.running ? now() : undefined)
+  if (key.startsWith('core/pods/')) return restorePod(object, mode.running ? now() : undefined, mode)
   if (key.startsWith('core/persistentvolumeclaims/'))
     return keepExpansion(mode.newVolumes ? unbindClaim(object) : object, now())
   if (key.startsWith('core/services/') && mode.copy && mode.hostedServices === true)
@@ -52,7 +54,7 @@ export function survivesRestore(key: string, current: () => KubeObject): boolean
  * and creates a new host pod otherwise. A finished pod keeps its status, so it does not run again. A pod that still waits
  * for the node that its author named keeps that node.
  */
-function restorePod(saved: KubeObject, now: KubeObject | undefined): KubeObject {
+function restorePod(saved: KubeObject, now: KubeObject | undefined, mode: RestoreMode): KubeObject {
   const { nodeName: _, ...spec } = saved['spec']
   if (now !== undefined && now.metadata.uid === saved.metadata.uid) {
     const { nodeName } = now['spec']
@@ -60,7 +62,10 @@ function restorePod(saved: KubeObject, now: KubeObject | undefined): KubeObject 
   }
   const { phase, qosClass } = saved['status'] ?? {}
   if (phase === 'Succeeded' || phase === 'Failed') return { ...saved, spec }
-  const status = { phase: 'Pending', ...(qosClass !== undefined && { qosClass }) }
+  // Only the syncer removes the condition, so a pod that it does not sync gets none.
+  const isSynced = mode.hostedServices === true && !runsOnOwnNodes(saved)
+  const conditions = isSynced && (wasScheduled(saved) || isRestored(saved)) && { conditions: [RESTORED_CONDITION] }
+  const status = { phase: 'Pending', ...(qosClass !== undefined && { qosClass }), ...conditions }
   return { ...saved, spec: wasScheduled(saved) ? spec : saved['spec'], status }
 }
 

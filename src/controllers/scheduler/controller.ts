@@ -1,5 +1,6 @@
 /** The scheduler: assigns pods to nodes. */
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
+import { exemptIf } from '../../client/actors.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf } from '../../machinery/selector/labels.ts'
@@ -13,6 +14,7 @@ import { claimsOf } from '../protection/uses.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import type { Budget } from '../disruption/budget.ts'
 import { evict } from '../eviction/evict.ts'
+import { isRestored } from '../restored-pods.ts'
 import { chooseNode, type Choice, type SchedulingContext } from './decision.ts'
 import { recordFailedAttempt, SchedulingQueue, type QueuedPod } from './queue.ts'
 import { NodeState } from './node-state.ts'
@@ -421,7 +423,7 @@ class Scheduler implements Controller {
       target: { kind: 'Node', name: state.name },
     }
     try {
-      const where = { namespace: namespace!, name: name!, subresource: 'binding' }
+      const where = { namespace: namespace!, name: name!, subresource: 'binding', actor: exemptIf(isRestored(pod)) }
       await this.#context.client.create(resources.pods, binding, where)
     } catch (error) {
       this.#unassume(uid!, state)

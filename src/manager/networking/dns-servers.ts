@@ -9,6 +9,7 @@
  * while no DNS pod can answer them.
  */
 import type { Client } from '../../client/contract.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { DnsSettings, ZoneService, ZoneSource } from '../../dns/contract.ts'
 import type { NameServer } from '../../dns/name-server.ts'
@@ -189,11 +190,11 @@ export class DnsServers {
     }
   }
 
-  /** Pods do not wait for the write, which the tenant's admission webhooks can delay or deny: the zone answers the name anyway. */
+  /** Pods do not wait for the write, which a quota of the tenant can deny: the zone answers the name anyway. */
   #publishKubeDns(cluster: DnsCluster, open: RunningServer): void {
     open.published = true
     const client = cluster.newClient()
-    void publishKubeDns(client, [...open.addresses])
+    void publishKubeDns(exemptWrites(client), [...open.addresses])
       .catch((error: unknown) => {
         open.published = false
         const fields = { virtualCluster: `${cluster.namespace}/${cluster.name}`, error: String(error) }

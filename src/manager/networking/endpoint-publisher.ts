@@ -6,6 +6,7 @@ import { isIP } from 'node:net'
 import type { Clock } from '../../client/clock.ts'
 import type { Client, Resource } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { mayBeEndpoint } from '../../machinery/kinds/core/endpoint-ip.ts'
@@ -51,7 +52,7 @@ export class EndpointPublisher {
     try {
       const addresses = selectAddresses(await this.#options.lookup(host))
       if (this.#stopped) return
-      await writeEndpoints(tenant, addresses, port)
+      await writeEndpoints(exemptWrites(tenant), addresses, port)
       const changed = !equalJson(addresses, this.addresses)
       this.addresses = addresses
       this.#failing = false

@@ -1,6 +1,7 @@
 /** Wires the syncer's caches, fair queues, reconcilers and workers together. */
 import type { Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import type { FairQueue } from '../../client/queue.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { syncServiceCidrs } from '../from-host/service-cidrs.ts'
@@ -19,6 +20,7 @@ import type { Tenant } from '../types.ts'
 import type { Blocker } from '../work/blocker.ts'
 import { HostQuota } from '../work/host-quota.ts'
 import { Queues, type Direction, type Work } from '../work/queues.ts'
+import { RejectionReportingClient } from '../work/rejected-writes.ts'
 import { PendingTracker, type Outcome } from '../work/tracker.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
 import { HostWatch } from './host-watch.ts'
@@ -194,7 +196,12 @@ export class Engine {
     const hostUsage = this.sessions.get(tenant.uid)?.hostUsage
     this.remove(tenant.uid)
     const { queues } = this
-    const session = this.hostContext.createSession(tenant)
+    const client = new RejectionReportingClient(tenant.client, {
+      now: () => this.#clock.now(),
+      onError: (error) =>
+        this.#options.onError?.('event was not written', { tenant: tenant.uid, error: String(error) }),
+    })
+    const session = this.hostContext.createSession({ ...tenant, client })
     // Writes of the previous session may still be in flight.
     session.hostUsage = hostUsage
     for (const { heldBack } of hostUsage?.values() ?? []) heldBack.clear()
@@ -275,7 +282,7 @@ export class Engine {
         return this.#toTenant.syncEvent(session, work.event, work.about, work.kind)
       case 'ranges': {
         const { client, serviceCidr } = session.tenant
-        return syncServiceCidrs(client, serviceCidr === undefined ? this.ranges.known : [[serviceCidr]])
+        return syncServiceCidrs(exemptWrites(client), serviceCidr === undefined ? this.ranges.known : [[serviceCidr]])
       }
       case 'classes':
         return this.hostContext.syncClasses(session)

@@ -85,7 +85,7 @@ export class ToTenantReconciler {
   ): Promise<void> {
     const { uid, namespace, name } = object.metadata
     const host = this.#host.find(kind, session.tenant, namespace!, name!)
-    const actor = this.#hooksOf(kind).getActor?.(host, subresource) ?? {}
+    const actor = this.#hooksOf(kind).getActor?.(object, host, subresource) ?? {}
     await session.tenant.client
       .patch(
         session.caches.resource(kind),

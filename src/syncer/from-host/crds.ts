@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/contract.ts'
 import { ignoreReasons } from '../../client/errors.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -64,7 +65,7 @@ export class CrdSyncer {
    * @param snapshots whether the tenant can use volume snapshots
    */
   async sync(tenant: Tenant, rules: HostRules, snapshots: boolean): Promise<void> {
-    const { client } = tenant
+    const client = exemptWrites(tenant.client)
     const versions = new Map([
       ...(allowsGateways(rules) ? GATEWAY_CRDS : []).map((name) => [name, undefined] as const),
       ...(snapshots ? SNAPSHOT_CRDS : []).map((name) => [name, undefined] as const),

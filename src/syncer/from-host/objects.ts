@@ -3,6 +3,7 @@
  * mirrored parts (apiserver/admission/mirrored). A tenant's own object with the same name is left unchanged.
  */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import { getNamespaceQuery } from '../../client/path.ts'
 import { resources } from '../../client/resources.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
@@ -63,7 +64,7 @@ export class FromHostSyncer {
 
   /** Reconciles a virtual cluster's mirrored objects with the host's, and deletes those of its withdrawn rules. */
   async sync(tenant: Tenant, rules: readonly FromHostRule[], hasNamespace: (name: string) => boolean): Promise<void> {
-    const { client } = tenant
+    const client = exemptWrites(tenant.client)
     const all = [...rules, ...(tenant.withdrawnRules?.fromHost ?? [])]
     for (const group of Map.groupBy(all, (rule) => rule.resource).values()) {
       const resource = resourceOf(group[0]!)

@@ -3,8 +3,7 @@
  * defines, and knows no kind by name. Hooks run on hot paths: one that may return `undefined` instead of a promise does so
  * when it has nothing to wait for.
  */
-import type { Actor } from '../../client/contract.ts'
-import type { DeleteQuery, InformerEvent } from '../../client/contract.ts'
+import type { Actor, DeleteQuery, InformerEvent } from '../../client/contract.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import type { Blocker } from '../work/blocker.ts'
 import type { Outcome, Pending } from '../work/tracker.ts'
@@ -73,7 +72,7 @@ export interface ToTenantHooks<T extends KubeObject = KubeObject> {
   /** Applies `TenantUpdate.bind`. Resolves to false if the object must not be bound, which ends the sync. */
   bind?(session: Session, object: T, host: T, node: string): Promise<boolean>
   /** Returns the actor of a change of the tenant object or its status. @default the syncer, subject to admission */
-  getActor?(host: T | undefined, subresource: string | undefined): Actor
+  getActor?(object: T, host: T | undefined, subresource: string | undefined): Actor
   /** Applies `TenantUpdate.volume`. */
   applyVolume?(session: Session, volume: KubeObject): Promise<void>
   /** Called before a host Event about `host` is copied to the tenant. */

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/contract.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { ClassSyncer } from '../from-host/classes.ts'
 import type { Tenant } from '../types.ts'
@@ -283,7 +284,7 @@ export class HostContext {
       await this.#crds.sync(tenant, rules, snapshots)
       await caches.refresh()
     }
-    await this.#classes.sync(tenant.client, caches.classes, rules)
+    await this.#classes.sync(exemptWrites(tenant.client), caches.classes, rules)
     await this.#fromHost.sync(tenant, rules.fromHost, (name) => name === '' || namespaces.get('', name) !== undefined)
   }
 

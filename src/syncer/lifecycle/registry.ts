@@ -1,4 +1,5 @@
 /** The lifecycle hooks of each synced kind, and the stateful parts behind them. A kind that is not listed needs only its translation. */
+import { EXEMPT_ACTOR, exemptIf, toControllerActor } from '../../client/actors.ts'
 import type { InformerEvent } from '../../client/contract.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -79,11 +80,17 @@ export class Lifecycle {
       },
       ConfigMap: { auxiliary },
       Secret: { auxiliary },
+      // The only write is the annotation that names the host account.
+      ServiceAccount: { getActor: () => EXEMPT_ACTOR },
+      // The status of a fork's Ingress has the addresses of the source.
+      Ingress: { getActor: () => EXEMPT_ACTOR },
       Gateway: requeueDependents(context, 'Gateway'),
       NetworkPolicy: selectsPods,
       PodDisruptionBudget: selectsPods,
       PersistentVolumeClaim: {
         ...storesData('PersistentVolumeClaim'),
+        // A fork or a restore unbinds claims, which then look like new ones.
+        getActor: (claim) => exemptIf(claim.status?.phase !== 'Bound', toControllerActor('persistent-volume-binder')),
         beforeUpdate(session, claim) {
           const exceeded = checkClaimLimits(claim as PersistentVolumeClaim, session.isolation)
           if (exceeded !== undefined) void context.recordWarning(session, claim, 'Outdated', exceeded)

@@ -16,6 +16,8 @@ export const SYNCER_EVENT_REASONS = {
   SyncDelayed:
     'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
   SyncError: 'the host rejects the object, or a foreign object has its name; the syncer retries',
+  WriteRejected:
+    'a webhook, a policy or a quota of the virtual cluster rejects a write of the syncer, such as a status; the syncer retries',
 } as const
 
 export type EventReason = keyof typeof SYNCER_EVENT_REASONS

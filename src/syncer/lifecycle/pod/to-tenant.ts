@@ -2,6 +2,8 @@
 import { exemptIf, SCHEDULER_ACTOR, toNodeActor } from '../../../client/actors.ts'
 import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
+import { isTerminal } from '../../../controllers/pods.ts'
+import { isRestored } from '../../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { isReason } from '../../../machinery/status.ts'
@@ -25,8 +27,10 @@ export function createToTenantHooks(
   }
 
   return {
-    getActor: (hostPod) =>
-      hostPod?.spec.nodeName === undefined ? SCHEDULER_ACTOR : toNodeActor(hostPod.spec.nodeName),
+    getActor(pod, hostPod) {
+      const node = hostPod?.spec.nodeName
+      return exemptIf(isRestoring(pod), node === undefined ? SCHEDULER_ACTOR : toNodeActor(node))
+    },
 
     interceptStatusSync(session, namespace, name, pod, hostPod) {
       if (
@@ -69,6 +73,9 @@ export function createToTenantHooks(
   }
 }
 
+/** A finished pod keeps its status in a resume or a restore, and loses only its node. */
+const isRestoring = (pod: Pod): boolean => isRestored(pod) || (pod.spec.nodeName === undefined && isTerminal(pod))
+
 async function createBinding(session: Session, pod: Pod, node: string): Promise<void> {
   const binding: KubeObject = {
     apiVersion: 'v1',
@@ -80,8 +87,7 @@ async function createBinding(session: Session, pod: Pod, node: string): Promise<
     await session.tenant.client.create(resources.pods, binding, {
       namespace: pod.metadata.namespace!,
       subresource: 'binding',
-      // The binding only records the host's decision, and is repeated after a resume, when no webhook is running yet.
-      actor: exemptIf(true, SCHEDULER_ACTOR),
+      actor: exemptIf(isRestoring(pod), SCHEDULER_ACTOR),
       name: pod.metadata.name!,
     })
   } catch (error) {

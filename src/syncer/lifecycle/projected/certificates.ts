@@ -4,6 +4,7 @@
  * a PodCertificateRequest, and stores the key and certificate in a host Secret. It repeats this at the refresh time
  * that the signer sets.
  */
+import { toNodeActor } from '../../../client/actors.ts'
 import { resources } from '../../../client/resources.ts'
 import type { Clock } from '../../../client/clock.ts'
 import type { Condition } from '../../../machinery/conditions.ts'
@@ -182,7 +183,7 @@ export class Certificates {
           stubPKCS10Request: stubRequest(key).toString('base64'),
         },
       },
-      { namespace: use.namespace },
+      { namespace: use.namespace, actor: toNodeActor(node.metadata.name!) },
     )
     const text = key.export({ type: 'pkcs8', format: 'pem' }) as string
     session.certificates.setPending(use, { name: created.metadata.name!, key: text, since: this.#clock.steady() })

@@ -6,7 +6,10 @@
  * share one unbound token per audience, unless they request a lifetime: most never use it, and each additional Secret
  * costs the host two writes.
  */
+import { exemptIf, toNodeActor } from '../../../client/actors.ts'
+import type { Actor } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
+import { isRestored } from '../../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
@@ -16,6 +19,7 @@ import {
   parseTokenKey,
   tokenKey,
   tokenSecretName,
+  tokenUses,
   listPodTokens,
   DEFAULT_TOKEN_SECONDS,
   type PodToken,
@@ -160,9 +164,16 @@ export class Tokens {
     const shared = { key: 'token', audience: use.audience, seconds: DEFAULT_TOKEN_SECONDS }
     const data: Record<string, string> = {}
     let expires = Infinity
+    const node = pod?.spec.nodeName
+    const pods = pod === undefined ? session.informers.Pod.list(use.namespace) : [pod]
+    // A restored pod had this token before, and cannot start without it.
+    const isExempt = pods.some(
+      (one) => isRestored(one) && tokenUses(one).some((own) => tokenKey(own) === tokenKey(use)),
+    )
+    const actor = exemptIf(isExempt, node === undefined ? {} : toNodeActor(node))
     try {
       for (const token of use.pod === undefined ? [shared] : pod === undefined ? [] : listPodTokens(pod)) {
-        const status = await this.#request(session, use, token)
+        const status = await this.#request(session, use, token, actor)
         data[token.key] = Buffer.from(status.token).toString('base64')
         expires = Math.min(expires, Date.parse(status.expirationTimestamp))
       }
@@ -173,7 +184,7 @@ export class Tokens {
     return expires === Infinity ? undefined : { data, expires }
   }
 
-  async #request({ tenant }: Session, use: TokenUse, { audience, seconds }: PodToken): Promise<Status> {
+  async #request({ tenant }: Session, use: TokenUse, { audience, seconds }: PodToken, actor: Actor): Promise<Status> {
     const request: KubeObject = {
       apiVersion: 'authentication.k8s.io/v1',
       kind: 'TokenRequest',
@@ -184,7 +195,7 @@ export class Tokens {
         ...(use.pod !== undefined && { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', ...use.pod } }),
       },
     }
-    const where = { namespace: use.namespace, name: use.account, subresource: 'token' }
+    const where = { namespace: use.namespace, name: use.account, subresource: 'token', actor }
     return (await tenant.client.create(resources.serviceaccounts, request, where))['status'] as Status
   }
 }

@@ -1,5 +1,5 @@
 /** The lifecycle hooks of Services. */
-import { EXEMPT_ACTOR, toControllerActor } from '../../../client/actors.ts'
+import { EXEMPT_ACTOR, exemptIf, toControllerActor } from '../../../client/actors.ts'
 import type { ServiceRequests } from './requests.ts'
 import type { HookContext, LifecycleHooks } from '../hooks.ts'
 import type { LegacyPods } from '../pod/legacy-pods.ts'
@@ -14,8 +14,10 @@ export function createServiceHooks(
   return {
     getSyncDelay: (session, namespace, name) => requests.pause(session, namespace, name),
 
-    // In Kubernetes, no component has to update a Service to give it its cluster IPs and node ports.
-    getActor: (_, subresource) => (subresource === 'status' ? toControllerActor('service-controller') : EXEMPT_ACTOR),
+    // In Kubernetes, no component has to update a Service to give it its cluster IPs and node ports. A fork needs
+    // new load balancer addresses too.
+    getActor: (_service, _host, subresource) =>
+      subresource === 'status' ? exemptIf(true, toControllerActor('service-controller')) : EXEMPT_ACTOR,
 
     // A new selector waits until legacy pods have the labels that it selects by.
     async beforePatch({ session, object }, host, body) {

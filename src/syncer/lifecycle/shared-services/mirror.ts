@@ -1,6 +1,7 @@
 /** Writes the Services of the rule `hostServices` into a virtual cluster. */
 import { mirrorsHostService } from '../../../apiserver/registry/services/host-service.ts'
 import type { Informer, Resource } from '../../../client/contract.ts'
+import { exemptWrites } from '../../../client/middleware/acting.ts'
 import { resources } from '../../../client/resources.ts'
 import { SERVICE_NAME } from '../../../controllers/endpoints/slices.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -30,7 +31,7 @@ export function syncMirroredServices(
 }
 
 function createTenantTarget(session: Session): ServiceTarget {
-  const { client } = session.tenant
+  const client = exemptWrites(session.tenant.client)
   const where = ({ metadata }: KubeObject) => ({ namespace: metadata.namespace! })
   return {
     description: 'the virtual cluster',
@@ -61,7 +62,11 @@ function createTenantTarget(session: Session): ServiceTarget {
 async function ensureNamespace({ namespaces, tenant }: Session, name: string): Promise<void> {
   if (namespaces.get('', name) !== undefined) return
   try {
-    await tenant.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    await exemptWrites(tenant.client).create(resources.namespaces, {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name },
+    })
   } catch (error) {
     if (!isReason(error, 'AlreadyExists')) throw error
   }

@@ -1,6 +1,7 @@
 /** Writes the PersistentVolumes and VolumeSnapshotContents that mirror the storage of the host. */
 import { SNAPSHOT_DATA_FINALIZER } from '../../../apiserver/cluster-quota/retained.ts'
 import type { Resource } from '../../../client/contract.ts'
+import { exemptWrites } from '../../../client/middleware/acting.ts'
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -18,7 +19,7 @@ export const getVolumeResource = (kind: StorageKind): Resource =>
 
 /** Creates a mirrored volume or content, or updates its capacity and status. The tenant owns the policy. */
 export async function applyMirroredVolume(session: Session, desired: VolumeOrContent): Promise<void> {
-  const { client } = session.tenant
+  const client = exemptWrites(session.tenant.client)
   const name = desired.metadata.name!
   const resource = getVolumeResource(ownerOf(desired).kind)
   const existing = session.volume(name)
@@ -51,7 +52,7 @@ export async function setPhase(
   if (ownerOf(volume).kind === 'VolumeSnapshot' || volume.status?.phase === phase) return volume
   const { name, uid, resourceVersion } = volume.metadata
   const body = { metadata: { uid, resourceVersion }, status: { phase, message: message ?? null } }
-  return session.tenant.client.patch(
+  return exemptWrites(session.tenant.client).patch(
     resources.persistentvolumes,
     name!,
     { type: 'merge', body },
@@ -69,7 +70,7 @@ export async function deleteVolume(session: Session, volume: KubeObject): Promis
   const { name, uid, resourceVersion, deletionTimestamp } = (await setPhase(session, volume, 'Released')).metadata
   if (deletionTimestamp !== undefined) return removeDataFinalizer(session, volume)
   const preconditions = { uid: uid!, resourceVersion: resourceVersion! }
-  await session.tenant.client.delete(getVolumeResource(ownerOf(volume).kind), name!, { preconditions })
+  await exemptWrites(session.tenant.client).delete(getVolumeResource(ownerOf(volume).kind), name!, { preconditions })
 }
 
 async function removeDataFinalizer({ tenant }: Session, { metadata }: KubeObject): Promise<void> {
@@ -78,7 +79,7 @@ async function removeDataFinalizer({ tenant }: Session, { metadata }: KubeObject
   const body = {
     metadata: { resourceVersion, finalizers: finalizers.filter((one) => one !== SNAPSHOT_DATA_FINALIZER) },
   }
-  await tenant.client.patch(volumeSnapshotContents, name!, { type: 'merge', body })
+  await exemptWrites(tenant.client).patch(volumeSnapshotContents, name!, { type: 'merge', body })
 }
 
 /**

@@ -1,4 +1,6 @@
 /** Merges the status of a host pod into the tenant pod. Some conditions belong to the host, others to the tenant. */
+import { isReady, isTerminal } from '../../../controllers/pods.ts'
+import { RESTORED_CONDITION } from '../../../controllers/restored-pods.ts'
 import type { Pod, PodCondition, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 
@@ -28,7 +30,10 @@ export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
         ? condition
         : { ...condition, observedGeneration: status.observedGeneration ?? generation },
     )
-  conditions.push(...getTenantConditions(pod, host))
+  const hasStarted = isTerminal(host) || isReady(host)
+  conditions.push(
+    ...getTenantConditions(pod, host).filter(({ type }) => !hasStarted || type !== RESTORED_CONDITION.type),
+  )
   if (conditions.length > 0 || status.conditions !== undefined) status.conditions = conditions
   return status
 }
