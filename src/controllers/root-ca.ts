@@ -1,4 +1,5 @@
 /** Every namespace has the ConfigMap `kube-root-ca.crt` with the CA that pods need to trust the API server. */
+import { EXEMPT_ACTOR } from '../client/actors.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import type { CertificateAuthority } from './certificate-authority.ts'
@@ -64,7 +65,8 @@ export function rootCaController({ ca }: RootCaOptions): ControllerFactory {
         await context.client.update(
           resources.configmaps,
           { ...kept, metadata: { ...current.metadata, annotations }, data },
-          { namespace },
+          // A fork has another CA, and its pods cannot call the API server until they have it.
+          { namespace, actor: EXEMPT_ACTOR },
         )
       },
     }

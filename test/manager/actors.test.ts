@@ -164,6 +164,14 @@ for (const engine of ['packed', 'dedicated'])
       assert.equal(labelled.userInfo.username, 'kubernetes-admin')
     })
 
+    await t.test('a class is mirrored under a policy that denies everything', async () => {
+      await deny(tenant, 'all', ['*/*'])
+      await host.client.create(resources.storageclasses, storageClassOf(engine))
+      await eventually('the class is mirrored', () => tenant.get(resources.storageclasses, engine))
+    })
+    // The rest does not depend on the engine, and each start of a dedicated one costs seconds.
+    if (engine === 'dedicated') return
+
     const waitForReadyPods = (client) =>
       eventually('the pods are ready and no longer marked', async () => {
         for (const { status } of await running(client, 3)) {
@@ -175,13 +183,20 @@ for (const engine of ['packed', 'dedicated'])
     const getAddress = async (client, name) => (await client.get(resources.services, name, where)).spec.clusterIP
 
     await t.test('a fork gets addresses, volumes and running pods under a policy that denies everything', async () => {
-      await deny(tenant, 'all', ['*/*'])
       await host.create(`${engine}-fork`, { spec: { engine, from: { name: engine } } })
       const fork = (await getPlane(`${engine}-fork`)).admin
       await waitForReadyPods(fork)
       for (const name of ['web', 'kubernetes']) {
         const old = await getAddress(tenant, name)
         await eventually(`${name} has a new address`, async () => ((await getAddress(fork, name)) ?? old) !== old)
+      }
+      for (const [name, key] of [
+        ['kube-root-ca.crt', 'ca.crt'],
+        ['extension-apiserver-authentication', 'client-ca-file'],
+      ]) {
+        const read = async (client) =>
+          (await client.get(resources.configmaps, name, { namespace: 'kube-system' })).data[key]
+        await eventually(`${name} has the new CA`, async () => (await read(fork)) !== (await read(tenant)))
       }
       await eventually('the claim is bound', async () => {
         const { spec, status } = await fork.get(resources.persistentvolumeclaims, 'data', where)

@@ -104,6 +104,8 @@ function isRight(range: Range, data: object): boolean {
 async function put({ range, api }: AuthenticationConfigMapOptions, data: object): Promise<void> {
   const call: Call = {
     user: { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] },
+    // A fork has other CAs.
+    isExempt: true,
     fieldManager: 'kube-apiserver',
   }
   const resource = api.catalog.find('', 'v1', 'configmaps')!
