@@ -10,6 +10,6 @@ import type { KubeObject } from '../machinery/object.ts'
 export const RESTORED_CONDITION = { type: 'tenantry.dev/Restored', status: 'True' } as const
 
 export function isRestored(pod: KubeObject): boolean {
-  const conditions: readonly { readonly type: string }[] = pod['status']?.conditions ?? []
+  const { conditions = [] } = (pod['status'] ?? {}) as { conditions?: readonly { readonly type: string }[] }
   return conditions.some(({ type }) => type === RESTORED_CONDITION.type)
 }

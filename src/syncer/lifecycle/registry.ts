@@ -90,7 +90,11 @@ export class Lifecycle {
       PersistentVolumeClaim: {
         ...storesData('PersistentVolumeClaim'),
         // A fork or a restore unbinds claims, which then look like new ones.
-        getActor: (claim) => exemptIf(claim.status?.phase !== 'Bound', toControllerActor('persistent-volume-binder')),
+        getActor: (claim) =>
+          exemptIf(
+            (claim as PersistentVolumeClaim).status?.phase !== 'Bound',
+            toControllerActor('persistent-volume-binder'),
+          ),
         beforeUpdate(session, claim) {
           const exceeded = checkClaimLimits(claim as PersistentVolumeClaim, session.isolation)
           if (exceeded !== undefined) void context.recordWarning(session, claim, 'Outdated', exceeded)

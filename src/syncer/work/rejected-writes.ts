@@ -2,7 +2,7 @@
 import type { Client, DeleteQuery, Patch, Resource, WriteQuery } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { ClientMiddleware } from '../../client/middleware/base.ts'
-import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
+import { apiVersionOf, type KubeObject, type OwnerReference } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import { recordSyncerEvent } from './warning-events.ts'
 
@@ -100,7 +100,10 @@ export class RejectionReportingClient extends ClientMiddleware {
     const scope = namespace === undefined ? {} : { namespace }
     const object = created ?? (await ignoreNotFound(this.inner.get(resource, metadata.name!, scope)))
     if (object === undefined) return undefined
-    const reference = resource.kind === 'Event' ? object['involvedObject'] : created?.metadata.ownerReferences?.[0]
+    const reference =
+      resource.kind === 'Event'
+        ? (object['involvedObject'] as OwnerReference | undefined)
+        : created?.metadata.ownerReferences?.[0]
     if (reference === undefined)
       return { apiVersion: apiVersionOf(resource), kind: resource.kind, metadata: { ...object.metadata, ...scope } }
     const { apiVersion, kind, name, uid } = reference
