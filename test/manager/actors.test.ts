@@ -96,7 +96,7 @@ for (const engine of ['packed', 'dedicated'])
         !subresource || (name === metadata.name && (subresource !== 'status' || username !== 'system:kube-scheduler'))
       const summarize = (writes) => {
         const users = {}
-        for (const [name, subresource = '', user] of writes.filter((write) => isAboutPod(...write)))
+        for (const [, subresource = '', user] of writes.filter((write) => isAboutPod(...write)))
           users[subresource] = [...new Map([...(users[subresource] ?? []), user].map((u) => [u.username, u])).values()]
         return users
       }
