@@ -141,6 +141,7 @@ export function tenantView({
       services.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
     gateway: (namespace, name) =>
       gateways.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
+    gatewaySources: () => undefined,
     gateways: () => gateways,
     isGranted: (own, target) =>
       isGranted(

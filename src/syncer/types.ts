@@ -116,7 +116,10 @@ export interface TenantView {
   snapshot(namespace: string, name: string): KubeObject | undefined
   /** The host objects that store the data of the tenant's claims and snapshots. */
   readonly storage: TenantStorage
+  /** A Gateway of the tenant, which a mirror of a host Gateway is not. */
   gateway(namespace: string, name: string): KubeObject | undefined
+  /** If the Gateway is such a mirror, the host namespaces that `fromHost` mirrors into its namespace. */
+  gatewaySources(namespace: string, name: string): readonly string[] | undefined
   /** All Gateways of the tenant. */
   gateways(): readonly KubeObject[]
   /** Whether a ReferenceGrant of the tenant allows a reference across namespaces. */

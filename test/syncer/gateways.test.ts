@@ -25,6 +25,8 @@ const object = (kind: GatewayKind, name: string, spec: object): KubeObject => ({
   spec,
 })
 
+const mirrored = { resource: 'gateways.gateway.networking.k8s.io', kind: 'Gateway', version: 'v1', namespace: 'infra' }
+
 for (const placement of ['namespaces', 'single'] as const) {
   suite(`gateways, placement ${placement}`, () => {
     let host: HostCluster
@@ -32,7 +34,12 @@ for (const placement of ['namespaces', 'single'] as const) {
     before(async () => {
       host = await createCluster({
         nodes: 0,
-        rules: { gatewayClasses: ['shared'], gateways: ['infra/public'], exclusiveHosts: true },
+        rules: {
+          gatewayClasses: ['shared'],
+          gateways: ['infra/public'],
+          exclusiveHosts: true,
+          fromHost: [mirrored, { ...mirrored, to: 'edge' }],
+        },
       })
       await installGatewayApi(host.client, versions)
       await host.client.create(
@@ -233,6 +240,31 @@ for (const placement of ['namespaces', 'single'] as const) {
       })
       await waitForEvent('thief', 'the host name bank.example is already in use on the host cluster')
       assert.equal(await find(of('HTTPRoute'), 'thief'), undefined)
+    })
+
+    test('a route attaches to an offered Gateway through its mirror, and no mirror is synced back', async () => {
+      await host.client.create(resources.namespaces, { metadata: { name: 'infra' } })
+      const spec = { gatewayClassName: 'shared', listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }] }
+      for (const name of ['public', 'internal'])
+        await host.client.create(of('Gateway'), object('Gateway', name, spec), { namespace: 'infra' })
+      const createRoute = (name: string, parent: object) =>
+        create('HTTPRoute', name, { parentRefs: [parent], hostnames: [`${name}.example`] })
+      // This route precedes its mirror.
+      await createRoute('edge', { namespace: 'edge', name: 'public' })
+      await waitForEvent('edge', 'there is no Gateway edge/public')
+      for (const namespace of ['infra', 'edge']) {
+        await tenant.client.create(resources.namespaces, { metadata: { name: namespace } })
+        for (const name of ['public', 'internal'])
+          await eventually('the mirror', () => tenant.client.get(of('Gateway'), name, { namespace }))
+      }
+      await createRoute('infra', { namespace: 'infra', name: 'public' })
+      for (const route of ['edge', 'infra']) {
+        const [{ namespace, name }] = (await waitForHostObject(of('HTTPRoute'), route))['spec'].parentRefs
+        assert.deepEqual([namespace, name], ['infra', 'public'])
+      }
+      await createRoute('unoffered', { namespace: 'edge', name: 'internal' })
+      await waitForEvent('unoffered', 'Gateway edge/internal mirrors a Gateway that the host does not offer')
+      assert.equal((await find(of('Gateway'), 'public')) ?? (await find(of('HTTPRoute'), 'unoffered')), undefined)
     })
 
     test('a route that would refer to host objects is not synced', async () => {

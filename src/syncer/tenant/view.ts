@@ -24,7 +24,9 @@ import type {
 import { TenantCaches } from './caches.ts'
 import { classAnnotations } from '../from-host/classes.ts'
 import { kindsOf, type Kinds, type ObjectOf, type SyncedKind } from '../resources/registry.ts'
-import { annotations, COPIED_KEYS_ANNOTATION, SOURCE_VERSION_ANNOTATION } from '../identity.ts'
+import { annotations, COPIED_KEYS_ANNOTATION, isCopiedFromHost, SOURCE_VERSION_ANNOTATION } from '../identity.ts'
+import { isMirroredTo } from '../from-host/objects.ts'
+import { GATEWAY_API_GROUP } from '../resources/gateway/field-allowlist.ts'
 import { isGranted } from '../resources/gateway/grants.ts'
 import { SyncedRevisions } from '../host/synced-revisions.ts'
 import { TenantNodes } from '../from-host/nodes/tenant-nodes.ts'
@@ -234,11 +236,20 @@ export class CachedTenantView implements TenantView {
   }
 
   gateway(namespace: string, name: string): KubeObject | undefined {
-    return this.informers.Gateway.get(namespace, name)
+    const gateway = this.informers.Gateway.get(namespace, name)
+    return gateway === undefined || isCopiedFromHost(gateway) ? undefined : gateway
+  }
+
+  gatewaySources(namespace: string, name: string): readonly string[] | undefined {
+    const gateway = this.informers.Gateway.get(namespace, name)
+    if (gateway === undefined || !isCopiedFromHost(gateway)) return undefined
+    return this.rules.fromHost
+      .filter((rule) => rule.resource === `gateways.${GATEWAY_API_GROUP}` && isMirroredTo(rule, this.tenant))
+      .flatMap(({ namespace: source, to = source }) => (source !== undefined && to === namespace ? [source] : []))
   }
 
   gateways(): readonly KubeObject[] {
-    return this.informers.Gateway.list()
+    return this.informers.Gateway.list().filter((gateway) => !isCopiedFromHost(gateway))
   }
 
   isGranted(own: ReferenceSource, target: ReferenceTarget): boolean {

@@ -4,7 +4,7 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { StringMap } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { labels } from '../../identity.ts'
+import { isCopiedFromHost, labels } from '../../identity.ts'
 import type { LabelSelector } from '../../translate/metadata.ts'
 import { restrictsAccess } from '../publishing/access-control.ts'
 import { checkRequestedAddress } from '../publishing/addresses.ts'
@@ -146,13 +146,16 @@ export const gateways: Descriptor = {
   versions: ['v1', 'v1beta1'],
 
   uses: (gateway, view) =>
-    getGatewayClassOwner(gateway, view) === 'host' ? [...translateSpec(gateway, view).walk.uses] : [],
+    !isCopiedFromHost(gateway) && getGatewayClassOwner(gateway, view) === 'host'
+      ? [...translateSpec(gateway, view).walk.uses]
+      : [],
 
   toHost(gateway: Gateway, view, host): Translation {
     const { placement } = view.tenant
     const namespace = gateway.metadata.namespace!
     const servedBy = getGatewayClassOwner(gateway, view)
-    if (servedBy === 'own') return { absent: undefined }
+    // With `shouldSync`, the changes of a mirror would not queue its routes.
+    if (servedBy === 'own' || isCopiedFromHost(gateway)) return { absent: undefined }
     if (servedBy === undefined) {
       const offered = view.offered('GatewayClass').join(', ') || 'none'
       return {

@@ -92,15 +92,19 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
     }
     const gateway: Gateway | undefined = view.gateway(parentNamespace, name)
     if (gateway === undefined) {
-      if (!matches(view.rules.gateways, `${parentNamespace}/${name}`)) {
-        const offered = view.rules.gateways.join(', ') || 'none'
-        walk.warnings.push(
-          `${path}: there is no Gateway ${parentNamespace}/${name}, and the host offers none of that name; offered: ${offered}`,
-        )
+      const sources = view.gatewaySources(parentNamespace, name)
+      // Of several entries that mirror one name, the last wins.
+      const source = (sources ?? [parentNamespace]).findLast((one) => matches(view.rules.gateways, `${one}/${name}`))
+      if (source === undefined) {
+        const problem =
+          sources === undefined
+            ? `there is no Gateway ${parentNamespace}/${name}, and the host offers none of that name`
+            : `Gateway ${parentNamespace}/${name} mirrors a Gateway that the host does not offer`
+        walk.warnings.push(`${path}: ${problem}; offered: ${view.rules.gateways.join(', ') || 'none'}`)
         continue
       }
       shared = true
-      parents.push({ own, host: { group, kind, namespace: parentNamespace, name, ...place } })
+      parents.push({ own, host: { group, kind, namespace: source, name, ...place } })
       continue
     }
     if (getGatewayClassOwner(gateway, view) === 'own') continue
