@@ -34,3 +34,5 @@ export class StoreError extends Error {
     this.code = code
   }
 }
+
+export const isStoreFull = (error: unknown): boolean => error instanceof StoreError && error.code === 'full'

@@ -1,8 +1,6 @@
 /** The SQLite store and the manager on a small tmpfs. */
 import assert from 'node:assert/strict'
-import { execFileSync, spawnSync } from 'node:child_process'
-import { appendFileSync, mkdtempDisposableSync, statfsSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -11,24 +9,11 @@ import { createCluster, resources } from '../../src/index.ts'
 import { put } from '../../src/store/contract.suite.ts'
 import { sqliteStore } from '../../src/store/sqlite.ts'
 import { eventually } from '../support/eventually.ts'
+import { checkFailedWake, mountVolume, skip } from '../support/full-volume.ts'
 import { freePort } from '../support/processes.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
-const skip =
-  process.env['CI'] !== 'true' &&
-  spawnSync('unshare', ['--mount', 'true']).status !== 0 &&
-  'needs the permission to mount a tmpfs'
 const KEY = 'core/configmaps/d/'
-
-function mountVolume() {
-  using stack = new DisposableStack()
-  const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'tenantry-volume-')))
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=16m', 'tmpfs', path])
-  stack.defer(() => void execFileSync('umount', ['--lazy', path]))
-  const fill = () =>
-    assert.throws(() => appendFileSync(join(path, 'other'), Buffer.alloc(17 << 20)), { code: 'ENOSPC' })
-  return Object.assign(stack.move(), { path, fill })
-}
 
 for (const [origin, valueBytes] of [
   ['this release', 2100],
@@ -153,4 +138,8 @@ test(
       await end(child, 'SIGKILL')
     }
   },
+)
+
+test('a packed cluster that cannot wake on a full volume responds with the cause, and is backed up', { skip }, () =>
+  checkFailedWake('packed'),
 )

@@ -1,6 +1,7 @@
 /** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
 import { isTerminating, messageOf } from '../../controllers/errors.ts'
 import { isReason } from '../../machinery/status.ts'
+import { isStoreFull } from '../../store/error.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
@@ -90,6 +91,8 @@ export class Pass {
   async reportFailure(error: unknown): Promise<void> {
     const { object, runtime } = this.subject
     const { statusWriter } = this.#context
+    // This lasts until an administrator acts, so no request waits for a retry.
+    if (isStoreFull(error)) runtime.failWake('the store is full; the host administrator must free space')
     await statusWriter.refresh(object)
     runtime.isStatusUncertain = false
     const { status } = statusWriter.getLatest(object)

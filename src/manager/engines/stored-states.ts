@@ -67,7 +67,9 @@ export class StoredStates {
     }
     // Opening the keyspace here would take it from the other process.
     const borrower = budget.accounts.get(stateId)?.borrower
-    if (borrower !== undefined) return (await borrower).backup(about)
+    // A start that fails leaves the data in the store.
+    const plane = borrower && (await borrower.catch(() => undefined))
+    if (plane !== undefined) return plane.backup(about)
     const { nodes, storeLimit, serviceCIDR } = about.virtualCluster.spec as VirtualClusterSpec
     // A cluster with only its own nodes does not use the host's Service CIDR.
     const range = nodes === 'own' ? undefined : (serviceCIDR ?? this.#options.serviceRange())

@@ -38,6 +38,8 @@ export interface StandbySettings extends Trust {
 
 /** The time limit of a request in the API server. */
 const WAKE_TIMEOUT_MS = 60_000
+/** How long requests get the cause of a failed wake, instead of requesting another start. */
+const FAILURE_TTL_MS = 5000
 const MAX_WATCH_MS = 30 * 60_000
 const JSON_TYPE = { 'content-type': 'application/json' }
 const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf'
@@ -50,6 +52,9 @@ export class Standby {
   readonly #listener: Listener
   /** Aborted when the cluster is awake, or is no longer served here. */
   readonly #ended = new AbortController()
+  /** Aborted, and replaced, when a wake has failed. */
+  #attempt = new AbortController()
+  #failure: { readonly cause: string; readonly at: number } | undefined
   #settings: StandbySettings
   #closeCause: string | undefined
   #endpoint: RouteTarget['endpoint'] | undefined
@@ -101,6 +106,13 @@ export class Standby {
     await this.#listener.close()
   }
 
+  /** Rejects the requests that wait for the wake, and keeps serving. */
+  fail(cause: string): void {
+    this.#failure = { cause, at: this.#options.clock.steady() }
+    this.#attempt.abort()
+    this.#attempt = new AbortController()
+  }
+
   /** @param cause the error for the waiting requests. @default they are told to try again */
   async close(cause?: string): Promise<void> {
     this.#closeCause = cause
@@ -126,8 +138,7 @@ export class Standby {
         // A watch with initial events is how client-go lists.
         if (info.verb === 'watch' && query.get('sendInitialEvents') !== 'true')
           return await this.#watch(exchange, query)
-        if (!this.#ended.signal.aborted) this.#options.onWake()
-        await this.#waitForEnd(exchange, WAKE_TIMEOUT_MS)
+        await this.#wake(exchange)
       }
       await this.#relay(exchange)
     } catch (error) {
@@ -138,6 +149,18 @@ export class Standby {
     } finally {
       release?.()
     }
+  }
+
+  /** @throws StatusError if the wake fails, or has just failed */
+  async #wake(exchange: Exchange): Promise<void> {
+    const { signal } = this.#attempt
+    const isRecent = this.#failure !== undefined && this.#options.clock.steady() - this.#failure.at < FAILURE_TTL_MS
+    if (!isRecent && !this.#ended.signal.aborted) {
+      this.#options.onWake()
+      await this.#waitForEnd(exchange, WAKE_TIMEOUT_MS, signal)
+    }
+    if ((isRecent || signal.aborted) && !this.#ended.signal.aborted)
+      throw errors.serviceUnavailable(this.#failure!.cause)
   }
 
   /** Nothing changes in a sleeping cluster, so the watch has no events. It ends with the wake, and the client resumes it. */
@@ -153,8 +176,10 @@ export class Standby {
     stream.end()
   }
 
-  async #waitForEnd({ signal }: Exchange, timeoutMs: number): Promise<void> {
-    await pause(this.#options.clock, timeoutMs, AbortSignal.any([signal, this.#ended.signal])).catch(() => undefined)
+  async #waitForEnd({ signal }: Exchange, timeoutMs: number, ...more: AbortSignal[]): Promise<void> {
+    await pause(this.#options.clock, timeoutMs, AbortSignal.any([signal, this.#ended.signal, ...more])).catch(
+      () => undefined,
+    )
   }
 
   async #relay(exchange: Exchange): Promise<void> {

@@ -182,6 +182,13 @@ export class ClusterRuntime {
     this.enqueue()
   }
 
+  /** Responds to the requests that wait in the standby. A later request may request the wake again. */
+  failWake(cause: string): void {
+    if (this.standby === undefined) return
+    this.standby.fail(`the virtual cluster cannot wake up: ${cause}`)
+    this.isWakeRequested = false
+  }
+
   /** Opens the scope `running`, after the previous one has closed. A failure leaves nothing behind. */
   async start(
     startPlane: () => Promise<ControlPlane>,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { Duplex, PassThrough } from 'node:stream'
 import { test, type TestContext } from 'node:test'
 import { JumpingClock } from '../../../client/clock-fixture.ts'
+import { StoreError } from '../../../store/error.ts'
 import { HEARTBEAT_INTERVAL_MS, Link, MAX_FRAME_BYTES, MAX_SILENT_HEARTBEATS } from './link.ts'
 
 interface Calls {
@@ -33,6 +34,12 @@ test('Link returns the results and errors of calls, and has no inherited methods
   assert.deepEqual(await Promise.all([link.call('echo', long), link.call('echo', '')]), [long, ''])
   await assert.rejects(link.call('fail', undefined), /broken/)
   await assert.rejects(link.call('toString', undefined), /has no method toString/)
+})
+
+test('Link keeps the code of a full store', async (t) => {
+  const { link, input, output } = createLink(t)
+  createLink(t, output, input).link.serve({ fail: () => Promise.reject(new StoreError('full', 'no space')) })
+  await assert.rejects(link.call('fail', undefined), { name: 'StoreError', code: 'full', message: 'no space' })
 })
 
 test('Link finds the frames however the bytes are split', async (t) => {

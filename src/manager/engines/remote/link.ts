@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream'
 import { every, type Clock } from '../../../client/clock.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import { isObject } from '../../../machinery/json-value.ts'
+import { isStoreFull, StoreError } from '../../../store/error.ts'
 import type { MessagePort } from '../../../store/remote.ts'
 
 const HEADER_BYTES = 4
@@ -25,7 +26,7 @@ type Methods<T> = { readonly [K in keyof T]: (parameter: never) => unknown }
 interface Frame {
   readonly message?: object
   readonly call?: { readonly id?: number; readonly method: string; readonly parameter: unknown }
-  readonly reply?: { readonly id: number; readonly result?: unknown; readonly error?: string }
+  readonly reply?: { readonly id: number; readonly result?: unknown; readonly error?: string; readonly code?: 'full' }
 }
 
 export class Link<Remote extends Methods<Remote>> extends EventEmitter implements MessagePort {
@@ -161,6 +162,7 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     else if (isObject(call)) void this.#answer(call)
     else if (!isObject(reply)) throw new TypeError('it is neither a message, a call nor a reply')
     else if (reply.error === undefined) this.#pending.get(reply.id)?.resolve(reply.result)
+    else if (reply.code === 'full') this.#pending.get(reply.id)?.reject(new StoreError('full', reply.error))
     else this.#pending.get(reply.id)?.reject(new Error(reply.error))
   }
 
@@ -170,7 +172,8 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
       const result = await this.#handlers[method]!(parameter as never)
       if (typeof id === 'number') this.#write({ reply: { id, result } })
     } catch (error) {
-      if (typeof id === 'number') this.#write({ reply: { id, error: (error as Error).message } })
+      const failure = { error: (error as Error).message, ...(isStoreFull(error) && ({ code: 'full' } as const)) }
+      if (typeof id === 'number') this.#write({ reply: { id, ...failure } })
     }
   }
 }
