@@ -39,7 +39,6 @@ import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ReferencedObjects } from './runtime/settings/referenced-objects.ts'
 import type { Leadership } from './leader-election/elector.ts'
 import type { Coordinator } from './replicas/coordinator.ts'
-import { Replica } from './replicas/replica.ts'
 import { RestoreMarkers } from './replicas/restore-markers.ts'
 import { ShardWorkload } from './controller/workload.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
@@ -191,9 +190,9 @@ export class Manager {
     })
   }
 
-  /** For the process that owns the connection to a database. */
-  get replica(): Replica | undefined {
-    return this.#coordinator instanceof Replica ? this.#coordinator : undefined
+  /** For the process that owns the store. */
+  get coordinator(): Pick<Coordinator, 'evict' | 'abandonStart'> {
+    return this.#coordinator
   }
 
   #startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter, history?: HostHistory): void {

@@ -190,7 +190,6 @@ export function createManager({
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
   registerAdmissionMetrics(runtime.registry, () => manager)
   budgetMetrics(runtime.registry, () => budget)
-  if (typeof store !== 'string') registerReplicaMetrics(runtime.registry, () => manager.replica!)
   registerOrphanMetric(runtime.registry, () => manager.states?.listOrphans().length ?? 0)
   registerJobMetrics(runtime.registry)
   registerQuarantineMetrics(runtime.registry, () => manager.trials.blamed.values())
@@ -262,7 +261,9 @@ export function createManager({
       const common = { ...callbacks, host, address: address ?? '127.0.0.1', leaseSeconds, clock: runtime.clock, log }
       if (typeof store === 'string')
         return new SoleManager({ ...common, store: runtime.store, endsAtRestore: store !== 'memory' })
-      return new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
+      const replica = new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
+      registerReplicaMetrics(runtime.registry, () => replica)
+      return replica
     },
     incoming: join(dataDir, INCOMING_DIRECTORY),
     ...(pod !== undefined && { pod }),

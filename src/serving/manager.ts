@@ -98,7 +98,7 @@ async function serve(
   makeDataDir(dataDir)
   const lost = Promise.withResolvers<string>()
   const databases = typeof chosen === 'string' ? undefined : await import('./manager-database.ts')
-  const onFenced = (reason: string): void => manager.replica?.membership.end(reason)
+  const onFenced = (reason: string): void => manager.coordinator.evict(reason)
   await using database =
     typeof chosen === 'string'
       ? undefined
@@ -172,11 +172,8 @@ async function serve(
     // A signal must stop the process even while startup waits for an unresponsive host.
     reason = await Promise.race([ended.then(() => undefined), start().then(() => lost.promise)])
   } catch (error) {
-    if (!health.hasRun && manager.replica?.membership.signal.aborted !== true) {
-      // A replica's ports and heartbeats would keep the process alive.
-      await manager.replica?.close()
+    if (!health.hasRun && (await manager.coordinator.abandonStart()) === 'exit')
       throw toCliError(error, `cannot manage ${host.label}`)
-    }
     // The outage that caused the eviction may not be over.
     reason = `cannot manage ${host.label}: ${String(error)}`
     await delay(RETRY_INTERVAL_MS)

@@ -11,7 +11,7 @@ export interface CoordinatorCallbacks {
   onEnd(reason: string): void
 }
 
-/** The methods are called in the order in which they are declared. */
+/** The methods from `join` to `close` are called in the order in which they are declared. */
 export interface Coordinator {
   /** The value of `status.replica`. */
   readonly name: string | undefined
@@ -33,4 +33,8 @@ export interface Coordinator {
   leave(isInEndpoints: boolean): Promise<void>
   /** Frees the remaining shards. Their virtual clusters must have been stopped. */
   close(): Promise<void>
+  /** Ends the right to serve, because the store has another writer or has lost writes. */
+  evict(reason: string): void
+  /** Called after the first start has failed. Returns `retry` after an eviction, and otherwise lets the process exit. */
+  abandonStart(): Promise<'retry' | 'exit'>
 }

@@ -165,6 +165,17 @@ export class Replica implements Coordinator {
     await this.#connection.close()
   }
 
+  evict(reason: string): void {
+    this.membership.end(reason)
+  }
+
+  async abandonStart(): Promise<'retry' | 'exit'> {
+    if (this.membership.signal.aborted) return 'retry'
+    // The ports and the heartbeats would keep the process alive.
+    await this.close()
+    return 'exit'
+  }
+
   #release(): Promise<void> {
     return (this.#released ??= this.membership.release().then(() => this.#callPeers({ type: 'sync' })))
   }

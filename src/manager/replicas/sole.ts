@@ -31,6 +31,7 @@ export class SoleManager implements Coordinator {
   readonly shards: HeldShards
   readonly peerAddresses = new Set<string>()
   readonly #store: Store
+  readonly #onEnd: CoordinatorCallbacks['onEnd']
   readonly #closed = new AbortController()
 
   constructor({
@@ -45,6 +46,7 @@ export class SoleManager implements Coordinator {
     onEnd,
   }: SoleManagerOptions) {
     this.#store = store
+    this.#onEnd = onEnd
     this.leadership = new LeaderElector({
       host,
       clock,
@@ -89,5 +91,13 @@ export class SoleManager implements Coordinator {
     this.ports.router.closePorts()
     this.ports.router.destroyConnections()
     return this.leadership.release()
+  }
+
+  evict(reason: string): void {
+    this.#onEnd(reason)
+  }
+
+  async abandonStart(): Promise<'exit'> {
+    return 'exit'
   }
 }
