@@ -4,7 +4,7 @@ import { systemClock, type Clock } from '../client/clock.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import { Engine, type EngineOptions } from './engine/engine.ts'
 import { listNodeRanges } from './host/addresses.ts'
-import { findNewestRevision, listClusters } from './host/inventory.ts'
+import { findNewestRevision, hasLiveObjects, listClusters } from './host/inventory.ts'
 import { hasOwnRules, type RulesOwner } from './lifecycle/host-context.ts'
 import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress } from './lifecycle/host-lookups.ts'
 import { withdrawPods } from './lifecycle/pod/shutdown.ts'
@@ -97,6 +97,15 @@ export class Syncer {
   /** See {@link listClusters}. */
   clustersOnHost(): Map<string, Set<string>> {
     return listClusters(this.#engine.host)
+  }
+
+  /** Whether a virtual cluster has a host object that is not being deleted. */
+  hasHostObjects(uid: string): boolean {
+    return hasLiveObjects(this.#engine.host, uid)
+  }
+
+  listHostPods(uid: string): readonly KubeObject[] {
+    return this.#engine.host.listByTenant('Pod', uid)
   }
 
   /** Returns the highest revision of a virtual cluster that its host objects were synced from, or 0 if there are none. */

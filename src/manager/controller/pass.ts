@@ -81,7 +81,8 @@ export class Pass {
     const hasData = runtime.hasCurrentData || next.state === 'Serving' || next.state === 'Restoring'
     const saved = valid && hasData ? this.#saveSpec(valid) : Promise.resolve()
     const spec = next.state === 'Copying' ? object.spec : (settings?.spec ?? object.spec)
-    const current = { ...this.subject, object: { ...object, spec }, plan: next, signal: this.#signal }
+    const reportProgress = (progress: Outcome): Promise<void> => this.#write(next, progress)
+    const current = { ...this.subject, object: { ...object, spec }, plan: next, signal: this.#signal, reportProgress }
     const [outcome] = await settle(converge(context, current, settings), saved)
     if (outcome !== undefined) await this.#report(next, outcome)
     return outcome

@@ -58,8 +58,8 @@ const LIFETIMES: Readonly<Record<Condition['type'], Lifetime>> = {
   DnsApplied: untilServing,
   Initialized: untilApplied,
   KubeconfigsWritten: untilServing,
-  // The backup scheduler writes it.
-  BackedUp: always,
+  // The backup scheduler writes it, until the deletion.
+  BackedUp: ({ state }) => state !== 'Deleting',
 }
 
 const NOT_READY: Partial<Record<State, readonly [Blocker['reason'], string]>> = {

@@ -12,6 +12,7 @@ import type { Transfers } from '../backup/transfers.ts'
 import type { ControlPlaneSpec, Engines } from '../engines/engine.ts'
 import type { IsolationDefaults } from '../isolation/profiles.ts'
 import type { Plan } from '../lifecycle/plan.ts'
+import type { Outcome } from '../lifecycle/status.ts'
 import type { Unloader } from '../memory/unloader.ts'
 import type { ResolvedDns } from '../networking/dns-settings.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
@@ -87,6 +88,8 @@ export interface Reconciliation extends Subject {
   readonly plan: Plan
   /** Aborted when the manager stops or the cluster moves. */
   readonly signal: AbortSignal
+  /** Writes the status during an action that may last long. */
+  reportProgress(outcome: Outcome): Promise<void>
 }
 
 /** Returns a function that awaits a step, and attributes the next one to the cluster, so that each can earn a strike. */

@@ -1,6 +1,6 @@
 /** Reads from the host caches which virtual clusters have objects on the host. */
 import { annotations, labels } from '../identity.ts'
-import type { Host } from './host.ts'
+import { SUPPORT_KINDS, type Host } from './host.ts'
 
 /**
  * Maps each state id that has objects on the host to the virtual clusters (`namespace/name`) that these objects
@@ -21,6 +21,13 @@ export function listClusters(host: Host): Map<string, Set<string>> {
     }
   }
   return out
+}
+
+/** Whether a virtual cluster has a host object that is not being deleted. */
+export function hasLiveObjects(host: Host, uid: string): boolean {
+  return [...SUPPORT_KINDS, ...host.kinds.all].some((kind) =>
+    host.listByTenant(kind, uid).some(({ metadata }) => metadata.deletionTimestamp === undefined),
+  )
 }
 
 /** Returns the highest revision of a virtual cluster that its host objects were synced from, or 0 if there are none. */

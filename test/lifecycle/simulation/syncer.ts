@@ -50,6 +50,7 @@ export function createSyncer(process: Process) {
     watchFor: () => undefined,
     withdrawEndpoints: () => undefined,
     newestOnHost: (id: string) => Math.max(0, ...world.listPods(id).map(({ revision }) => revision)),
+    listHostPods: (id: string) => world.listPods(id).map(({ name }) => ({ metadata: { namespace: 'default', name } })),
     fence: (id: string) => fenced.add(id),
     unfence: (id: string) => fenced.delete(id),
     withdraw: (id: string) => process.call('host', () => withdraw(id)),

@@ -91,7 +91,7 @@ async function serveWithoutSync(
   }
 }
 
-function listNames(pods: readonly Pick<KubeObject['metadata'], 'namespace' | 'name'>[]): string {
+export function listNames(pods: readonly Pick<KubeObject['metadata'], 'namespace' | 'name'>[]): string {
   const names = pods.slice(0, MAX_NAMED_PODS).map(({ namespace, name }) => `${namespace!}/${name!}`)
   return names.join(', ') + (pods.length > names.length ? ` and ${pods.length - names.length} more` : '')
 }

@@ -1,27 +1,51 @@
 /** The state Deleting: removes a cluster's host objects and its data, then its finalizer. */
+import { pause } from '../../../client/clock.ts'
+import { computeBackoffMs } from '../../../machinery/backoff.ts'
 import type { Tombstone } from '../../state/registry.ts'
-import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { settle, type ReconcileContext, type Reconciliation } from '../context.ts'
 import { deleteKubeconfig } from '../kubeconfigs/secret.ts'
+import { listNames } from './drain.ts'
 import { deleteForkSnapshots } from './fork.ts'
 import { deleteExportedKubeconfigs } from './kubeconfig-secrets.ts'
 import { deleteControlPlanePods } from './release.ts'
 
-export async function purge(
-  context: ReconcileContext,
-  { object, owner, runtime, signal }: Reconciliation,
-): Promise<undefined> {
+const FIRST_REPORT_MS = 1000
+const MAX_REPORT_INTERVAL_MS = 10_000
+
+export async function purge(context: ReconcileContext, current: Reconciliation): Promise<undefined> {
+  const { object, owner, runtime, signal } = current
   const { id, key } = runtime
   runtime.enter('Deleting')
   // After a restart, nothing may be watching the kinds that only this cluster has on the host.
   const { rules, withdrawnRules } = object.status ?? {}
   await context.syncer.watchFor({ uid: id, ...owner, ...(rules && { rules }), withdrawnRules })
-  await deleteState(context, { id, of: key }, signal)
+  const ended = new AbortController()
+  const deletion = deleteState(context, { id, of: key }, signal).finally(() => ended.abort())
+  await settle(deletion, reportPods(context, current, ended.signal))
   await deleteForkSnapshots(context, object, id)
   await context.services.remove(owner)
   await deleteKubeconfig(context.host, object)
   await deleteExportedKubeconfigs(context, object)
   await context.statusWriter.removeFinalizer(object)
   await context.runtimes.close(runtime)
+}
+
+/** Names the host pods that the deletion waits for, until `ended` is aborted. Never rejects. */
+async function reportPods(
+  { clock, syncer, log }: ReconcileContext,
+  current: Reconciliation,
+  ended: AbortSignal,
+): Promise<void> {
+  const { id, key } = current.runtime
+  for (let round = 0; !ended.aborted; round++)
+    try {
+      await pause(clock, computeBackoffMs(round, FIRST_REPORT_MS, MAX_REPORT_INTERVAL_MS), ended)
+      const names = listNames(syncer.listHostPods(id).map(({ metadata }) => metadata))
+      const terminating = `host pods are still terminating; if that lasts, check their nodes and finalizers: ${names}`
+      await current.reportProgress({ state: 'Deleting', terminating: names === '' ? undefined : terminating })
+    } catch (error) {
+      if (!ended.aborted) log.debug(`cannot report the deletion of virtual cluster ${key}`, { error: String(error) })
+    }
 }
 
 /** Deletes a state and its synced host objects. The tombstone lets a restarted manager finish an interrupted deletion. */
