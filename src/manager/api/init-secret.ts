@@ -10,6 +10,10 @@ const NAME_PATTERN = new RegExp(`-init-[0-9a-f]{${2 * INIT_SECRET_SUFFIX_BYTES}}
 export const formatInitSecretName = (cluster: string, suffix: Buffer): string =>
   `${cluster.slice(0, MAX_STEM_LENGTH).replace(/\.$/, '')}-init-${suffix.toString('hex')}`
 
+/** Whether {@link formatInitSecretName} can return this name for the cluster. */
+export const isInitSecretOf = (cluster: string, name: string): boolean =>
+  name === formatInitSecretName(cluster, Buffer.from(name.slice(-2 * INIT_SECRET_SUFFIX_BYTES), 'hex'))
+
 /** Returns the referenced Secrets that have such a name. */
 export function listInitSecretNames({ manifests = [], charts = [] }: InitSpec = {}): string[] {
   const sources = [...manifests, ...charts.map(({ valuesFrom }) => valuesFrom)]

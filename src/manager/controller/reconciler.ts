@@ -29,6 +29,7 @@ import {
 import type { ControllerContext } from './context.ts'
 import { reviewDeletion } from './deletion/review.ts'
 import { chooseSettings, type SettingsChoice } from './desired.ts'
+import { adoptInitSecrets } from './init-secrets.ts'
 import { observeRecords } from './observe.ts'
 import { describeDesired, Pass, UNREAD } from './pass.ts'
 
@@ -135,6 +136,7 @@ export class Reconciler {
   async #claim(subject: Subject, assigned: ClassAssignment): Promise<Subject> {
     const context = this.#context
     const { state } = subject
+    await adoptInitSecrets(context, subject)
     const level = getQuarantineLevel(assigned.object.status?.quarantine)
     context.transfers.enforceQuarantine(state.id, level)
     const { object: bound, wanted }: ClassChoice =
