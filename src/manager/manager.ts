@@ -262,6 +262,7 @@ export class Manager {
       listStoredIds: () => storage.listStoredIds(),
       virtualClusters: informer,
       onHost,
+      hasHostObjects: (id) => this.syncer.hasHostObjects(id),
       hostId: await readHostId(host, namespace),
       namespaces: host.namespaces,
       hasService: (owner) => this.#services.has(owner, 'api'),

@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import { loadCommand } from '../../src/cli/commands.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { createTicket } from '../../src/operations/backup/client.ts'
 import { listOrphans } from '../../src/operations/orphans.ts'
 import { waitForBackup } from '../support/backups.ts'
@@ -127,7 +128,7 @@ test('retention keeps the backups of discarded data, and restore asks which data
   assert.deepEqual(files.map(existsSync), [true, false, true])
 })
 
-test('backup and fork reject outdated data, and a failed backup leaves the earlier file', async () => {
+test('backup and fork reject outdated data, and a failed backup leaves the earlier file', async (t) => {
   await Promise.all([create('a'), create('healthy')])
   await copyStore()
   await deploy(await connect('a'))
@@ -140,6 +141,10 @@ test('backup and fork reject outdated data, and a failed backup leaves the earli
   await assert.rejects(run('backup', options), /cannot save virtual cluster "a".* is outdated/)
   assert.equal(readBackup('all'), good)
   assert.match(readBackup(readdirSync(host.path('')).find((name) => name.endsWith('.partial'))), /"name":"healthy"/)
+  const stderr = t.mock.method(process.stderr, 'write', () => true)
+  await assert.rejects(run('backup', { all: true, output: host.path('new') }), /cannot save virtual cluster "a"/)
+  assert.match(stderr.mock.calls.map((call) => call.arguments[0]).join(''), /^warning: .*new is incomplete/m)
+  assert.match(readBackup('new'), /"name":"healthy"/)
 })
 
 test('the restore of a paused cluster is in the store when the command returns', async () => {
@@ -242,4 +247,61 @@ test('a lost VirtualCluster is adopted with a warning, and orphans deletes its h
   await lose()
   await run(`orphans ${id}`, { delete: true })
   assert.deepEqual((await host.client.list(resources.pods)).items, [])
+})
+
+test('a Terminating cluster names the pod that it waits for, and drops BackedUp', async () => {
+  await create('a', { backup })
+  await deploy(await connect('a'))
+  await waitForBackup(host.client, 'a')
+  const { name, namespace } = (await host.client.list(resources.pods)).items[0].metadata
+  const hold = (finalizers: string[]) =>
+    host.client.patch(resources.pods, name, { type: 'merge', body: { metadata: { finalizers } } }, { namespace })
+  await hold(['example.com/hold'])
+  await host.client.delete(virtualclusters, 'a', at)
+  await eventually('Ready names the pod', async () =>
+    (await waitForReason('a', 'Terminating')).endsWith(`finalizers: ${namespace}/${name}`),
+  )
+  assert.ok((await host.get('a')).status.conditions.every(({ type }) => type !== 'BackedUp'))
+  await hold([])
+  await waitUntilGone('a')
+})
+
+test('a recreated VirtualCluster adopts the Secret of its initial content, and no other', async () => {
+  const names = ['a-init-0123456789', 'b-init-0123456789']
+  for (const name of names)
+    await host.client.create(resources.secrets, { metadata: { name }, immutable: true, stringData: { a: '' } }, at)
+  const spec = { init: { manifests: names.map((name) => ({ secretKeyRef: { name, key: 'a' } })) } }
+  const listOwners = async () =>
+    (await Promise.all(names.map((name) => host.client.get(resources.secrets, name, at)))).map(({ metadata }) =>
+      metadata.ownerReferences?.map(({ uid }) => uid),
+    )
+  const id = await create('a', spec)
+  assert.deepEqual(await listOwners(), [undefined, undefined])
+  await stop()
+  await patch('a', { metadata: { finalizers: null } })
+  await remove('a')
+  await restart('data')
+  const { metadata } = await host.create('a', { metadata: { annotations: { 'tenantry.dev/state': id } }, spec })
+  await connect('a')
+  assert.deepEqual(await listOwners(), [[metadata.uid], undefined])
+})
+
+test('orphans lists and deletes the host objects of a deleted cluster that a restore of the host brings back', async () => {
+  const id = await create('a')
+  await deploy(await connect('a'))
+  const selection = { labelSelector: `tenantry.dev/cluster-uid=${id}` }
+  const [{ metadata }] = (await host.client.list(resources.namespaces, selection)).items
+  await remove('a')
+  await create('a')
+  await stop()
+  const { name, labels, annotations } = metadata
+  await host.client.create(resources.namespaces, { metadata: { name, labels, annotations } })
+  const warnings: string[] = []
+  current = await host.manager('data', { log: { ...silentLog, warn: (line) => warnings.push(line) } })
+  assert.match(warnings.join('\n'), new RegExp(`tenantry orphans --delete ${id}`))
+  assert.deepEqual(await findOrphans(), [{ id, virtualCluster: 'tenantry/a', sizeBytes: 0 }])
+  await run(`orphans ${id}`, { delete: true })
+  assert.deepEqual((await host.client.list(resources.namespaces, selection)).items, [])
+  assert.deepEqual(await findOrphans(), [])
+  await (await connect('a')).get(configmaps, 'precious', inDefault)
 })

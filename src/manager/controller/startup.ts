@@ -3,6 +3,7 @@ import type { Informer } from '../../client/contract.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { labels } from '../../syncer/identity.ts'
+import { toStateId } from '../api/ids.ts'
 import { MANAGER_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import type { Coordinator } from '../replicas/coordinator.ts'
@@ -99,17 +100,30 @@ export function warnAboutOrphans(
   { virtualClusters, states, log }: StartupContext,
   onHost: ReadonlyMap<string, ReadonlySet<string>>,
 ): void {
-  const known = new Set(
-    virtualClusters
-      .list()
-      .flatMap((object) => [keyOf(object), object.metadata.uid!, object.metadata.annotations?.[STATE_ANNOTATION]]),
-  )
-  for (const { id } of states.tombstones) known.add(id)
+  const known = new Set<string>(states.tombstones.map(({ id }) => id))
+  /** By `namespace/name`: the state that each VirtualCluster names. */
+  const named = new Map<string, string | undefined>()
+  for (const object of virtualClusters.list()) {
+    const state = object.metadata.annotations?.[STATE_ANNOTATION]
+    known.add(object.metadata.uid!)
+    if (state !== undefined && !states.isDeleted(toStateId(state))) known.add(state)
+    named.set(keyOf(object), state)
+  }
+  const orphans = new Set<string>(states.listOrphans())
   for (const [id, owners] of onHost) {
-    if (known.has(id) || [...owners].some((of) => known.has(of))) continue
-    log.warn(
-      `the host has objects of a virtual cluster that does not exist: recreate the VirtualCluster to adopt them, or delete the objects with the label ${labels.cluster}=${id}`,
-      { virtualCluster: [...owners].join() },
-    )
+    const fields = { virtualCluster: [...owners].join() }
+    if (states.isDeleted(toStateId(id))) {
+      if (orphans.has(id))
+        log.warn(`the host has objects of a deleted virtual cluster: run "tenantry orphans --delete ${id}"`, fields)
+      continue
+    }
+    const namesakes = [...owners].filter((of) => named.has(of))
+    // A namesake that names no state yet is about to adopt the objects.
+    if (known.has(id) || namesakes.some((of) => named.get(of) === undefined)) continue
+    const problem =
+      namesakes.length === 0
+        ? 'a virtual cluster that does not exist: recreate the VirtualCluster to adopt them, or'
+        : 'an earlier virtual cluster of this name: if they are not needed,'
+    log.warn(`the host has objects of ${problem} delete the objects with the label ${labels.cluster}=${id}`, fields)
   }
 }

@@ -55,6 +55,8 @@ export interface StateRegistryOptions {
   readonly virtualClusters: Informer<VirtualCluster>
   /** The ids of states that have host objects, each with the `namespace/name` of the owners that those objects name. */
   readonly onHost: ReadonlyMap<string, ReadonlySet<string>>
+  /** Whether a state has a host object now that is not being deleted. */
+  hasHostObjects(id: StateId): boolean
   readonly hostId: string
   /** The namespaces that the informer covers. @default all */
   readonly namespaces?: readonly string[] | undefined
@@ -77,6 +79,8 @@ export class StateRegistry {
   readonly #tombstones = new Map<StateId, Tombstone>()
   /** Oldest first. */
   readonly #deleted = new Set<StateId>()
+  /** The deleted states that had host objects when this process started, as after a restore of the host, with their owners. */
+  readonly #leftovers = new Map<StateId, string | undefined>()
 
   private constructor(options: StateRegistryOptions) {
     const { entries, virtualClusters, onHost } = options
@@ -85,6 +89,7 @@ export class StateRegistry {
     entries.follow((key, value) => this.#apply(key, value))
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
+      if (this.#deleted.has(id)) this.#leftovers.set(id, owners.values().next().value)
       // A deleted state may leave a host namespace that is still terminating.
       if (this.#tombstones.has(id) || this.#deleted.has(id)) continue
       for (const of of owners) this.#onHost.set(of, [...(this.#onHost.get(of) ?? []), id])
@@ -189,16 +194,22 @@ export class StateRegistry {
 
   /** Returns the `namespace/name` that a state belongs or belonged to. */
   getOwner(id: StateId): string | undefined {
-    return this.#tombstones.get(id)?.of ?? this.#owners.get(id)
+    return this.#tombstones.get(id)?.of ?? this.#owners.get(id) ?? this.#leftovers.get(id)
+  }
+
+  isDeleted(id: StateId): boolean {
+    return this.#deleted.has(id)
   }
 
   /**
-   * Lists the states that no VirtualCluster has or is about to adopt, including those whose deletion is unfinished.
+   * Lists the states that no VirtualCluster has or is about to adopt, including those whose deletion is unfinished,
+   * and deleted ones whose host objects have returned.
    * @param uncached VirtualClusters that the informer may lack
    */
   listOrphans(uncached: readonly VirtualCluster[] = []): StateId[] {
     const { virtualClusters, namespaces } = this.#options
-    const ids = new Set([...this.#stored, ...this.#records.values().map(({ id }) => id)])
+    const returned = this.#leftovers.keys().filter((id) => this.#options.hasHostObjects(id))
+    const ids = new Set([...this.#stored, ...returned, ...this.#records.values().map(({ id }) => id)])
     for (const object of [...virtualClusters.list(), ...uncached]) {
       const of = keyOf(object)
       const named = object.metadata.annotations?.[STATE_ANNOTATION] as StateId | undefined
@@ -208,7 +219,7 @@ export class StateRegistry {
     }
     const isVisible = (of: string | undefined): boolean =>
       of === undefined || namespaces === undefined || namespaces.some((one) => of.startsWith(`${one}/`))
-    return [...ids].filter((id) => isVisible(this.#owners.get(id)))
+    return [...ids].filter((id) => isVisible(this.#owners.get(id) ?? this.#leftovers.get(id)))
   }
 
   /** Marks a state for deletion if it is an orphan. No cluster can adopt it between the check and the write. */
