@@ -1,4 +1,4 @@
-/** Shows that the sequences of model.test.ts notice the loss of any row of the plan, and of any disposer of a runtime. */
+/** Shows that the sequences of model.test.ts notice the loss of a row of the plan, a stored fact or a disposer. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,6 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { getCallSites } from 'node:util'
 import fc from 'fast-check'
 import { ROWS } from '../../src/manager/lifecycle/plan.ts'
+import { ValidSpecs } from '../../src/manager/state/valid-specs.ts'
 import { createProperty } from './simulation/property.ts'
 
 const RUNTIME = join(import.meta.dirname, '../../src/manager/runtime')
@@ -28,6 +29,20 @@ for (const row of Object.keys(ROWS))
     t.mock.method(ROWS, row, () => false)
     return assertFailure(t)
   })
+
+test('the model test fails if a manager forgets the last valid spec', (t) => {
+  t.mock.method(ValidSpecs.prototype, 'find', () => undefined)
+  return assertFailure(t)
+})
+
+test('the model test fails if a blocked cluster forgets its stop', (t) => {
+  const { blocked } = ROWS
+  t.mock.method(ROWS, 'blocked', (facts) => {
+    const found = blocked(facts)
+    return found && { ...found, stop: undefined }
+  })
+  return assertFailure(t)
+})
 
 const disposers = globSync('**/*.ts', { cwd: RUNTIME, exclude: ['**/*.test.ts'] }).flatMap((file) =>
   readFileSync(join(RUNTIME, file), 'utf8')
