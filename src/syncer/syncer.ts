@@ -7,7 +7,7 @@ import { listNodeRanges } from './host/addresses.ts'
 import { findNewestRevision, hasLiveObjects, listClusters } from './host/inventory.ts'
 import { hasOwnRules, type RulesOwner } from './lifecycle/host-context.ts'
 import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress } from './lifecycle/host-lookups.ts'
-import { withdrawPods } from './lifecycle/pod/shutdown.ts'
+import { listHostPods, withdrawPods } from './lifecycle/pod/shutdown.ts'
 import type { HostAddresses } from './policy/network-isolation.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
 import type { RuleProblem } from './policy/tenant-rules.ts'
@@ -105,7 +105,7 @@ export class Syncer {
   }
 
   listHostPods(uid: string): readonly KubeObject[] {
-    return this.#engine.host.listByTenant('Pod', uid)
+    return listHostPods(this.#engine.host, uid)
   }
 
   /** Returns the highest revision of a virtual cluster that its host objects were synced from, or 0 if there are none. */

@@ -34,3 +34,5 @@ function deletePod(host: Host, pod: Pod): Promise<void> {
 function needsDeletion({ metadata }: Pod): boolean {
   return metadata.deletionTimestamp === undefined || (metadata.deletionGracePeriodSeconds ?? 0) > MAX_GRACE_SECONDS
 }
+
+export const listHostPods = (host: Host, uid: string): readonly KubeObject[] => host.listByTenant('Pod', uid)
