@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { load } from 'js-yaml'
 import { Pool } from 'undici'
 import { startCluster } from '../../src/cluster/cluster.ts'
+import type { Cluster, ClusterOptions } from '../../src/cluster/contract.ts'
 import { createJsonLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { flowSchemaStatusController } from '../../src/controllers/flowcontrol/status.ts'
@@ -31,6 +32,14 @@ export async function startReal(programs: string): Promise<Server> {
 }
 
 export async function startEmbedded(): Promise<Server> {
+  // The controllers that kube-apiserver runs itself.
+  const { cluster, stop } = await startMemoryCluster({ controllers: () => [flowSchemaStatusController] })
+  return new Connected(cluster.kubeconfig, stop)
+}
+
+export async function startMemoryCluster(
+  options: Partial<ClusterOptions>,
+): Promise<{ cluster: Cluster; stop: () => Promise<void> }> {
   const runtime = new Runtime({
     log: createJsonLog((line) => process.stderr.write(line), 'error'),
     store: memoryStore(),
@@ -39,15 +48,36 @@ export async function startEmbedded(): Promise<Server> {
     runtime,
     id: 'cluster',
     name: 'parity',
-    // The controllers that kube-apiserver runs itself.
-    controllers: () => [flowSchemaStatusController],
     logs: () => {
       throw new Error('no logs')
     },
+    ...options,
   })
-  return new Connected(cluster.kubeconfig, async () => {
+  const stop = async () => {
     await cluster.stop()
     await runtime.close()
+  }
+  return { cluster, stop }
+}
+
+/** Connects as the user of a kubeconfig with a client certificate. */
+export function createPool(kubeconfig: string, timeoutMs = REQUEST_MILLISECONDS): Pool {
+  const config = load(kubeconfig) as {
+    clusters: { cluster: Record<string, string> }[]
+    users: { user: Record<string, string> }[]
+  }
+  const [cluster, user] = [config.clusters[0]!.cluster, config.users[0]!.user]
+  const pem = (data: string) => Buffer.from(data, 'base64').toString()
+  return new Pool(cluster['server']!, {
+    connections: CONCURRENCY,
+    pipelining: 1,
+    headersTimeout: timeoutMs,
+    bodyTimeout: timeoutMs,
+    connect: {
+      ca: pem(cluster['certificate-authority-data']!),
+      cert: pem(user['client-certificate-data']!),
+      key: pem(user['client-key-data']!),
+    },
   })
 }
 
@@ -63,23 +93,7 @@ class Connected implements Server {
 
   constructor(kubeconfig: string, stop: () => Promise<void>) {
     this.#stop = stop
-    const config = load(kubeconfig) as {
-      clusters: { cluster: Record<string, string> }[]
-      users: { user: Record<string, string> }[]
-    }
-    const [cluster, user] = [config.clusters[0]!.cluster, config.users[0]!.user]
-    const pem = (data: string) => Buffer.from(data, 'base64').toString()
-    this.#pool = new Pool(cluster['server']!, {
-      connections: CONCURRENCY,
-      pipelining: 1,
-      headersTimeout: REQUEST_MILLISECONDS,
-      bodyTimeout: REQUEST_MILLISECONDS,
-      connect: {
-        ca: pem(cluster['certificate-authority-data']!),
-        cert: pem(user['client-certificate-data']!),
-        key: pem(user['client-key-data']!),
-      },
-    })
+    this.#pool = createPool(kubeconfig)
   }
 
   async prepare(fixture: Fixture): Promise<CaseResponse[]> {
