@@ -46,6 +46,7 @@ export class AuditRecord implements AuditSink {
   #constraint = ''
   #object: { name?: string; namespace?: string; uid?: string; resourceVersion?: string } = {}
   #requestObject: string | undefined
+  #isPatch = false
   #responseObject: string | undefined
   #status: Partial<Status> | undefined
   #annotations: Map<string, string> | undefined
@@ -88,6 +89,8 @@ export class AuditRecord implements AuditSink {
 
   /** The object that was sent. */
   requestObject(object: object): void {
+    // An apply that creates an object passes through the steps of a create, but the client sent the patch.
+    if (this.#isPatch) return
     const { metadata } = object as { metadata?: Record<string, unknown> }
     for (const field of ['name', 'namespace', 'uid', 'resourceVersion'] as const) {
       const value = metadata?.[field]
@@ -98,6 +101,7 @@ export class AuditRecord implements AuditSink {
 
   /** A patch, as it was sent. */
   requestPatch(patch: unknown): void {
+    this.#isPatch = true
     if (this.wantsRequest) this.#requestObject = this.#bounded(JSON.stringify(patch))
   }
 
@@ -105,7 +109,8 @@ export class AuditRecord implements AuditSink {
   responseObject(object: object): void {
     if (isStatus(object)) {
       const { kind: _kind, apiVersion: _apiVersion, ...rest } = object
-      this.#status = { ...rest }
+      // As upstream, `responseStatus` omits the continue token of an expired list.
+      this.#status = { ...rest, metadata: {} }
     }
     if (this.wantsResponse) this.#responseObject = this.#bounded(this.#textOf(object))
   }

@@ -39,8 +39,8 @@ export async function startBackend(
       response.writeHead(outcome.code ?? 200, { 'content-type': isText ? 'text/plain' : 'application/json' })
       response.end(isText ? outcome.body : JSON.stringify(outcome.body))
     }
-    // The body is incomplete if the client has disconnected.
-    void text(request).then(serve, () => undefined)
+    // A rejection must not end the process, which would leave the real servers running.
+    void text(request).then(serve).catch((error: unknown) => response.writeHead(500).end(String(error)))
   })
   // Connections stay open, so that none closes just as a client reuses it.
   server.keepAliveTimeout = 0

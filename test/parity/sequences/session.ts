@@ -163,7 +163,7 @@ export class Session implements AsyncDisposable {
     const content = body === undefined ? {} : { 'content-type': type ?? 'application/json' }
     return this.#pool.request({
       method,
-      path,
+      path: path.replace(/\?$/, ''),
       headers: { accept: 'application/json', 'user-agent': USER_AGENT, 'audit-id': id, ...content, ...headers },
       ...(body !== undefined && { body: JSON.stringify(body) }),
     })

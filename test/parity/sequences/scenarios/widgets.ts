@@ -57,7 +57,7 @@ const SLOW_MS = 300
 interface ConversionRequest {
   readonly uid: string
   readonly desiredAPIVersion: string
-  readonly objects: readonly { apiVersion: string; spec?: JsonObject }[]
+  readonly objects: readonly { apiVersion: string; spec?: JsonObject | null }[]
 }
 
 export async function convert(body: string, fault: ConversionFault | undefined): Promise<Outcome> {
@@ -67,7 +67,7 @@ export async function convert(body: string, fault: ConversionFault | undefined):
   const { request, ...type } = JSON.parse(body) as { request: ConversionRequest }
   const { uid, desiredAPIVersion: apiVersion, objects } = request
   const converted = objects.map((object) => {
-    if (object.spec === undefined) return { ...object, apiVersion }
+    if (object.spec === undefined || object.spec === null) return { ...object, apiVersion }
     const { [getSizeField(object.apiVersion)]: size, ...rest } = object.spec
     return { ...object, apiVersion, spec: { ...rest, [getSizeField(apiVersion)]: size } }
   })
