@@ -30,6 +30,7 @@ test('RequestInfo is derived from the method and path', () => {
     ['GET', '/api/v1/namespaces', '', 'list||v1||namespaces||'],
     ['POST', '/apis/apps/v1/namespaces/a/deployments', '', 'create|apps|v1|a|deployments||'],
     ['DELETE', '/apis/apps/v1/namespaces/a/deployments', '', 'deletecollection|apps|v1|a|deployments||'],
+    ['DELETE', '/api/v1/namespaces/a/pods', 'fieldSelector=metadata.name%3Db', 'deletecollection||v1|a|pods||'],
     ['DELETE', '/apis/apps/v1/namespaces/a/deployments/x', '', 'delete|apps|v1|a|deployments|x|'],
     ['PATCH', '/apis/apps/v1/namespaces/a/deployments/x/scale', '', 'patch|apps|v1|a|deployments|x|scale'],
     ['GET', '/api/v1/watch/namespaces/a/pods', '', 'watch||v1|a|pods||'],

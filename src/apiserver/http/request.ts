@@ -103,7 +103,7 @@ export function parseRequest(method: string, path: string, query: Query): Reques
     verb = query.flag('watch') === true ? 'watch' : 'list'
   }
   if (!named && verb === 'delete') verb = 'deletecollection'
-  if (!named && (verb === 'list' || verb === 'watch' || verb === 'deletecollection')) {
+  if (!named && (verb === 'list' || verb === 'watch')) {
     name = selectedName(query.get('fieldSelector')) ?? ''
   }
   return {
