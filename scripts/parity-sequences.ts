@@ -10,13 +10,13 @@
  *   --most        limits the number of differing steps that are printed for a scenario (default 10)
  *   --transcripts writes all observations of both servers to this directory
  *
- * Without --scenario, the fixed seed always runs too. Every entry of harmless.yaml must then match a difference.
+ * With the fixed seed, which is the default, each entry of harmless.yaml for the chosen scenarios must match a difference.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ownName } from '../test/parity/case.ts'
-import { Harmless } from '../test/parity/harmless.ts'
+import { Harmless, type HarmlessText } from '../test/parity/harmless.ts'
 import { Random } from '../test/parity/sequences/random.ts'
 import { apiServices } from '../test/parity/sequences/scenarios/api-services.ts'
 import { controllers } from '../test/parity/sequences/scenarios/controllers.ts'
@@ -45,8 +45,7 @@ const print = (text: string) => process.stdout.write(`${text}\n`)
 process.exitCode = await main()
 
 async function main(): Promise<number> {
-  const isWhole = values.scenario.length === 0
-  const names = isWhole ? Object.keys(SCENARIOS) : [...new Set(values.scenario)]
+  const names = values.scenario.length === 0 ? Object.keys(SCENARIOS) : [...new Set(values.scenario)]
   if (!names.every((name) => Object.hasOwn(SCENARIOS, name)) || !/^[1-9]\d*$/.test(values.rounds)) {
     print(`sequences: --scenario takes ${Object.keys(SCENARIOS).join(', ')}, and --rounds a positive integer`)
     return 2
@@ -54,8 +53,9 @@ async function main(): Promise<number> {
   const chosen = Array.from({ length: Number(values.rounds) }, (_, i) => readSeed(FIXED_SEED) + i)
   const harmless = Harmless.read(join(import.meta.dirname, '../test/parity/sequences'))
   let failures = 0
-  for (const seed of new Set(isWhole ? [FIXED_SEED, ...chosen] : chosen)) failures += await runSeed(seed, names, harmless)
-  const unused = isWhole ? harmless.unused() : []
+  for (const seed of chosen) failures += await runSeed(seed, names, harmless)
+  const isSelected = ({ kinds = names }: HarmlessText) => kinds.some((kind) => names.includes(kind))
+  const unused = chosen.includes(FIXED_SEED) ? harmless.unused().filter(isSelected) : []
   for (const entry of unused)
     print(`sequences: harmless.yaml: this entry no longer matches any difference; remove it: ${JSON.stringify(entry)}`)
   return failures + unused.length > 0 ? 1 : 0
@@ -73,7 +73,9 @@ async function runSeed(seed: number, names: readonly string[], harmless: Harmles
     const [expected, actual] = await Promise.all([run(real), run(embedded)])
     const mismatches = compareTranscripts(expected, actual, (id, difference) => harmless.has(name, id, difference))
     const seconds = ((performance.now() - started) / 1000).toFixed(0)
-    print(`sequences: ${name}, seed ${seed}: ${expected.length} observations, ${mismatches.length} differ, ${seconds} s`)
+    print(
+      `sequences: ${name}, seed ${seed}: ${expected.length} observations, ${mismatches.length} differ, ${seconds} s`,
+    )
     if (values.transcripts !== undefined) {
       mkdirSync(values.transcripts, { recursive: true })
       writeFileSync(join(values.transcripts, `${name}-${seed}.json`), JSON.stringify({ real: expected, ours: actual }))

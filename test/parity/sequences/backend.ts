@@ -40,7 +40,9 @@ export async function startBackend(
       response.end(isText ? outcome.body : JSON.stringify(outcome.body))
     }
     // A rejection must not end the process, which would leave the real servers running.
-    void text(request).then(serve).catch((error: unknown) => response.writeHead(500).end(String(error)))
+    void text(request)
+      .then(serve)
+      .catch((error: unknown) => response.writeHead(500).end(String(error)))
   })
   // Connections stay open, so that none closes just as a client reuses it.
   server.keepAliveTimeout = 0

@@ -1,5 +1,5 @@
 # Explained differences in sequences, in the format of ../harmless.yaml. `kinds` names scenarios, and `case` matches
-# "CHANNEL: LABEL" of a step. An entry that matches nothing fails a run of all scenarios.
+# "CHANNEL: LABEL" of a step. An entry that matches nothing fails a run with the fixed seed.
 
 - kinds: [history, crds]
   class: object

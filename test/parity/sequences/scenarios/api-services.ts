@@ -47,7 +47,11 @@ export const apiServices: Scenario = async (session, random) => {
   const enter = async (next: State): Promise<void> => {
     state = next
     // A change of the Service makes both servers check the APIService at once.
-    const metadata = { name: 'api', annotations: { state: state.name }, labels: { 'kubernetes.io/service-name': 'api' } }
+    const metadata = {
+      name: 'api',
+      annotations: { state: state.name },
+      labels: { 'kubernetes.io/service-name': 'api' },
+    }
     const ports = [{ name: 'https', port: state.service === 'other port' ? 444 : 443 }]
     const endpoints = [{ addresses: [address], conditions: { ready: state.endpoints !== 'not ready' } }]
     const content = { addressType: 'IPv4', endpoints, ports: [{ name: 'https', port: backend.port }] }
@@ -99,7 +103,15 @@ export const apiServices: Scenario = async (session, random) => {
     service: { namespace, name: 'api' },
     caBundle: backend.caBundle,
   }
-  await session.send('register', apply(registration, { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: `v1.${group}` }, spec }))
+  await session.send(
+    'register',
+    apply(registration, {
+      apiVersion: 'apiregistration.k8s.io/v1',
+      kind: 'APIService',
+      metadata: { name: `v1.${group}` },
+      spec,
+    }),
+  )
   await enter(HEALTHY)
   for (const fault of random.shuffle(FAULTS)) {
     for (const next of [fault, HEALTHY]) {

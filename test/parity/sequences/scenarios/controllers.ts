@@ -41,7 +41,12 @@ const WORKLOADS: readonly Workload[] = [
       ...buildReplicated(labels, replicas),
       volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: CLAIM }],
     }),
-    writes: ['CREATE controllerrevisions', 'CREATE persistentvolumeclaims', 'CREATE pods', 'UPDATE statefulsets/status'],
+    writes: [
+      'CREATE controllerrevisions',
+      'CREATE persistentvolumeclaims',
+      'CREATE pods',
+      'UPDATE statefulsets/status',
+    ],
     dependents: ['controllerrevisions', 'pods'],
   },
   {
@@ -151,17 +156,15 @@ function describeWrite(operation: string | undefined, resource: string, subresou
 }
 
 async function findAuditedUser(session: Session, start: number, write: string): Promise<Json> {
-  const { user, annotations } = await eventually(
-    `an audit event of ${write}`,
-    () =>
-      session.server
-        .readAudit()
-        .slice(start)
-        .find(
-          ({ verb, objectRef: target }) =>
-            target?.namespace === session.name &&
-            describeWrite(OPERATIONS[verb], target.resource, target.subresource) === write,
-        ),
+  const { user, annotations } = await eventually(`an audit event of ${write}`, () =>
+    session.server
+      .readAudit()
+      .slice(start)
+      .find(
+        ({ verb, objectRef: target }) =>
+          target?.namespace === session.name &&
+          describeWrite(OPERATIONS[verb], target.resource, target.subresource) === write,
+      ),
   )
   return { user, decision: (annotations as JsonObject | undefined)?.['authorization.k8s.io/decision'] ?? null }
 }

@@ -170,7 +170,11 @@ class Crd {
       await this.waitForCaches()
     }
     const marker = this.#build(`marker-${++this.#counter}`, this.shape.storage, {})
-    const { body } = await this.#session.prepare({ method: 'POST', path: this.getPath(this.shape.storage), body: marker })
+    const { body } = await this.#session.prepare({
+      method: 'POST',
+      path: this.getPath(this.shape.storage),
+      body: marker,
+    })
     await finish(({ object }) => object.metadata.name === body.metadata.name)
     await this.#session.prepare({ method: 'DELETE', path: `${this.getPath(this.shape.storage)}/${body.metadata.name}` })
     const listed = this.#random.pick(this.servedVersions)
@@ -190,17 +194,31 @@ class Crd {
       () => this.apply(name, version, 'second'),
       () => send('create', { method: 'POST', path, body: this.#build(name, version) }),
       () => send('delete', { method: 'DELETE', path: `${path}/${name}` }),
-      () => send('set the status of', mergePatch(`${path}/${name}/status`, { status: { phase: random.pick(['Ready', null]) } })),
+      () =>
+        send(
+          'set the status of',
+          mergePatch(`${path}/${name}/status`, { status: { phase: random.pick(['Ready', null]) } }),
+        ),
       async () => {
-        const { body } = await this.#session.probe({ method: 'GET', path: `${this.getPath(this.shape.storage)}/${name}` })
+        const { body } = await this.#session.probe({
+          method: 'GET',
+          path: `${this.getPath(this.shape.storage)}/${name}`,
+        })
         const metadata = { name, resourceVersion: body.metadata.resourceVersion ?? '1' }
-        await send('update', { method: 'PUT', path: `${path}/${name}`, body: { ...this.#build(name, version), metadata } })
+        await send('update', {
+          method: 'PUT',
+          path: `${path}/${name}`,
+          body: { ...this.#build(name, version), metadata },
+        })
       },
     ])()
   }
 
   async get(name: string, version: string): Promise<void> {
-    await this.#send(`get ${name} ${this.#describe(version)}`, { method: 'GET', path: `${this.getPath(version)}/${name}` })
+    await this.#send(`get ${name} ${this.#describe(version)}`, {
+      method: 'GET',
+      path: `${this.getPath(version)}/${name}`,
+    })
   }
 
   async patch(name: string, version: string): Promise<void> {
@@ -247,7 +265,12 @@ class Crd {
 
   #chooseSpec(version: string): JsonObject {
     const random = this.#random
-    const fields = { [getSizeField(version)]: 1 + random.below(8), paused: random.isOneIn(2), color: 'green', note: 'text' }
+    const fields = {
+      [getSizeField(version)]: 1 + random.below(8),
+      paused: random.isOneIn(2),
+      color: 'green',
+      note: 'text',
+    }
     return Object.fromEntries(Object.entries(fields).filter(() => random.isOneIn(2)))
   }
 

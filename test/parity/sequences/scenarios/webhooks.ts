@@ -113,7 +113,12 @@ export async function configureWebhook(
     rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['podtemplates'], operations: ['CREATE'] }],
   }
   const kind = phase === 'mutating' ? 'MutatingWebhookConfiguration' : 'ValidatingWebhookConfiguration'
-  const body = { apiVersion: 'admissionregistration.k8s.io/v1', kind, metadata: { name: session.name }, webhooks: [webhook, probe] }
+  const body = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind,
+    metadata: { name: session.name },
+    webhooks: [webhook, probe],
+  }
   await session.prepare(apply(`${CONFIGURATIONS}/${phase}webhookconfigurations/${session.name}`, body))
   await session.waitFor(`the ${phase} webhook`, buildProbe(session, phase), ({ text }) => text.includes(probe.name))
 }

@@ -34,7 +34,11 @@ export function buildSpec(group: string, shape: Shape, edition: number, clientCo
       properties: { phase: { type: 'string' } },
       ...(shape.hasStatusDefault && { default: { phase: 'Pending' } }),
     }
-    const properties = { edition: { type: 'integer', enum: [edition] }, spec: { type: 'object', properties: spec }, status }
+    const properties = {
+      edition: { type: 'integer', enum: [edition] },
+      spec: { type: 'object', properties: spec },
+      status,
+    }
     return {
       name,
       served: !shape.unserved.includes(name),
