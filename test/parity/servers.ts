@@ -7,6 +7,7 @@ import type { Cluster, ClusterOptions } from '../../src/cluster/contract.ts'
 import { createJsonLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { flowSchemaStatusController } from '../../src/controllers/flowcontrol/status.ts'
+import type { Range } from '../../src/store/contract.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import type { CaseResponse, Fixture, Step } from './case.ts'
@@ -39,7 +40,7 @@ export async function startEmbedded(): Promise<Server> {
 
 export async function startMemoryCluster(
   options: Partial<ClusterOptions>,
-): Promise<{ cluster: Cluster; stop: () => Promise<void> }> {
+): Promise<{ cluster: Cluster; range: Range; stop: () => Promise<void> }> {
   const runtime = new Runtime({
     log: createJsonLog((line) => process.stderr.write(line), 'error'),
     store: memoryStore(),
@@ -57,7 +58,7 @@ export async function startMemoryCluster(
     await cluster.stop()
     await runtime.close()
   }
-  return { cluster, stop }
+  return { cluster, range: await runtime.store.open('cluster'), stop }
 }
 
 /** Connects as the user of a kubeconfig with a client certificate. */

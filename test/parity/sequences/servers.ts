@@ -78,14 +78,14 @@ export async function startRealWithControllers(programs: string): Promise<Audite
 
 export async function startEmbeddedWithControllers(): Promise<AuditedServer> {
   const events: AuditEvent[] = []
-  const { cluster, stop } = await startMemoryCluster({
+  const { cluster, range, stop } = await startMemoryCluster({
     lazyControllers: virtualControllers,
     audit: { policy: POLICY, output: { write: (line) => void events.push(JSON.parse(line) as AuditEvent) } },
   })
   return {
     kubeconfig: cluster.kubeconfig,
     readAudit: () => events,
-    expireHistory: async () => cluster.range.compact(cluster.revision),
+    expireHistory: async () => range.compact(range.revision),
     [Symbol.asyncDispose]: stop,
   }
 }

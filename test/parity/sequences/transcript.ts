@@ -53,7 +53,8 @@ export class Normaliser {
     if (json['kind'] === 'Status') out['(field order)'] = Object.keys(json).join(' ')
     const { uid, resourceVersion } = json
     if (typeof uid === 'string' && typeof resourceVersion === 'string' && 'creationTimestamp' in json) {
-      const versions = this.#versions.getOrInsert(uid, [])
+      const versions = this.#versions.get(uid) ?? []
+      this.#versions.set(uid, versions)
       if (!versions.includes(resourceVersion)) versions.push(resourceVersion)
       out['(nth version)'] = versions.indexOf(resourceVersion) + 1
     }

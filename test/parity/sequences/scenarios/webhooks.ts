@@ -10,11 +10,14 @@ const HEALTHY: Readonly<Record<Phase, readonly string[]>> = {
   mutating: ['allow', 'warn', 'label', 'annotate', 'no-operation'],
   validating: ['allow', 'warn'],
 }
-/** Paths of the webhook server, and two faults of the configuration: `no-service` and `untrusted`. */
+/**
+ * Paths of the webhook server, and two faults of the configuration: `no-service` and `untrusted`. `rename` is absent:
+ * after it, kube-apiserver can list an object under a name by which no request finds the object.
+ */
 const FAULTS = [
   ['no-service', 'untrusted', 'reset', 'hang'],
   ['deny', 'deny-reason', 'deny-details', 'error-text', 'error-status', 'not-found', 'garbage', 'empty'],
-  ['no-response', 'old-version', 'wrong-uid', 'bad-patch', 'no-type', 'misfit', 'rename', 'managers'],
+  ['no-response', 'old-version', 'wrong-uid', 'bad-patch', 'no-type', 'misfit', 'managers'],
 ].flat()
 
 const CONFIGURATIONS = '/apis/admissionregistration.k8s.io/v1'
