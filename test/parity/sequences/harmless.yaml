@@ -43,3 +43,8 @@
   class: object
   path: /events\[0\]\.responseStatus\.(code|status|message|reason|details)/
   reason: Upstream logs the 503 of its cancelled proxy, which the client never gets. Tenantry logs the 504 that it sent.
+- kinds: [controllers]
+  class: object
+  path: /user(Info)?\.(uid|extra)/
+  ours: (absent)
+  reason: Upstream takes the UID and the credential ID from a controller's token. Tenantry's controllers run in the server and have no token.
