@@ -37,6 +37,14 @@ const config = (data: object, more: object = {}): object => ({
   data,
 })
 
+test('apply does not create an object without metadata.name', async () => {
+  const map = writer(await testCluster(), 'v1/configmaps', 'c')
+  assert.equal(
+    await captureStatusError(map.apply('a', config({ k: 'v' }, { name: '' }))),
+    '400 BadRequest: the name of the object (c based on URL) was undeterminable: name must be provided',
+  )
+})
+
 test('apply creates, changes, shares and drops', async () => {
   const cluster = await testCluster()
   const map = writer(cluster, 'v1/configmaps', 'c')

@@ -18,6 +18,7 @@ import { equalMembers } from '../../../machinery/equality.ts'
 import { authorize } from '../authorize.ts'
 import type { Change } from '../write/change.ts'
 import { changeObject } from '../write/change.ts'
+import { checkName } from '../write/change-metadata.ts'
 import { versionOf } from '../versions/convert.ts'
 import {
   copyLarge,
@@ -85,12 +86,7 @@ async function create(core: Core, call: Call, target: Target, applier: Applier):
   const { object, list, emptied } = await applier.toObject(undefined)
   authorize(core.authorizer, call, 'create', target)
   const { metadata } = object
-  if ((metadata.name ?? '') === '') metadata.name = target.name
-  if (metadata.name !== target.name) {
-    throw errors.badRequest(
-      `the name of the object (${metadata.name}) does not match the name on the URL (${target.name})`,
-    )
-  }
+  checkName(target, metadata)
   if ((metadata.uid ?? '') !== '') {
     const { group, resource } = target.resource.info
     throw errors.conflict(

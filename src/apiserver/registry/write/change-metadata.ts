@@ -13,6 +13,11 @@ import { upstreamKey } from '../key.ts'
 export function checkIdentity(target: Target, object: KubeObject): void {
   const meta = (object.metadata ??= {})
   checkNamespace(target.resource, target.namespace, meta)
+  checkName(target, meta)
+}
+
+/** @throws StatusError 400 unless the body has the name in the URL */
+export function checkName(target: Target, meta: ObjectMeta): void {
   if ((meta.name ?? '') === '') {
     throw errors.badRequest(
       `the name of the object (${target.name} based on URL) was undeterminable: name must be provided`,
