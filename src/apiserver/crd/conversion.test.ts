@@ -608,6 +608,24 @@ test('a new object is read with the current default of its status', async (t) =>
   await server.send('POST', path('v1'), gauge('v1', 'b', { size: 1 }))
   const updated = await server.send('PATCH', path('v1', 'b'), { spec: { size: 2 } }, MERGE)
   assert.deepEqual(updated.json.status, { seen: -1 })
+  await server.send('POST', path('v2'), gauge('v2', 'converted', { amount: 1 }))
   await setDefault(-2)
-  assert.deepEqual((await server.send('GET', path('v1', 'a'))).json.status, { seen: -2 })
+  for (const name of ['a', 'converted'])
+    assert.deepEqual((await server.send('GET', path('v1', name))).json.status, { seen: -2 })
+})
+
+test('a deleted or terminating object has the defaults of the current schema', async (t) => {
+  const { server } = await setup(t)
+  const held = gauge('v1', 'held', { size: 1 })
+  held.metadata.finalizers = ['example.com/hold']
+  for (const object of [gauge('v1', 'free', { size: 1 }), held]) await server.send('POST', path('v1'), object)
+  const replicas = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/replicas'
+  await patchDefinition(server, 'add', `${replicas}/default`, 3)
+  const watch = server.start('GET', `${path('v1')}?watch=1`)
+  await until(() => watch.lines.length === 2)
+  for (const name of ['free', 'held']) await server.send('DELETE', path('v1', name))
+  await until(() => watch.lines.length === 4)
+  watch.leave()
+  const events = watch.lines.slice(2).map(({ type, object }) => `${type} ${object.spec.replicas}`)
+  assert.deepEqual(events, ['DELETED 3', 'MODIFIED 3'])
 })

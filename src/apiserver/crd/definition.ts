@@ -108,7 +108,7 @@ export interface Served {
 }
 
 /**
- * Builds the resources that a CRD serves. A terminating CRD does not allow create. A CRD that does not own its key prefix
+ * Builds the resources that a CRD serves. A CRD that does not own its key prefix
  * has no resources, so neither a request nor its finalizer reaches the keys.
  *
  * @param revision a revision no older than the CRD's last change
@@ -143,7 +143,8 @@ function servedResource(definition: Definition, version: Version, custom: Custom
     singular: names.singular ?? names.kind.toLowerCase(),
     listKind: names.listKind ?? `${names.kind}List`,
     namespaced: scope === 'Namespaced',
-    verbs: deleting ? VERBS.filter((v) => v !== 'create') : VERBS,
+    verbs: VERBS,
+    ...(deleting && { isTerminating: true }),
     shortNames: names.shortNames ?? [],
     categories: names.categories ?? [],
     subresources,

@@ -33,7 +33,9 @@ test('deleting a CRD deletes its objects, waits for their finalizers, and ends t
     terminating.status.conditions.find((c: Any) => c.type === 'Terminating').reason,
     'InstanceDeletionInProgress',
   )
-  assert.equal((await server.send('POST', OBJECTS, widget('late'))).status, 405)
+  const late = await server.send('POST', OBJECTS, widget('late'))
+  assert.equal(late.status, 403)
+  assert.match(late.json.message, /"late" is forbidden: create not allowed while custom resource definition is term/)
   await server.send('PATCH', `${OBJECTS}/held`, { metadata: { finalizers: null } }, MERGE)
   await server.custom.idle()
   assert.equal((await server.send('GET', AT)).status, 404)

@@ -57,7 +57,7 @@ const WRITES: ReadonlySet<string> = new Set(['create', 'patch', 'update'])
 
 function verbsOf({ info, custom }: ServedResource): readonly string[] {
   if (custom === undefined) return info.verbs
-  return info.verbs.includes('create') ? CUSTOM_VERBS : CUSTOM_VERBS.filter((verb) => !WRITES.has(verb))
+  return info.isTerminating === true ? CUSTOM_VERBS.filter((verb) => !WRITES.has(verb)) : CUSTOM_VERBS
 }
 
 function aggregatedResource(resource: ServedResource): object {

@@ -100,6 +100,8 @@ export interface ResourceInfo {
   /** Group priority and version priority decide the order in discovery (APIService's numbers). */
   readonly groupPriority: number
   readonly versionPriority: number
+  /** Whether the resource's CRD is being deleted. @default false */
+  readonly isTerminating?: boolean
 }
 
 export interface TypeTable {

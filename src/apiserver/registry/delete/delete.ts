@@ -6,6 +6,7 @@ import { RevisionMismatchError } from '../../../store/contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { stateOf } from '../cluster-state.ts'
 import { inServedVersion, toStoredObject, viewForCall, workingVersion } from '../versions/convert.ts'
+import { viewStoredVersion } from '../versions/custom-views.ts'
 import type { Core } from '../core.ts'
 import { waitForCommit, groupResource, waitWithoutSeat, warn } from '../core.ts'
 import { checkDeleteOptions, checkPreconditions, decideDeletion } from './deletion.ts'
@@ -67,7 +68,8 @@ async function attemptDelete(
   const { resource } = target
   const many = entryHasManyMembers(entry)
   if (many) await loadLarge(entry, call.seat)
-  const object = objectOf(entry)
+  // Reads assume that a new revision fits the current schema.
+  const object = objectOf(resource.custom === undefined ? entry : viewStoredVersion(entry, resource.custom))
   checkPreconditions(resource, object.metadata, entry.revision, options)
   const working = workingVersion(core, resource)
   const view = resource.custom === undefined ? entry : inServedVersion(entry, working)

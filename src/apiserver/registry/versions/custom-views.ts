@@ -84,6 +84,11 @@ export function getCachedCustomView(entry: Entry, served: ServedResource, custom
     : customView(entry, served, custom)
 }
 
+/** Returns the entry as a read in its stored version returns it, which needs no webhook. */
+export function viewStoredVersion(entry: Entry, custom: CustomResource): Entry {
+  return shaped(entry, custom.family.get(storedVersion(entry)))
+}
+
 /** Prunes and defaults an entry with the current schema of its stored version. */
 function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
   if (custom === undefined || !custom.mayDiffer(entry)) return entry
@@ -263,12 +268,17 @@ export function storedForm(
   if (storageVersion === info.version) return object
   const storage = custom.family.get(storageVersion)
   const apiVersion = apiVersionOf({ group: info.group, version: storageVersion })
-  if (conversion !== undefined) {
-    return convertObject(object, custom, apiVersion).then((form) => finished(form, storage))
+  // A new object is stored without the default of its status, which each read adds.
+  const omitsStatus = (object.metadata.resourceVersion ?? '') === '' && !Object.hasOwn(object, 'status')
+  const complete = (form: KubeObject): KubeObject => {
+    finished(form, storage)
+    if (omitsStatus) delete form['status']
+    return form
   }
+  if (conversion !== undefined) return convertObject(object, custom, apiVersion).then(complete)
   const alike = storage === undefined || custom.sameSchema(storage)
   if (alike) return orderFields(object, info.kind, apiVersion)
-  return finished(orderFields(copyJson(object), info.kind, apiVersion), storage)
+  return complete(orderFields(copyJson(object), info.kind, apiVersion))
 }
 
 /** Prunes and defaults an object in the storage version, so that the stored form is the one that readers see. */

@@ -68,7 +68,6 @@ class Creation extends ObjectWrite {
     checkNamespace(resource, namespace, object.metadata)
     wipe(object.metadata)
     dedupeOwners(call, object)
-    if (resource.custom !== undefined) rejectIfTerminating(this.core, resource)
   }
 
   protected default(): void {
@@ -89,6 +88,7 @@ class Creation extends ObjectWrite {
 
   protected admit(): Wait {
     const { core, call, storage, object } = this
+    if (storage.custom !== undefined) rejectIfTerminating(core, this.target.resource, object.metadata.name)
     const account = storage.prefix === 'core/pods/' ? defaultAccount(core.range, object) : undefined
     return account === undefined ? this.#mutate() : waitWithoutSeat(call, account).then(() => this.#mutate())
   }
@@ -258,12 +258,12 @@ function taken(resource: ServedResource, existing: KubeObject | undefined, given
 }
 
 /** Rejects new objects of a terminating CRD, because they would delay its deletion. */
-function rejectIfTerminating(core: Core, resource: ServedResource): void {
+function rejectIfTerminating(core: Core, resource: ServedResource, objectName = ''): void {
   const { group, resource: plural } = resource.info
   const definition = stateOf(core).find('apiextensions.k8s.io', 'customresourcedefinitions', '', `${plural}.${group}`)
   if (definition?.metadata.deletionTimestamp === undefined) return
   const text = 'create not allowed while custom resource definition is terminating'
-  throw withMessage(errors.methodNotAllowed(groupResource(resource), 'create'), text)
+  throw errors.forbidden(groupResource(resource), objectName, text)
 }
 
 /** Requires the body's namespace to be empty or match the URL. Clears the namespace of a cluster-scoped object. */
