@@ -3,7 +3,15 @@ import type { JsonObject, Step } from '../../case.ts'
 import { startBackend } from '../backend.ts'
 import type { Random } from '../random.ts'
 import { apply, mergePatch, type Scenario, type Session } from '../session.ts'
-import { buildSpec, convert, CONVERSION_FAULTS, getSizeField, type ConversionFault, type Shape } from './widgets.ts'
+import {
+  buildSpec,
+  convert,
+  CONVERSION_FAULTS,
+  EXTENDED_VERSION,
+  getSizeField,
+  type ConversionFault,
+  type Shape,
+} from './widgets.ts'
 
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const NAMES = ['a', 'b', 'c']
@@ -18,11 +26,19 @@ export const crds: Scenario = async (session, random) => {
     if (!crd.shape.hasWebhook) await crd.change('convert by webhook', { hasWebhook: true })
     if (crd.otherVersions.length === 0) await crd.change('serve all versions', { unserved: [] })
     await crd.migrate()
-    const name = await crd.applyNew(random.pick(crd.otherVersions))
+    const version = random.pick(crd.otherVersions)
+    const [name, unchanged] = [await crd.applyNew(version), await crd.applyNew(version)]
     await crd.waitForCaches()
     crd.situation = `conversion: ${(fault = chosen)}`
+    // The steps are fixed, because a write that needs only a cached conversion succeeds on Tenantry alone.
     await crd.patch(name, crd.shape.storage)
-    for (let i = 0; i < 4; i++) await crd.writeOrGet()
+    await crd.apply(name, crd.shape.storage, 'second')
+    await crd.applyNew(version)
+    await crd.get(name, version)
+    await crd.patch(name, version)
+    await crd.remove(name, version)
+    crd.situation += ', converted before'
+    await crd.get(unchanged, version)
     fault = undefined
     crd.situation = `conversion recovered`
     await crd.waitForCaches()
@@ -54,6 +70,7 @@ export const crds: Scenario = async (session, random) => {
     async () => {
       const version = random.pick(crd.unstoredVersions)
       const removal = { versions: crd.shape.versions.filter((other) => other !== version) }
+      await crd.discardManagedIn(version)
       // The server rejects this change if objects may still be stored in the version.
       if (await crd.change('remove a version', removal)) return
       await crd.migrate()
@@ -68,7 +85,29 @@ export const crds: Scenario = async (session, random) => {
     await change()
     await crd.exercise()
   }
+  await reachUpstreamDefects(crd)
   await crd.delete()
+}
+
+/** Each object is discarded after the step that differs, so that the later steps still match. */
+async function reachUpstreamDefects(crd: Crd): Promise<void> {
+  const { versions, storage } = crd.shape
+  await crd.change('extend a version', { versions: [...versions, EXTENDED_VERSION], hasWebhook: false })
+  const extended = await crd.applyNew(storage)
+  const orphaned = await crd.applyNew(EXTENDED_VERSION)
+  crd.situation = 'a field of one version'
+  await crd.patch(extended, EXTENDED_VERSION, { spec: { extra: true } })
+  await crd.discard(extended)
+  const ready = await crd.applyNew(storage)
+  crd.situation = 'an omitted status'
+  await crd.patch(`${ready}/status`, EXTENDED_VERSION, { status: { phase: 'Ready' } })
+  await crd.update(ready, storage, false)
+  await crd.discard(ready)
+  await crd.change('remove the extended version', { versions })
+  crd.situation = 'a manager of a removed version'
+  await crd.apply(orphaned, storage, 'second', {})
+  await crd.discard(orphaned)
+  crd.situation = 'before the deletion'
 }
 
 class Crd {
@@ -143,6 +182,19 @@ class Crd {
     await this.#send('set the stored versions', mergePatch(`${this.#path}/status`, { status }))
   }
 
+  /** Deletes the objects with a field manager in this version. Without the version, upstream rejects their applies. */
+  async discardManagedIn(version: string): Promise<void> {
+    const { body } = await this.#session.prepare({ method: 'GET', path: this.getPath(this.shape.storage) })
+    for (const { metadata } of body['items'] as { metadata: { name: string; managedFields?: JsonObject[] } }[]) {
+      if (metadata.managedFields?.some((entry) => entry['apiVersion'] === `${this.#group}/${version}`) === true)
+        await this.discard(metadata.name)
+    }
+  }
+
+  async discard(name: string): Promise<void> {
+    await this.#session.prepare({ method: 'DELETE', path: `${this.getPath(this.shape.storage)}/${name}` })
+  }
+
   async delete(): Promise<void> {
     const path = this.getPath(this.shape.storage)
     const held = `${path}/${await this.applyNew(this.shape.storage)}`
@@ -153,6 +205,7 @@ class Crd {
       return (body['items'] as unknown[]).length === 1 && text.includes('"deletionTimestamp"')
     })
     await this.#send('create', { method: 'POST', path, body: this.#build('late', this.shape.storage) })
+    await this.applyNew(this.shape.storage)
     await this.#send('remove the finalizer', mergePatch(held, { metadata: { finalizers: null } }))
     await this.#session.waitFor('the deletion of the CRD', this.#path, ({ code }) => code === 404)
     await this.#session.waitFor('the removal of the resource', path, ({ code }) => code === 404)
@@ -176,7 +229,7 @@ class Crd {
       body: marker,
     })
     await finish(({ object }) => object.metadata.name === body.metadata.name)
-    await this.#session.prepare({ method: 'DELETE', path: `${this.getPath(this.shape.storage)}/${body.metadata.name}` })
+    await this.discard(body.metadata.name!)
     const listed = this.#random.pick(this.servedVersions)
     await this.#send(`list ${this.#describe(listed)}`, { method: 'GET', path: this.getPath(listed) })
   }
@@ -193,24 +246,13 @@ class Crd {
       () => this.apply(name, version, 'first'),
       () => this.apply(name, version, 'second'),
       () => send('create', { method: 'POST', path, body: this.#build(name, version) }),
-      () => send('delete', { method: 'DELETE', path: `${path}/${name}` }),
+      () => this.remove(name, version),
       () =>
         send(
           'set the status of',
           mergePatch(`${path}/${name}/status`, { status: { phase: random.pick(['Ready', null]) } }),
         ),
-      async () => {
-        const { body } = await this.#session.probe({
-          method: 'GET',
-          path: `${this.getPath(this.shape.storage)}/${name}`,
-        })
-        const metadata = { name, resourceVersion: body.metadata.resourceVersion ?? '1' }
-        await send('update', {
-          method: 'PUT',
-          path: `${path}/${name}`,
-          body: { ...this.#build(name, version), metadata },
-        })
-      },
+      () => this.update(name, version),
     ])()
   }
 
@@ -221,9 +263,25 @@ class Crd {
     })
   }
 
-  async patch(name: string, version: string): Promise<void> {
+  async update(name: string, version: string, hasStatus = true): Promise<void> {
+    const { body } = await this.#session.probe({ method: 'GET', path: `${this.getPath(this.shape.storage)}/${name}` })
+    const metadata = { name, resourceVersion: body.metadata.resourceVersion ?? '1' }
+    const status = hasStatus && body.kind === 'Widget' && { status: body['status'] as JsonObject }
+    await this.#send(`update ${name} ${this.#describe(version)}`, {
+      method: 'PUT',
+      path: `${this.getPath(version)}/${name}`,
+      body: { ...this.#build(name, version), metadata, ...status },
+    })
+  }
+
+  async remove(name: string, version: string): Promise<void> {
+    const path = `${this.getPath(version)}/${name}`
+    await this.#send(`delete ${name} ${this.#describe(version)}`, { method: 'DELETE', path })
+  }
+
+  async patch(name: string, version: string, given?: JsonObject): Promise<void> {
     const label = { metadata: { labels: { touched: String(++this.#counter) } } }
-    const patch = this.#random.pick<JsonObject>([label, { ...label, spec: this.#chooseSpec(version) }])
+    const patch = given ?? this.#random.pick<JsonObject>([label, { ...label, spec: this.#chooseSpec(version) }])
     await this.#send(`patch ${name} ${this.#describe(version)}`, mergePatch(`${this.getPath(version)}/${name}`, patch))
   }
 

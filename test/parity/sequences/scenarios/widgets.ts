@@ -15,7 +15,10 @@ export interface Shape {
   readonly maxSize: number
 }
 
-/** The oldest version has another name for the size, which only the webhook converts. */
+/** The only version with `spec.extra`. */
+export const EXTENDED_VERSION = 'v3'
+
+/** The oldest version has another name for the size. The webhook swaps the two fields, which all versions declare. */
 export function getSizeField(version: string): string {
   return version.endsWith('v1alpha1') ? 'count' : 'size'
 }
@@ -24,7 +27,9 @@ export function getSizeField(version: string): string {
 export function buildSpec(group: string, shape: Shape, edition: number, clientConfig: JsonObject): JsonObject {
   const versions = shape.versions.map((name) => {
     const spec = {
-      [getSizeField(name)]: { type: 'integer', maximum: shape.maxSize },
+      count: { type: 'integer', maximum: shape.maxSize },
+      size: { type: 'integer', maximum: shape.maxSize },
+      ...(name === EXTENDED_VERSION && { extra: { type: 'boolean' } }),
       paused: { type: 'boolean' },
       color: { type: 'string', ...(shape.defaultColor !== undefined && { default: shape.defaultColor }) },
       ...(shape.hasNote && { note: { type: 'string' } }),
@@ -71,9 +76,10 @@ export async function convert(body: string, fault: ConversionFault | undefined):
   const { request, ...type } = JSON.parse(body) as { request: ConversionRequest }
   const { uid, desiredAPIVersion: apiVersion, objects } = request
   const converted = objects.map((object) => {
-    if (object.spec === undefined || object.spec === null) return { ...object, apiVersion }
-    const { [getSizeField(object.apiVersion)]: size, ...rest } = object.spec
-    return { ...object, apiVersion, spec: { ...rest, [getSizeField(apiVersion)]: size } }
+    const isSameField = getSizeField(object.apiVersion) === getSizeField(apiVersion)
+    if (isSameField || object.spec === undefined || object.spec === null) return { ...object, apiVersion }
+    const { count, size, ...rest } = object.spec
+    return { ...object, apiVersion, spec: { ...rest, count: size, size: count } }
   })
   const convertedObjects = fault === 'wrong version' ? objects : fault === 'no objects' ? [] : converted
   const result = fault === 'failure' ? { status: 'Failure', message: 'cannot convert' } : { status: 'Success' }
