@@ -31,6 +31,7 @@ import { InProcessClient } from '../apiserver/inprocess/client.ts'
 import { createOpenApi } from '../apiserver/openapi/documents.ts'
 import type { Client } from '../client/contract.ts'
 import type { Range } from '../store/contract.ts'
+import { KubeconfigTokens, listGrantBindings } from './authentication/kubeconfig-tokens.ts'
 import { createClientCertificates, loadIssuerKey, loadServiceAccountKey, type ClusterIdentity } from './pki/identity.ts'
 import { createRawHandler, type Identities } from './raw.ts'
 import type { Runtime } from './runtime/runtime.ts'
@@ -55,9 +56,10 @@ export interface ApiServer {
   setAuthentication(authentication: CheckedAuthentication | undefined): void
   /** @param identity has an `issuerKey` if `url` is set */
   setIssuer(url: string | undefined, identity: ClusterIdentity): void
+  setTokenGrants(grants: ClusterOptions['tokenGrants']): void
   setPodGuard(guard: PodGuard | undefined): void
   setAudit(audit: ClusterOptions['audit']): void
-  /** Switches to renewed certificates. The private keys do not change. */
+  /** Switches to renewed certificates. The keys of the CAs do not change. */
   renew(identity: ClusterIdentity): void
   close(): void
 }
@@ -81,7 +83,14 @@ export function createApiServer(
 ): ApiServer {
   const { runtime, mixed = false } = options
   const { log, now } = runtime
-  const authorizer = withNodes(rbacAuthorizer(range, rbacObjects()), range, mixed)
+  const roles = rbacAuthorizer(range, rbacObjects())
+  const authorizer = withNodes(roles, range, mixed)
+  const kubeconfigs = new KubeconfigTokens(identity, now)
+  const setTokenGrants: ApiServer['setTokenGrants'] = (grants = []) => {
+    kubeconfigs.grants = grants
+    roles.setFixedBindings(listGrantBindings(grants))
+  }
+  setTokenGrants(options.tokenGrants)
   const keys = [createLazyKey(() => loadServiceAccountKey(identity))] as const
   const tokens = new ServiceAccountTokens({
     issuer: SERVICE_ACCOUNT_ISSUER,
@@ -106,7 +115,7 @@ export function createApiServer(
     ...buildMetrics(versionInfo),
     ...(options.processMetrics === true ? runtime.registry.texts() : []),
   ])
-  const bearers = createBearerTokens(options, { range, tokens, egress, metrics }, () => api)
+  const bearers = createBearerTokens(options, { range, tokens, kubeconfigs, egress, metrics }, () => api)
   const podPolicy = new PodPolicy(options.podGuard, range, mixed)
   const api: Registry = createRegistry(options, {
     range,
@@ -164,6 +173,7 @@ export function createApiServer(
   return {
     handler: (exchange) => (issuerDocuments?.serve(exchange) === true ? Promise.resolve() : handler(exchange)),
     setIssuer,
+    setTokenGrants,
     trustPublished: trust.ready,
     events: api.events,
     finishWatches: () => api.finishWatches(),
@@ -175,6 +185,7 @@ export function createApiServer(
     aggregated: aggregator,
     renew(next) {
       own.renew()
+      kubeconfigs.identity = next
       const { clientCa, proxyCa } = getTrustSettings(next, options)
       trust.change({ clientCa, proxyCa })
     },

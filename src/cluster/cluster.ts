@@ -294,6 +294,11 @@ class EmbeddedCluster implements Cluster {
     return (this.#issuerChange = this.#issuerChange?.then(change, change) ?? change())
   }
 
+  setTokenGrants(tokenGrants: ClusterOptions['tokenGrants']): void {
+    this.#changeOptions({ tokenGrants })
+    this.#components?.server.setTokenGrants(tokenGrants)
+  }
+
   setPodGuard(podGuard: ClusterOptions['podGuard']): void {
     this.#changeOptions({ podGuard })
     this.#components?.server.setPodGuard(podGuard)
@@ -559,7 +564,9 @@ class EmbeddedCluster implements Cluster {
 
   /** Keeps a setting for the API server that the first use or the next load creates. */
   #changeOptions(change: {
-    [K in 'authentication' | 'podGuard' | 'audit' | 'serviceAccountIssuer']?: ClusterOptions[K] | undefined
+    [K in 'authentication' | 'podGuard' | 'audit' | 'serviceAccountIssuer' | 'tokenGrants']?:
+      | ClusterOptions[K]
+      | undefined
   }): void {
     this.#options = Object.assign({ ...this.#options }, change)
   }

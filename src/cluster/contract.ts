@@ -25,6 +25,7 @@ import type { Range } from '../store/contract.ts'
 import type { RestoreSource } from './backup/restore.ts'
 import type { BackupMetadata } from './backup/create.ts'
 import type { ObservedRevision } from './storage/revision-check.ts'
+import type { TokenGrant } from './authentication/kubeconfig-tokens.ts'
 import type { Runtime } from './runtime/runtime.ts'
 
 /** The default issuer of service account tokens, and always the API server's audience. An external OIDC issuer must not use this URL. */
@@ -111,6 +112,8 @@ export interface ClusterOptions {
   readonly disabledAdmissionPlugins?: readonly string[]
   /** In PEM: a serving certificate that replaces the cluster's own, and a further CA for clients. @default none */
   readonly tls?: { readonly certificate: string; readonly key: string; readonly clientCa: string }
+  /** The limited kubeconfig tokens that are accepted. @default none */
+  readonly tokenGrants?: readonly TokenGrant[] | undefined
   /** Static bearer tokens. @default none */
   readonly staticTokens?: PlainTokenSource
   /** The audit policy and the output of the audit log. @default no audit log */
@@ -198,6 +201,8 @@ export interface Cluster extends AsyncDisposable {
   clientAs(user: UserInfo): Client
   /** Replaces the authentication configuration. */
   setAuthentication(authentication: CheckedAuthentication | undefined): void
+  /** Replaces the grants. The token of a removed grant is rejected from the next request on. */
+  setTokenGrants(grants: ClusterOptions['tokenGrants']): void
   /** Changes the issuer of new service account tokens. Earlier tokens stay valid. */
   setServiceAccountIssuer(url: string | undefined): Promise<void>
   /** Replaces the pod guard. A cluster that started without a guard does not enforce the new one. */

@@ -4,10 +4,11 @@ import { HttpsClient } from '../client/https.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
+import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
 import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
 import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readiness.ts'
-import { KUBECONFIG_KEY, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
 import { maySleep } from '../manager/lifecycle/sleep-timing.ts'
 import { DefaultingClient } from './client.ts'
@@ -58,7 +59,7 @@ export async function openHandle(
     await clients.disposeAsync()
     if (!host.isClosed) await deleteAndWait(host.client, metadata)
   }
-  const { phase, endpoint, kubeconfigSecret } = object.status!
+  const { phase, endpoint } = object.status!
   if (phase === 'Paused')
     return createPausedHandle<TestVirtualCluster>({ host, object, close, [Symbol.asyncDispose]: close }, [
       'client',
@@ -66,10 +67,10 @@ export async function openHandle(
       'kubeconfig',
       'addUser',
     ])
-  const secret = await host.client.get(resources.secrets, kubeconfigSecret!, { namespace: metadata.namespace! })
-  const kubeconfig = Buffer.from(secret['data'][KUBECONFIG_KEY] as string, 'base64').toString()
+  // A proxy may start later than its cluster, and passes no certificate of an added user.
+  const { text: kubeconfig, direct = kubeconfig } = await readKubeconfigSecret(host.client, object)
   // Only a request to the endpoint wakes a sleeping cluster.
-  const remote = maySleep(getEffectiveSpec(object).sleep) ? new HttpsClient(parseKubeconfig(kubeconfig)) : undefined
+  const remote = maySleep(getEffectiveSpec(object).sleep) ? new HttpsClient(parseKubeconfig(direct)) : undefined
   clients.defer(() => remote?.close())
   return {
     host,
@@ -77,7 +78,7 @@ export async function openHandle(
     client: new DefaultingClient(remote ?? (await host.manager()).controlPlane(metadata.uid!)!.admin),
     url: endpoint!,
     kubeconfig,
-    addUser: (user) => addUser(parseKubeconfig(kubeconfig), user, host.reporting.warn, clients),
+    addUser: (user) => addUser(parseKubeconfig(direct), user, host.reporting.warn, clients),
     close,
     [Symbol.asyncDispose]: close,
   }

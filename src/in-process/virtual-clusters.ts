@@ -3,6 +3,7 @@ import type { Client } from '../client/contract.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { parseKubeconfig } from '../client/kubeconfig.ts'
 import type { LimitedAccess } from '../client/limited-access.ts'
+import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import { resources } from '../client/resources.ts'
 import { listExposedFields } from '../operations/init-secret-content.ts'
 import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new-cluster.ts'
@@ -51,8 +52,9 @@ export function createVirtualCluster(options: CreateVirtualClusterOptions): Prom
     }
     // As with the commands, a cluster that fails stays for inspection unless it is a fork.
     const cluster = await openHandle(host, object, !isNew).catch(options.from === undefined ? undefined : discard)
-    if (definitions.length > 0)
-      await installDefinitions(parseKubeconfig(cluster.kubeconfig), definitions, log).catch(discard)
+    if (definitions.length === 0) return cluster
+    const { text, direct = text } = await readKubeconfigSecret(host.client, cluster.object)
+    await installDefinitions(parseKubeconfig(direct), definitions, log).catch(discard)
     return cluster
   })
 }

@@ -8,6 +8,7 @@ import { createUser } from '../in-process/users.ts'
 import type { Log } from '../controllers/contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 import { StatusError } from '../machinery/status.ts'
+import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import type { ControlPlane } from '../manager/engines/engine.ts'
 import type { Manager } from '../manager/manager.ts'
 import { serveBlockingCalls } from './blocking-channel.ts'
@@ -60,7 +61,10 @@ async function start({ options, logs }: WorkerRequest & { do: 'start' }): Promis
 
 async function startVirtual({ call }: { readonly call: OperationCall }): Promise<Opened> {
   const { object, kubeconfig } = await openVirtualCluster(host!, call)
-  return { object, ...(kubeconfig !== undefined && { started: serve(parseKubeconfig(kubeconfig), kubeconfig) }) }
+  if (kubeconfig === undefined) return { object }
+  // As in the other entry point, the handle's clients bypass a proxy.
+  const { direct = kubeconfig } = await readKubeconfigSecret(host!.client, object)
+  return { object, started: { ...serve(parseKubeconfig(direct), kubeconfig), url: parseKubeconfig(kubeconfig).server } }
 }
 
 const planes = new WeakMap<ControlPlane, RunningControlPlane>()

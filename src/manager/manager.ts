@@ -383,7 +383,12 @@ export class Manager {
       address: this.#options.address ?? '127.0.0.1',
       dns: this.#dns,
       referenced: new ReferencedObjects(host, budget.charges),
-      kubeconfigs: new KubeconfigExports({ host, signal: this.#stopping.signal, enqueue: (one) => this.enqueue(one) }),
+      kubeconfigs: new KubeconfigExports({
+        host,
+        clock,
+        signal: this.#stopping.signal,
+        enqueue: (one) => this.enqueue(one),
+      }),
       classes: this.#classes,
       trials: this.trials,
       copies: this.copies,

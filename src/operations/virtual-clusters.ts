@@ -5,7 +5,8 @@ import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { DEFAULT_INSTALLATION_NAMESPACE } from '../manager/api/deletion.ts'
 import { acceptsRequests } from '../manager/api/lifecycle.ts'
-import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { readKubeconfigSecret, type AdminKubeconfigs } from '../manager/api/admin-kubeconfigs.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
 
 export const DEFAULT_NAMESPACE = DEFAULT_INSTALLATION_NAMESPACE
@@ -68,7 +69,15 @@ export async function readAdminKubeconfig(
   host: Pick<Host, 'client' | 'again'>,
   object: VirtualCluster,
 ): Promise<string> {
-  const { name, namespace } = object.metadata
+  return (await readAdminKubeconfigs(host, object)).text
+}
+
+/** Like {@link readAdminKubeconfig}, with the kubeconfig that bypasses a proxy. */
+export async function readAdminKubeconfigs(
+  host: Pick<Host, 'client' | 'again'>,
+  object: VirtualCluster,
+): Promise<AdminKubeconfigs> {
+  const { name } = object.metadata
   if (object.status === undefined || !acceptsRequests(object)) {
     throw new CliError(
       `virtual cluster "${name!}" is ${object.status?.phase ?? 'Pending'}, not Running`,
@@ -78,14 +87,7 @@ export async function readAdminKubeconfig(
         : `See "${host.again(`status ${name!}`)}" for the reason.`,
     )
   }
-  const secret = await host.client.get(
-    resources.secrets,
-    object.status.kubeconfigSecret ?? kubeconfigSecretName(object.metadata),
-    {
-      namespace: namespace!,
-    },
-  )
-  return Buffer.from(secret['data'][KUBECONFIG_KEY] as string, 'base64').toString()
+  return readKubeconfigSecret(host.client, object)
 }
 
 export interface WaitOptions<T> {

@@ -5,6 +5,7 @@ import type { RoleRef } from '../../machinery/types/kinds.ts'
 import { objectOf, type Attributes, type Authorizer, type Decision, type UserInfo } from '../contract.ts'
 import type { Range, StoreEvent } from '../../store/contract.ts'
 import {
+  RBAC_GROUP,
   RoleIndex,
   getBootstrapRoleIndex,
   prefixes,
@@ -33,8 +34,17 @@ export interface RbacAuthorizer extends Authorizer, RuleSource {
 const allowedAsMaster: Decision = Object.freeze({ allowed: true, reason: '' })
 const denied: Decision = Object.freeze({ allowed: false, reason: '' })
 
+/** A ClusterRoleBinding that belongs to the API server's settings, and is no object of the cluster. */
+export interface FixedBinding {
+  readonly group: string
+  readonly clusterRole: string
+}
+
 /** @param base the bootstrap roles and bindings that the keyspace was opened with, the same array for all clusters */
-export function rbacAuthorizer(range: Range, base: readonly KeyedObject[]): RbacAuthorizer {
+export function rbacAuthorizer(
+  range: Range,
+  base: readonly KeyedObject[],
+): RbacAuthorizer & { setFixedBindings(bindings: readonly FixedBinding[]): void } {
   return new Rbac(range, base)
 }
 
@@ -43,6 +53,7 @@ class Rbac implements RbacAuthorizer {
   readonly #base: readonly KeyedObject[]
   #book: RoleIndex | undefined
   #stops: (() => void)[] = []
+  #fixed: readonly KeyedObject[] = []
 
   constructor(range: Range, base: readonly KeyedObject[]) {
     this.#range = range
@@ -88,6 +99,12 @@ class Rbac implements RbacAuthorizer {
     return this.#opened().rules(ref, namespace)
   }
 
+  setFixedBindings(bindings: readonly FixedBinding[]): void {
+    for (const { key } of this.#fixed) this.#book?.set(key, undefined)
+    this.#fixed = bindings.map(toKeyedObject)
+    for (const { key, object } of this.#fixed) this.#book?.set(key, object)
+  }
+
   close(): void {
     for (const stop of this.#stops) stop()
     this.#stops = []
@@ -101,6 +118,7 @@ class Rbac implements RbacAuthorizer {
       const from = this.#read(book, prefix)
       this.#stops.push(this.#range.watch(prefix, from, (event) => follow(book, event)))
     }
+    for (const { key, object } of this.#fixed) book.set(key, object)
     this.#book = book
     return book
   }
@@ -121,6 +139,13 @@ class Rbac implements RbacAuthorizer {
     for (const key of base) book.set(key, undefined)
     return revision
   }
+}
+
+/** No object's name contains `%`, so a tenant can neither replace nor delete the binding. */
+function toKeyedObject({ group, clusterRole }: FixedBinding, index: number): KeyedObject {
+  const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: clusterRole }
+  const subjects = [{ apiGroup: RBAC_GROUP, kind: 'Group', name: group }]
+  return { key: `${prefixes.ClusterRoleBinding}/%${index}`, object: { metadata: { name: group }, roleRef, subjects } }
 }
 
 function follow(book: RoleIndex, event: StoreEvent): void {

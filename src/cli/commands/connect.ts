@@ -88,11 +88,12 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
   const port = readInteger(input, 'local-port', 1, 65_535)
   const server = readServerOption(input)
   const access = readLimitedAccess(input)
-  const { cluster, own } = await readCluster(host, await resolveNamespace(host, input), name)
+  const found = await readCluster(host, await resolveNamespace(host, input), name)
+  const { cluster, own, backend } = found
   const { route, connection: admin } =
     server !== undefined || input.options['no-forward'] === true
-      ? ({ route: 'direct', connection: server === undefined ? own : await overrideServer(own, server) } as const)
-      : await resolveConnection(host.client, cluster, own)
+      ? ({ route: 'direct', connection: server === undefined ? own : await overrideServer(found, server) } as const)
+      : await resolveConnection(host.client, cluster, own, backend)
   if (route === 'unreachable')
     printMessage(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
   // --server may be an address that only the recipient reaches, or the only one that this machine reaches.
@@ -105,7 +106,7 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
   if (input.options['print'] === true && input.rest.length === 0) {
     if (typeof route === 'object')
       printMessage(
-        `${own.server} is reachable only inside the host cluster; run "${host.again(`connect ${name}`)}" for a port-forward`,
+        `${own.server} is ${backend === undefined ? 'reachable only inside the host cluster' : 'unreachable or untrusted from this machine'}; run "${host.again(`connect ${name}`)}" for a port-forward`,
       )
     process.stdout.write(formatKubeconfig(name, connection))
     return exitCodes.ok
@@ -122,7 +123,7 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
       return await connectThroughHost(input, {
         host,
         cluster,
-        own: replaceCredentials(own, token),
+        own: replaceCredentials(backend ?? own, token),
         port,
         service: route,
         target,

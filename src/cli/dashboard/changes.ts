@@ -1,5 +1,5 @@
 /** The changes that the dashboard can make. Each runs the code of the command of the same name. */
-import { formatKubeconfig, parseKubeconfig } from '../../client/kubeconfig.ts'
+import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { deleteOne } from '../../operations/deletion.ts'
@@ -8,13 +8,12 @@ import { waitUntilRunning } from '../../operations/readiness.ts'
 import type { Changes, ClusterReference, Outcome } from '../../ui/contract.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { buildFork } from '../commands/fork.ts'
-import { resolveConnection } from '../../operations/connect/route.ts'
+import { readAdminConnections, resolveConnection } from '../../operations/connect/route.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
 import type { OpenHost } from '../host.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { PAUSE_TIMEOUT_SECONDS, setOnePaused } from '../../operations/pausing.ts'
 import { recordKeys } from '../../operations/upgrade-patch.ts'
-import { readAdminKubeconfig } from '../../operations/virtual-clusters.ts'
 import { getReferenced, runRequest } from './request.ts'
 
 const TIMEOUT_SECONDS = 120
@@ -64,8 +63,8 @@ export function createChanges(shared: OpenHost): Changes {
     getKubeconfig: (reference) =>
       change('read the kubeconfig of', reference, async (host, cluster) => {
         const { namespace, name } = reference
-        const own = parseKubeconfig(await readAdminKubeconfig(host, cluster))
-        const { route, connection } = await resolveConnection(host.client, cluster, own)
+        const { own, backend } = await readAdminConnections(host, cluster)
+        const { route, connection } = await resolveConnection(host.client, cluster, own, backend)
         const warning = `${own.server} is not reachable from this machine; run "${host.again(`connect ${name} -n ${namespace}`)}" for a port-forward`
         return { text: formatKubeconfig(name, connection), warnings: route === 'direct' ? [] : [warning] }
       }),

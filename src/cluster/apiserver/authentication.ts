@@ -10,6 +10,7 @@ import { createHandler } from '../../apiserver/http/handler.ts'
 import { ClusterMetrics } from '../../apiserver/metrics/cluster.ts'
 import type { Range } from '../../store/contract.ts'
 import { isRevoked, type ClusterIdentity } from '../pki/identity.ts'
+import type { KubeconfigTokens } from '../authentication/kubeconfig-tokens.ts'
 import { createLastUseRecorder } from '../authentication/token-usage.ts'
 import type { Identities } from '../raw.ts'
 import type { ClusterOptions } from '../contract.ts'
@@ -18,19 +19,21 @@ import type { Egress } from './egress.ts'
 interface BearerTokenParts {
   readonly range: Range
   readonly tokens: ServiceAccountTokens
+  readonly kubeconfigs: KubeconfigTokens
   readonly egress: Egress
   readonly metrics: ClusterMetrics
 }
 
 export function createBearerTokens(
   options: ClusterOptions,
-  { range, tokens, egress, metrics }: BearerTokenParts,
+  { range, tokens, kubeconfigs, egress, metrics }: BearerTokenParts,
   getRegistry: () => Registry,
 ): BearerTokens {
   const { runtime } = options
   return new BearerTokens({
     range,
     tokens,
+    kubeconfigs,
     dialer: egress.issuerDialer,
     fixed: options.staticTokens,
     authentication: options.authentication,

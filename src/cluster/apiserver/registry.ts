@@ -7,7 +7,7 @@ import type { TokenSource } from '../../apiserver/authn/bearer.ts'
 import { BearerTokens } from '../authentication/bearer-tokens.ts'
 import { ServiceAccountTokens } from '../../apiserver/authn/tokens.ts'
 import { withNodes } from '../../apiserver/authz/node/authorizer.ts'
-import { rbacAuthorizer } from '../../apiserver/authz/rbac.ts'
+import type { RbacAuthorizer } from '../../apiserver/authz/rbac.ts'
 import type { Dialer } from '../../apiserver/dial/contract.ts'
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import { ClusterMetrics } from '../../apiserver/metrics/cluster.ts'
@@ -98,7 +98,7 @@ const REVIEWS = [
 ] as const
 
 function createReviewers(
-  authorizer: ReturnType<typeof rbacAuthorizer>,
+  authorizer: RbacAuthorizer,
   tokens: TokenSource,
   runtime: Runtime,
 ): ReadonlyMap<string, Reviewer> {

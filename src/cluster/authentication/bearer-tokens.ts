@@ -24,6 +24,7 @@ export interface BearerOptions {
   readonly tokens: ServiceAccountTokens
   readonly dialer: Pick<Dialer, 'call'>
   readonly fixed: PlainTokenSource | undefined
+  readonly kubeconfigs: PlainTokenSource
   /** Records the use of legacy service account tokens, which are stored in Secrets. */
   readonly legacy: LegacyUse
   readonly authentication: CheckedAuthentication | undefined
@@ -61,7 +62,7 @@ export class BearerTokens implements TokenSource {
   }
 
   #buildUnion(): TokenSource {
-    const { range, tokens, dialer, fixed, clock } = this.#options
+    const { range, tokens, dialer, fixed, kubeconfigs, clock } = this.#options
     const now = () => clock.now()
     const own = tokens.audiences
     const authentication = this.#authentication
@@ -71,6 +72,7 @@ export class BearerTokens implements TokenSource {
         : [forAudiences(idTokens({ authentication, dialer, now, steady: () => clock.steady() }), own)]
     return tokenUnion([
       ...(fixed === undefined ? [] : [forAudiences(fixed, own)]),
+      forAudiences(kubeconfigs, own),
       forAudiences(legacyTokens(range, tokens.keys, this.#options.legacy), own),
       tokens,
       forAudiences(bootstrapTokens(range, now), own),

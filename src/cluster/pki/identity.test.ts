@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { isSignedBy, parseToken } from '../../apiserver/authn/jwt.ts'
 import { subjectOf } from '../../machinery/pki/certificate.ts'
 import { memoryStore } from '../../store/memory.ts'
+import { checkKubeconfigToken } from '../authentication/kubeconfig-tokens.ts'
 import {
   checkIdentity,
   createClientCertificates,
@@ -86,4 +87,14 @@ test('a stored rotation survives a renewal, and a version that returns does not 
   assert.deepEqual(listRevoked(identity), [true, false, false])
   for (const version of ['1', undefined]) assert.equal(rotateAdmin(identity, version, now), identity)
   assert.deepEqual(listRevoked(rotateAdmin(rotateAdmin(identity, '2', now), '1', now)), [true, true, true])
+})
+
+test('a stored admin token outlives a renewal, but neither its certificate nor a rotation', () => {
+  const { identity, token } = JSON.parse(readFileSync(new URL('testdata/renewed.json', import.meta.url), 'utf8'))
+  checkIdentity(identity)
+  const check = (by, year: number) =>
+    checkKubeconfigToken(token, { identity: by, grants: [] }, Date.UTC(year, 0)).user?.name
+  assert.equal(check(identity, 2039), 'kubernetes-admin')
+  assert.equal(check(identity, 2041), undefined)
+  assert.equal(check(rotateAdmin(identity, '1', Date.UTC(2039, 0)), 2039), undefined)
 })

@@ -12,6 +12,7 @@ import {
   loadCa,
   periodIn,
   renewCa,
+  subjectOf,
   type Ca,
   type Issued,
 } from '../../machinery/pki/certificate.ts'
@@ -28,6 +29,8 @@ export interface ClusterIdentity {
   readonly ca: Issued
   readonly server: Issued & { readonly addresses: readonly string[] }
   readonly admin: Issued
+  /** The admin certificate that the last renewal replaced. Its tokens stay valid for as long as it does. */
+  readonly previousAdmin?: Issued
   /** A separate CA for authenticating proxies. */
   readonly frontProxy: { readonly ca: Issued }
   /** Signs service account tokens. PKCS #8 PEM of a P-256 key. */
@@ -47,10 +50,11 @@ interface Rotation {
   readonly group: string
 }
 
-const ADMIN_GROUP = 'system:masters'
+export const ADMIN_NAME = 'kubernetes-admin'
+export const ADMIN_GROUP = 'system:masters'
 
 /** The part that is created before the first use: enough for the admin kubeconfig. The first use creates the rest. */
-export type NewIdentity = Pick<ClusterIdentity, 'ca' | 'admin' | 'issuerKey' | 'rotation' | 'port'>
+export type NewIdentity = Pick<ClusterIdentity, 'ca' | 'admin' | 'previousAdmin' | 'issuerKey' | 'rotation' | 'port'>
 
 export interface IdentityOptions {
   /** The cluster's name in certificates. */
@@ -134,6 +138,7 @@ export function renewIdentity(identity: ClusterIdentity, options: IdentityOption
     ca: { certificate: ca.certificate, key: ca.key },
     server: issueServerCertificate(ca, options),
     admin: issueAdminCertificate(ca, options, identity.rotation),
+    previousAdmin: identity.admin,
     frontProxy: { ca: { certificate: proxies.certificate, key: proxies.key } },
   }
 }
@@ -150,14 +155,32 @@ export function isRevoked({ rotation }: NewIdentity, groups: readonly string[]):
   return rotation !== undefined && groups.includes(ADMIN_GROUP) && !groups.includes(rotation.group)
 }
 
+/** Returns the private keys of the admin certificates that are neither revoked nor expired. */
+export function listAdminKeys(identity: NewIdentity, now: number): string[] {
+  const { admin, previousAdmin } = identity
+  if (previousAdmin === undefined) return [admin.key]
+  const der = derOf(previousAdmin.certificate)
+  const isValid = now <= periodIn(der).notAfter && !isRevoked(identity, subjectOf(der).organizations)
+  return isValid ? [admin.key, previousAdmin.key] : [admin.key]
+}
+
 /** Validates the identity in a backup. @throws Error if a cluster cannot start with it */
 export function checkIdentity(value: unknown): void {
-  const { ca, server, admin, frontProxy: proxy, serviceAccountKey: key, issuerKey, port } = value as Stored
+  const {
+    ca,
+    server,
+    admin,
+    previousAdmin,
+    frontProxy: proxy,
+    serviceAccountKey: key,
+    issuerKey,
+    port,
+  } = value as Stored
   loadCa(ca)
   if (proxy !== undefined) loadCa(proxy.ca)
   if (key !== undefined) createPrivateKey(key)
   if (issuerKey !== undefined) loadIssuerKey(issuerKey)
-  for (const issued of server === undefined ? [admin] : [admin, server]) {
+  for (const issued of [admin, ...[server, previousAdmin].filter((one) => one !== undefined)]) {
     createPrivateKey(issued.key)
     if (!new X509Certificate(issued.certificate).verify(new X509Certificate(ca.certificate).publicKey))
       throw new Error('a certificate is not signed by the cluster CA')
@@ -179,7 +202,7 @@ function frontProxy({ name, now }: IdentityOptions): ClusterIdentity['frontProxy
 
 function issueAdminCertificate(ca: Ca, { now }: Pick<IdentityOptions, 'now'>, rotation?: Rotation): Issued {
   return issueCertificate(ca, {
-    commonName: 'kubernetes-admin',
+    commonName: ADMIN_NAME,
     organizations: rotation === undefined ? [ADMIN_GROUP] : [ADMIN_GROUP, rotation.group],
     usage: 'client',
     now,

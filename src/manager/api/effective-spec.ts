@@ -114,7 +114,10 @@ function selectInherited({ spec }: VirtualCluster, defaults: ClassDefaults): Fie
     ...(spec.nodes === 'own' ? ['isolation'] : []),
   ])
   if (defaults.expose === undefined || !hasAny(spec.expose ?? {}, EXPOSE_METHODS)) return inherited
-  return { ...inherited, expose: omit(defaults.expose, EXPOSE_METHODS) }
+  // The proxy of a class describes the method of that class.
+  const method = EXPOSE_METHODS.find((one) => hasAny(defaults.expose!, [one]))
+  const keepsProxy = method === undefined || hasAny(spec.expose!, [method])
+  return { ...inherited, expose: omit(defaults.expose, keepsProxy ? EXPOSE_METHODS : [...EXPOSE_METHODS, 'proxy']) }
 }
 
 /** Each virtual cluster needs its own host name. */

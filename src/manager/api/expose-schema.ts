@@ -11,7 +11,7 @@ const annotations = {
 export const EXPOSE_SCHEMA = {
   type: 'object',
   description:
-    'How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.',
+    'How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. Without proxy, TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.',
   properties: {
     loadBalancer: {
       type: 'object',
@@ -39,12 +39,14 @@ export const EXPOSE_SCHEMA = {
     ingress: {
       type: 'object',
       required: ['host'],
-      description: 'Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.',
+      description:
+        'Exposes the API server with an Ingress. Without proxy, the ingress controller must support TLS passthrough.',
       properties: {
         host: host('The host name that clients connect to.'),
         class: { type: 'string', description: 'The ingressClassName of the Ingress.' },
         annotations,
         port: port('The port of the ingress controller. Defaults to 443.'),
+        tlsSecret: host("With proxy: the Secret with the certificate for host. Defaults to the controller's own."),
       },
     },
     gateway: {
@@ -61,6 +63,22 @@ export const EXPOSE_SCHEMA = {
         },
         section: { type: 'string', description: "The name of the Gateway's listener (sectionName)." },
         port: port('The port of the listener. Defaults to 443.'),
+      },
+    },
+    proxy: {
+      type: 'object',
+      description:
+        'TLS terminates at the load balancer, the ingress controller or another proxy, which connects to the API server with HTTPS. Kubeconfigs for the endpoint have a token instead of a client certificate.',
+      properties: {
+        host: host('The DNS name or address of the proxy. Defaults to that of loadBalancer, nodePort or ingress.'),
+        port: port('The port at host. Defaults to 443.'),
+        caBundle: {
+          type: 'string',
+          minLength: 1,
+          maxLength: 16_384,
+          description:
+            "The PEM certificates of the CAs that clients trust for the proxy. Defaults to the system's CAs.",
+        },
       },
     },
     names: {

@@ -1,4 +1,4 @@
-/** `spec.kubeconfigSecrets`: copies of the admin kubeconfig for tools on the host. */
+/** `spec.kubeconfigSecrets`: kubeconfigs for tools on the host. */
 import type { StringMap } from '../../machinery/object.ts'
 import { DATA_KEY_SCHEMA } from './key-reference.ts'
 
@@ -17,6 +17,10 @@ export interface KubeconfigSecretSpec {
   readonly server?: string
   /** The name of the context, or of the cluster in Argo CD. @default the cluster's name; NAME.NAMESPACE in Argo CD */
   readonly context?: string
+  /** The Secret has a token with this ClusterRole of the virtual cluster. @default the administrator's credentials */
+  readonly clusterRole?: string
+  /** The Secret has a token of this account: `NAMESPACE/NAME`, or a name in kube-system. @default the administrator's credentials */
+  readonly serviceAccount?: string
 }
 
 const text = (maxLength: number, description: string) => ({ type: 'string', minLength: 1, maxLength, description })
@@ -31,7 +35,7 @@ export const KUBECONFIG_SECRETS_SCHEMA = {
   type: 'array',
   maxItems: 8,
   description:
-    'Further Secrets with the admin kubeconfig, which the manager keeps up to date. {name} and {namespace} in a value stand for those of the VirtualCluster.',
+    'Further Secrets with a kubeconfig, which the manager keeps up to date. {name} and {namespace} in a value stand for those of the VirtualCluster.',
   items: {
     type: 'object',
     required: ['name'],
@@ -59,6 +63,14 @@ export const KUBECONFIG_SECRETS_SCHEMA = {
       context: text(
         253,
         'The name of the context, or of the cluster in Argo CD. Defaults to NAME, or NAME.NAMESPACE for argocd.',
+      ),
+      clusterRole: text(
+        253,
+        "A ClusterRole of the virtual cluster. The Secret has a token with this role instead of the administrator's credentials.",
+      ),
+      serviceAccount: text(
+        317,
+        "NAMESPACE/NAME of a ServiceAccount of the virtual cluster, or a name in kube-system. The Secret has a token with its roles, and with clusterRole, instead of the administrator's credentials.",
       ),
     },
   },

@@ -4,9 +4,11 @@ import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { issueToken, type LimitedAccess } from '../../client/limited-access.ts'
 import { resources } from '../../client/resources.ts'
+import { formatKubeconfig, parseKubeconfig } from '../../client/kubeconfig.ts'
 import { withToken } from '../../cluster/pki/kubeconfig.ts'
 import type { ObjectMeta } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { readKubeconfigSecret } from './admin-kubeconfigs.ts'
 import { requestRotation } from './credentials.ts'
 import { extendExpiry, parseTtl } from './ttl.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
@@ -50,7 +52,16 @@ export async function extendVirtualCluster(cluster: Handle<unknown>, duration: s
 export async function createLimitedKubeconfig(cluster: Handle<Calls>, access: LimitedAccess): Promise<string> {
   // The client of the handle wakes a sleeping cluster.
   const { client, kubeconfig } = (await findAdmin(cluster)) ?? cluster
-  return withToken(kubeconfig, (await issueToken(client, access)).token)
+  const { token } = await issueToken(client, access)
+  const proxied = await findProxyKubeconfig(cluster)
+  if (proxied === undefined) return withToken(kubeconfig, token)
+  return formatKubeconfig(cluster.object.metadata.name!, { ...parseKubeconfig(proxied), token })
+}
+
+/** Returns the admin kubeconfig of a cluster behind `spec.expose.proxy`. */
+async function findProxyKubeconfig({ host, object }: Handle<unknown>): Promise<string | undefined> {
+  const found = await ignoreNotFound(readKubeconfigSecret(host.client, object))
+  return found?.direct === undefined ? undefined : found.text
 }
 
 /** Revokes the admin kubeconfigs, including `cluster.kubeconfig` and `cluster.client`, and returns their replacements. */
@@ -60,7 +71,7 @@ export async function rotateCredentials<C>(cluster: Handle<C>): Promise<Admin<C>
     const { metadata, spec, status } = await readCurrent(cluster)
     if ((status?.observedGeneration ?? 0) < generation) continue
     const admin = status!.credentialsVersion === spec.credentialsVersion ? await findAdmin(cluster) : undefined
-    if (admin !== undefined) return admin
+    if (admin !== undefined) return { ...admin, kubeconfig: (await findProxyKubeconfig(cluster)) ?? admin.kubeconfig }
     const ready = status!.conditions?.find(({ type }) => type === 'Ready')
     throw new Error(`virtual cluster "${metadata.name!}" is not running with new credentials: ${ready?.message ?? ''}`)
   }

@@ -42,7 +42,8 @@ export const REASONS = {
   Exposed: {
     Reachable: 'The API server is exposed at `status.endpoint`.',
     Unverified: '`status.endpoint` is set, but the manager has not completed a TLS handshake with it.',
-    WrongCertificate: "`status.endpoint` presents a certificate that is not the virtual cluster's.",
+    WrongCertificate:
+      "`status.endpoint` presents a certificate that is not the virtual cluster's, or not one that `spec.expose.proxy` trusts.",
     Waiting: 'The host has not assigned an external address yet.',
     NamesOnly: '`spec.expose` only adds names to the certificate and exposes nothing.',
     Refused: '`spec.expose` cannot be applied. The message gives the cause.',
@@ -87,6 +88,7 @@ export const REASONS = {
     NamespaceNotAllowed: 'The namespace of a Secret is not in the host rule `kubeconfigNamespaces`.',
     NameTaken: 'Another Secret has the name and stays unchanged, or the name is reserved for another namespace.',
     Rejected: 'The host has not accepted a Secret. The message gives the cause.',
+    NotRenewed: 'A token of a paused or blocked cluster is not renewed. The message gives the cause.',
   },
   BackedUp: {
     Succeeded: 'The last scheduled backup was stored. The message gives its location.',
@@ -143,7 +145,8 @@ export const EVENT_REASONS = {
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',
-  KubeconfigNotWritten: 'A Secret of `spec.kubeconfigSecrets` is missing. See the condition KubeconfigsWritten.',
+  KubeconfigNotWritten:
+    'A Secret of `spec.kubeconfigSecrets` is missing or outdated. See the condition KubeconfigsWritten.',
   NotExposed: 'The host rejected an object that `spec.expose` requires.',
   'Unverified, WrongCertificate': 'The check of the external endpoint keeps failing. See the condition Exposed.',
   EndpointNotResolved: "The endpoint's DNS name does not resolve. Private nodes keep the previous addresses.",

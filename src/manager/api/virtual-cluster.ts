@@ -9,6 +9,7 @@ import type { DnsSpec, DnsStatus } from './dns.ts'
 import type { ForkSource, ForkStatus } from './fork.ts'
 import type { InitSpec, InitStatus } from './init.ts'
 import type { TextSource } from './key-reference.ts'
+import type { ProxySpec } from './expose-proxy.ts'
 import type { KubeconfigSecretSpec } from './kubeconfig-secrets.ts'
 import type { QuarantineStatus } from './quarantine.ts'
 import type { ExpiryStatus } from './ttl.ts'
@@ -102,6 +103,8 @@ export interface VirtualClusterSpec {
       readonly annotations?: StringMap
       /** The port of the ingress controller. @default 443 */
       readonly port?: number
+      /** With `proxy`: the Secret with the certificate for `host`. @default the controller's own certificate */
+      readonly tlsSecret?: string
     }
     readonly gateway?: {
       readonly host: string
@@ -111,6 +114,8 @@ export interface VirtualClusterSpec {
       /** The port of the Gateway's listener. @default 443 */
       readonly port?: number
     }
+    /** TLS terminates before the API server, and kubeconfigs have a token. @default TLS is passed through */
+    readonly proxy?: ProxySpec
     /** Additional DNS names and IP addresses for the serving certificate. */
     readonly names?: readonly string[]
   }
@@ -254,6 +259,8 @@ export const MAX_NAME_LENGTH = 40
 
 /** The key of the kubeconfig in its Secret. */
 export const KUBECONFIG_KEY = 'kubeconfig'
+/** With `spec.expose.proxy`, the key of a kubeconfig with the admin certificate, for the address behind the proxy. */
+export const DIRECT_KUBECONFIG_KEY = 'direct-kubeconfig'
 
 /** Names the Cluster API Cluster whose control plane this VirtualCluster is. */
 export const CLUSTER_NAME_LABEL = 'cluster.x-k8s.io/cluster-name'

@@ -1,5 +1,4 @@
 /** The VirtualCluster reconciler. It takes a cluster into this manager's hands, and pass.ts brings it into its state. */
-import { withServer } from '../../cluster/pki/kubeconfig.ts'
 import { isReason } from '../../machinery/status.ts'
 import { getEngineName } from '../api/engine-name.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
@@ -28,6 +27,7 @@ import {
 } from './classes/choice.ts'
 import type { ControllerContext } from './context.ts'
 import { reviewDeletion } from './deletion/review.ts'
+import { formatPublicKubeconfig } from '../runtime/kubeconfigs/proxy.ts'
 import { chooseSettings, type SettingsChoice } from './desired.ts'
 import { adoptInitSecrets } from './init-secrets.ts'
 import { observeRecords } from './observe.ts'
@@ -90,7 +90,8 @@ export class Reconciler {
     const source = runtime?.plane ?? runtime?.standby
     const endpoint = object.status?.endpoint
     if (runtime?.state === 'Unloaded') return text !== undefined
-    return source === undefined || endpoint === undefined || withServer(source.kubeconfig, endpoint) === text
+    if (source === undefined || endpoint === undefined) return true
+    return formatPublicKubeconfig(runtime!.owner.name, source.kubeconfig, endpoint, runtime!.proxy) === text
   }
 
   /** A start that misses the record of a stop would take the drained pods for lost, and delete them in the tenant. */

@@ -29,6 +29,7 @@ export function buildClusterOptions(spec: StartSpec, { runtime, settings, host, 
     names: spec.names,
     serviceAccountIssuer: spec.serviceAccountIssuer,
     credentialsVersion: spec.credentialsVersion,
+    tokenGrants: spec.tokenGrants,
     lazyStart: true,
     ...(spec.authentication !== undefined && { authentication: spec.authentication }),
     audit: spec.audit && { policy: spec.audit, output: audit },
@@ -43,6 +44,7 @@ export function buildClusterOptions(spec: StartSpec, { runtime, settings, host, 
 
 /** Applies the settings that need no restart. */
 export async function applySettings(cluster: Cluster, spec: ControlPlaneSpec, audit: AuditOutput): Promise<void> {
+  cluster.setTokenGrants(spec.tokenGrants)
   await cluster.setNames(spec.names)
   await cluster.setServiceAccountIssuer(spec.serviceAccountIssuer)
   cluster.setPodGuard(isOnHost(spec) ? createPodGuard(spec.pods) : undefined)

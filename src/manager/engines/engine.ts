@@ -5,6 +5,7 @@ import type { Readable } from 'node:stream'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
 import type { CheckedAuthentication } from '../../apiserver/authn/oidc/config.ts'
 import type { Client } from '../../client/contract.ts'
+import type { TokenGrant } from '../../cluster/authentication/kubeconfig-tokens.ts'
 import type { RestoreSource } from '../../cluster/backup/restore.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import type { WorkReport } from '../../apiserver/http/activity.ts'
@@ -34,6 +35,8 @@ export interface ControlPlaneSpec {
   readonly serviceAccountIssuer?: string | undefined
   /** See ClusterOptions. It applies only at a start. */
   readonly credentialsVersion?: string | undefined
+  /** The entries of `spec.kubeconfigSecrets` that have a limited token. @default none */
+  readonly tokenGrants?: readonly TokenGrant[] | undefined
   /** @default no audit log */
   readonly audit?: AuditPolicy
   /** The rules by which the API server rejects pods (syncer/policy/isolation.ts). */

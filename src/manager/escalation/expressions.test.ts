@@ -26,7 +26,8 @@ const CHECKED = `
   backup.storage.{type,bucket,prefix,endpoint,region,caBundle} backup.storage.credentialsSecret.{name,namespace}
   backup.retention.{count,maxAge} backup.encryption.recipients
   expose.loadBalancer.{class,annotations,sourceRanges,host,port} expose.nodePort.{host,port}
-  expose.ingress.{host,class,annotations,port} expose.gateway.{host,name,namespace,section,port}`
+  expose.proxy.{host,port,caBundle}
+  expose.ingress.{host,class,annotations,port,tlsSecret} expose.gateway.{host,name,namespace,section,port}`
   .trim()
   .split(/\s+/)
   .flatMap(expand)
@@ -59,6 +60,8 @@ const HARMLESS = {
   'init.charts.{chart,repo,version,insecure}':
     'the egress rules limit the download, and a change checks credentialsSecret again',
   'kubeconfigSecrets.key': 'the Secret belongs to the virtual cluster',
+  'kubeconfigSecrets.{clusterRole,serviceAccount}':
+    'they apply inside the virtual cluster, in place of the administrator',
   'template.metadata.{labels,annotations}': 'the Cluster API copies them to an object of the same user',
   'controlPlaneEndpoint.{host,port}': 'the manager overwrites it',
 }

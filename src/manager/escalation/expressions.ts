@@ -240,6 +240,8 @@ export const VALIDATIONS: readonly Validation[] = [
   ...BACKUP_VALIDATIONS,
   checkExposure('loadBalancer', '', 'services'),
   checkExposure('nodePort', '', 'services'),
+  // Like the host of a load balancer, that of a proxy decides where the readers of the kubeconfig connect.
+  checkExposure('proxy', '', 'services'),
   checkExposure('ingress', 'networking.k8s.io', 'ingresses'),
   checkExposure('gateway', 'gateway.networking.k8s.io', 'tlsroutes'),
   deny(

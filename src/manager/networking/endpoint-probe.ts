@@ -6,6 +6,7 @@ import { createSecureContext } from 'node:tls'
 import type { Lookup } from '../../apiserver/dial/lookup.ts'
 import type { EgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import { connectTls, resolveTargets } from '../../apiserver/dial/secure.ts'
+import { TlsContextCache } from '../../apiserver/dial/tls-contexts.ts'
 import type { Clock } from '../../client/clock.ts'
 import { computeBackoffMs } from '../../machinery/backoff.ts'
 
@@ -18,8 +19,8 @@ export interface ProbeFailure {
 export interface EndpointProbeOptions {
   readonly host: string
   readonly port: number
-  /** PEM of the virtual cluster's CA. */
-  readonly ca: string
+  /** PEM of the CAs of the virtual cluster or of its proxy. Undefined for the system's CAs. */
+  readonly ca: string | undefined
   /** The author of a VirtualCluster chooses the host, so the probe obeys the same egress policy as webhook calls. */
   readonly policy: EgressPolicy
   readonly lookup: Lookup
@@ -35,6 +36,9 @@ const FIRST_RETRY_MS = 1000
 const MAX_RETRY_MS = 60_000
 /** The sixth attempt starts about 30 s after the first. */
 const ATTEMPTS_BEFORE_WARNING = 6
+
+/** Parsing the system's CAs takes about 100 ms, so all probes share the result. */
+const systemTrust = new TlsContextCache()
 
 /** Retries until one handshake succeeds, and then holds no timer. */
 export class EndpointProbe {
@@ -75,7 +79,10 @@ export class EndpointProbe {
       targets,
       port,
       serverName: host,
-      context: createSecureContext({ ca }),
+      context:
+        ca === undefined
+          ? systemTrust.get(ca, undefined).context
+          : createSecureContext({ ca, allowPartialTrustChain: true }),
       insecure: false,
       signal: AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS)]),
       now: () => clock.now(),

@@ -87,11 +87,12 @@ export class ExposureMonitor implements Disposable {
     const limitation = describeSniLimitation(object.spec)
     if (limitation !== undefined) warn('InClusterClientsUnsupported', limitation)
     // kube-proxy serves a node port; no other controller is involved.
-    const needsProbe = object.spec.expose?.nodePort === undefined
+    const { nodePort, proxy } = object.spec.expose ?? {}
+    const needsProbe = nodePort === undefined || proxy !== undefined
     const probe = needsProbe
       ? new EndpointProbe({
           ...common,
-          ca: parseKubeconfig(plane.kubeconfig).ca!,
+          ca: proxy === undefined ? parseKubeconfig(plane.kubeconfig).ca! : proxy.caBundle,
           policy: createEgressPolicy(this.#options.egress ?? {}),
           lookup,
           onFailure: (failure) => warn(failure.reason, describeFailure(object.spec, endpoint, failure)),
@@ -137,13 +138,18 @@ function describeFailure({ expose }: VirtualClusterSpec, endpoint: string, { rea
       `spec.expose: the manager cannot complete a TLS handshake with ${endpoint}: ${cause}. ` +
       'Check the DNS record and that a controller serves the endpoint; no action is needed if only the manager is kept out'
     )
+  if (expose?.proxy !== undefined)
+    return (
+      `spec.expose.proxy: ${endpoint} presents a certificate that clients do not trust: ${cause}. ` +
+      'Give the proxy a certificate for this name, and set spec.expose.proxy.caBundle if its CA is private; remove spec.expose.proxy if TLS is passed through'
+    )
   const fix =
     expose?.ingress !== undefined
       ? 'Enable TLS passthrough in the ingress controller (ingress-nginx: --enable-ssl-passthrough)'
       : expose?.gateway !== undefined
         ? 'Use a Gateway listener with the TLS mode Passthrough'
         : 'The load balancer must forward TCP without terminating TLS'
-  return `spec.expose: ${endpoint} presents a certificate that is not the virtual cluster's: ${cause}. ${fix}`
+  return `spec.expose: ${endpoint} presents a certificate that is not the virtual cluster's: ${cause}. ${fix}, or set spec.expose.proxy`
 }
 
 /** TLS passthrough selects the backend by server name, and clients that dial an IP address send none. */

@@ -7,6 +7,7 @@ import { isReason } from '../../machinery/status.ts'
 import { CONTROL_PLANE_ROLE_LABEL, type Owner } from '../../syncer/host/control-plane-services.ts'
 import { CLUSTER_ANNOTATION, type ControlPlaneService } from './host-services.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { formatEndpoint, type ProxySpec } from '../api/expose-proxy.ts'
 import type { Reason } from '../api/reasons.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -18,6 +19,8 @@ export interface Exposure {
   readonly endpoint?: string
   /** The names that the serving certificate must cover. */
   readonly names: readonly string[]
+  /** Set if TLS terminates at `endpoint`. */
+  readonly proxy?: ProxySpec
   /** A second Service that needs the API server's endpoints. @default none */
   readonly service?: string
   /** `Reachable` means that an address exists; exposure-monitor.ts checks that it works. */
@@ -51,7 +54,8 @@ export async function expose(
 ): Promise<Exposure | undefined> {
   const method = getExposeMethod(requested)
   const before = service.metadata.annotations?.[EXPOSED_ANNOTATION]
-  const revision = method === 'ingress' ? ` ${INGRESS_REVISION}` : ''
+  const proxy = requested?.proxy
+  const revision = method === 'ingress' ? ` ${INGRESS_REVISION}${proxy === undefined ? '' : ' proxy'}` : ''
   const text = method === undefined ? undefined : `${method} ${JSON.stringify(requested![method])}${revision}`
   const balancerName = `${name}-lb`
   const balancer =
@@ -64,7 +68,7 @@ export async function expose(
       await deleteLoadBalancer(host, owner, balancerName)
     for (const other of ['ingress', 'gateway'] as const)
       if (method !== other && before?.startsWith(`${other} `) === true) await deleteRoute(host, owner, other, name)
-    if (method === 'ingress') await applyIngress(host, owner, name, requested!.ingress!)
+    if (method === 'ingress') await applyIngress(host, owner, name, requested!.ingress!, proxy !== undefined)
     if (method === 'gateway') await applyRoute(host, owner, name, requested!.gateway!)
     // The Service is updated last, so that an interrupted change is applied again.
     now = await applyService(host, service, requested, text)
@@ -82,9 +86,9 @@ export async function expose(
         }
       : { names, ...second, reason: 'Waiting', message: describeWaiting(requested) }
   }
-  const authority = reached.host.includes(':') ? `[${reached.host}]` : reached.host
-  const endpoint = `https://${authority}:${reached.port}`
-  return { endpoint, names, ...second, reason: 'Reachable', message: `the API server is exposed at ${endpoint}` }
+  const endpoint = formatEndpoint(reached.host, reached.port)
+  const message = `the API server is exposed at ${endpoint}`
+  return { endpoint, names, ...second, ...(proxy && { proxy }), reason: 'Reachable', message }
 }
 
 function describeWaiting({ loadBalancer }: Expose): string {
@@ -226,11 +230,23 @@ const PASSTHROUGH: StringMap = {
   'route.openshift.io/termination': 'passthrough',
 }
 
+/** The controller terminates TLS and connects with HTTPS. The defaults of ingress-nginx would end quiet watches and reject large objects. */
+const TERMINATION: StringMap = {
+  'nginx.ingress.kubernetes.io/backend-protocol': 'HTTPS',
+  'nginx.ingress.kubernetes.io/proxy-body-size': '0',
+  'nginx.ingress.kubernetes.io/proxy-read-timeout': '3600',
+  'nginx.ingress.kubernetes.io/proxy-send-timeout': '3600',
+  'haproxy.org/server-ssl': 'true',
+  'alb.ingress.kubernetes.io/backend-protocol': 'HTTPS',
+  'route.openshift.io/termination': 'reencrypt',
+}
+
 async function applyIngress(
   host: Client,
   owner: ExposedCluster,
   name: string,
-  { host: hostname, class: className, annotations }: NonNullable<Expose['ingress']>,
+  { host: hostname, class: className, annotations, tlsSecret }: NonNullable<Expose['ingress']>,
+  terminatesTls: boolean,
 ): Promise<void> {
   const backend = { service: { name, port: { name: 'https' } } }
   await getOwnedOrThrow(host, resources.ingresses, owner, name)
@@ -240,11 +256,12 @@ async function applyIngress(
   await apply(host, resources.ingresses, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
-    metadata: buildOwnedMetadata(owner, name, { ...PASSTHROUGH, ...annotations }),
+    metadata: buildOwnedMetadata(owner, name, { ...(terminatesTls ? TERMINATION : PASSTHROUGH), ...annotations }),
     spec: {
       ...(className !== undefined && { ingressClassName: className }),
       rules: [{ host: hostname, http: { paths: [{ ...path, backend }] } }],
       ...(!isOpenShift && { tls: [{ hosts: [hostname] }] }),
+      ...(tlsSecret !== undefined && { tls: [{ hosts: [hostname], secretName: tlsSecret }] }),
     },
   })
 }
@@ -340,7 +357,8 @@ interface Address {
 }
 
 async function findExternalAddress(host: Client, service: KubeObject, requested: Expose): Promise<Address | undefined> {
-  const { loadBalancer, nodePort, ingress, gateway } = requested
+  const { loadBalancer, nodePort, ingress, gateway, proxy } = requested
+  if (proxy?.host !== undefined) return { host: proxy.host, port: proxy.port ?? 443 }
   if (ingress !== undefined) return { host: ingress.host, port: ingress.port ?? 443 }
   if (gateway !== undefined) return { host: gateway.host, port: gateway.port ?? 443 }
   if (loadBalancer !== undefined) {

@@ -8,6 +8,7 @@
  */
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
+import type { ProxySpec } from '../api/expose-proxy.ts'
 import type { ObjectUid, StateId } from '../api/ids.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
@@ -71,6 +72,9 @@ export class ClusterRuntime {
   running: Running | undefined
   standby: Standby | undefined
   idleProcess: IdleProcess | undefined
+
+  /** The proxy for which the kubeconfig Secret was last written. */
+  proxy: ProxySpec | undefined
 
   /** See `Observed`. */
   isWakeRequested = false

@@ -65,7 +65,7 @@ export interface ResolvedSettings {
   readonly spec: VirtualClusterSpec
   /** Whether it is the last valid spec in place of an invalid one. @default false */
   readonly isPrevious?: boolean
-  readonly access: Pick<ControlPlaneSpec, 'authentication' | 'audit' | 'serviceAccountIssuer'>
+  readonly access: Pick<ControlPlaneSpec, 'authentication' | 'audit' | 'serviceAccountIssuer' | 'tokenGrants'>
   readonly isolation: IsolationPolicy
   /** The manager's host rules, replaced key by key by `spec.rules`. */
   readonly rules: HostRules

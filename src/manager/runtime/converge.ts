@@ -10,6 +10,7 @@ import { purge } from './actions/purge.ts'
 import { release, shutDown } from './actions/release.ts'
 import { serve } from './actions/serve.ts'
 import { keepAsleep } from './actions/sleep.ts'
+import { renewExportedTokens } from './actions/token-renewal.ts'
 import { unload } from './actions/unload.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from './context.ts'
 import { describeStoredState } from '../state/outdated.ts'
@@ -20,6 +21,19 @@ import { describeStoredState } from '../state/outdated.ts'
  * @throws an error after which the reconciliation is retried
  */
 export async function converge(
+  context: ReconcileContext,
+  current: Reconciliation,
+  settings: ResolvedSettings | undefined,
+): Promise<Outcome | undefined> {
+  const outcome = await actOrBlock(context, current, settings)
+  // In the other states, the cluster writes its Secrets itself, or soon will.
+  const isHeldUp =
+    outcome?.state === 'Paused' || (outcome?.blocker !== undefined && outcome.blocker.reason !== 'Suspected')
+  const renewal = isHeldUp && (await renewExportedTokens(context, current))
+  return renewal ? { ...outcome, conditions: [...(outcome.conditions ?? []), renewal] } : outcome
+}
+
+async function actOrBlock(
   context: ReconcileContext,
   current: Reconciliation,
   settings: ResolvedSettings | undefined,

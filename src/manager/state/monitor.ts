@@ -49,10 +49,22 @@ export class InstallationMonitor {
       labels: ['virtual_cluster', 'phase', 'reason'],
       series: Infinity,
     })
+    this.#show(registry, gauge, (object) => [listStatusLabels(object)])
+    const failing = registry.gauge({
+      name: 'tenantry_virtual_cluster_access_failing',
+      help: '1 if the condition Exposed or KubeconfigsWritten of a virtual cluster reports a failure. One replica reports all clusters.',
+      labels: ['virtual_cluster', 'condition', 'reason'],
+      series: Infinity,
+    })
+    this.#show(registry, failing, listAccessFailures)
+  }
+
+  /** Sets the gauge to 1 for the series of each VirtualCluster at every scrape. */
+  #show(registry: Registry, gauge: Gauge, listSeries: (object: VirtualCluster) => string[][]): void {
     let shown: string[][] = []
     registry.onRender(() => {
       for (const labels of shown) gauge.delete(labels)
-      shown = (this.#running?.virtualClusters.list() ?? []).map(listStatusLabels)
+      shown = (this.#running?.virtualClusters.list() ?? []).flatMap(listSeries)
       for (const labels of shown) gauge.set(1, labels)
     })
   }
@@ -101,4 +113,11 @@ export class InstallationMonitor {
 function listStatusLabels(object: VirtualCluster): string[] {
   const { phase = 'Pending', conditions } = object.status ?? {}
   return [keyOf(object), phase, conditions?.find(({ type }) => type === 'Ready')?.reason ?? '']
+}
+
+function listAccessFailures(object: VirtualCluster): string[][] {
+  return (object.status?.conditions ?? [])
+    .filter(({ type, status }) => (type === 'Exposed' || type === 'KubeconfigsWritten') && status === 'False')
+    .filter(({ reason }) => reason !== 'NamesOnly' && reason !== 'Importing')
+    .map(({ type, reason }) => [keyOf(object), type, reason])
 }

@@ -3,20 +3,17 @@ import { isIP } from 'node:net'
 import type { Connection } from '../../client/connection.ts'
 import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
-import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { issueToken, type LimitedAccess } from '../../client/limited-access.ts'
 import { hostOf } from '../../client/url-host.ts'
 import { isAsleep } from '../../manager/api/lifecycle.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { toCliError } from '../errors.ts'
-import { getVirtualCluster, readAdminKubeconfig, waitFor, type Host } from '../virtual-clusters.ts'
-import { probeEndpoint } from './route.ts'
+import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
+import { probeEndpoint, readAdminConnections, type AdminConnections } from './route.ts'
 import { openTenant } from './tenant.ts'
 
-export interface ClusterAccess {
+export interface ClusterAccess extends AdminConnections {
   readonly cluster: VirtualCluster
-  /** The connection from the virtual cluster's kubeconfig. */
-  readonly own: Connection
 }
 
 /** Reads a virtual cluster and its kubeconfig, waiting while it is Pending. @throws CliError */
@@ -32,7 +29,7 @@ export async function readCluster(host: Host, namespace: string, name: string): 
         done: (now) => ((now?.status?.phase ?? 'Pending') === 'Pending' ? undefined : now),
       })
     if (isAsleep(cluster)) host.notify(`virtual cluster "${name}" is asleep; the first request wakes it`)
-    return { cluster, own: parseKubeconfig(await readAdminKubeconfig(host, cluster)) }
+    return { cluster, ...(await readAdminConnections(host, cluster)) }
   } catch (error) {
     throw toCliError(error, `cannot connect to virtual cluster "${name}"`)
   }
@@ -56,7 +53,12 @@ export async function getToken(
 }
 
 /** Returns a connection to the same cluster at another address, which its certificate may not cover. */
-export async function overrideServer(own: Connection, server: string): Promise<Connection> {
+export async function overrideServer({ own, backend }: AdminConnections, server: string): Promise<Connection> {
+  // Any address is taken for one of the proxy, unless the API server itself responds there.
+  if (backend !== undefined)
+    return (await probeEndpoint({ ...backend, server })) === 'no'
+      ? { ...own, server }
+      : overrideServer({ own: backend }, server)
   const overridden = { ...own, server }
   const found = await probeEndpoint(overridden)
   // If an IP address does not respond yet, assume that the certificate does not cover it, unless it is 127.0.0.1.

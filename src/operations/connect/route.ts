@@ -3,12 +3,14 @@ import { isIP } from 'node:net'
 import { connect, type ConnectionOptions } from 'node:tls'
 import type { Connection } from '../../client/connection.ts'
 import type { Client } from '../../client/contract.ts'
+import { trustSystemCas } from '../../client/credentials/system-cas.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import type { ForwardTarget } from '../../client/port-forward/forward.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
+import { DEFAULT_NAMESPACE, readAdminKubeconfigs, type Host } from '../virtual-clusters.ts'
 import { hostOf } from '../../client/url-host.ts'
 
 /** Timeouts in milliseconds for the TCP connection and for the TLS handshake. */
@@ -40,12 +42,36 @@ export async function chooseRoute(
   return slices.length > 0 ? own : 'unreachable'
 }
 
-/** Returns the route and its connection. A manager outside the cluster is reached at the endpoints of its Service. */
+export interface AdminConnections {
+  /** The connection from the virtual cluster's kubeconfig. */
+  readonly own: Connection
+  /** If `own` leads to a proxy that terminates TLS: the connection behind it, which a port-forward needs. */
+  readonly backend?: Connection
+}
+
+/** @throws CliError */
+export async function readAdminConnections(host: Host, cluster: VirtualCluster): Promise<AdminConnections> {
+  const { text, direct } = await readAdminKubeconfigs(host, cluster)
+  const own = parseKubeconfig(text)
+  if (own.ca === undefined) trustSystemCas()
+  return { own, ...(direct !== undefined && { backend: parseKubeconfig(direct) }) }
+}
+
+/**
+ * Returns the route and its connection. A manager outside the cluster is reached at the endpoints of its Service.
+ * @param backend see {@link AdminConnections}
+ */
 export async function resolveConnection(
   host: Client,
   cluster: VirtualCluster,
   own: Connection,
+  backend?: Connection,
 ): Promise<{ readonly route: Awaited<ReturnType<typeof chooseRoute>>; readonly connection: Connection }> {
+  if (backend !== undefined) {
+    if ((await probeEndpoint(own)) === 'yes') return { route: 'direct', connection: own }
+    const bypass = await resolveConnection(host, cluster, backend)
+    return bypass.route === 'direct' ? bypass : { route: bypass.route, connection: own }
+  }
   const route = await chooseRoute(host, cluster, own)
   // An exposed name may not lead to the cluster yet, as before the DNS record of a migration is moved.
   const server = cluster.status?.localEndpoint

@@ -244,6 +244,16 @@ test("convertValues replaces the address of the vcluster's Service, and writes v
   assert.deepEqual(spec, { kubeconfigSecrets: [{ name: 'vc-{name}', ...entry }] })
 })
 
+test('convertValues maps the service accounts of exportKubeConfig', () => {
+  const additional = '[{name: b, serviceAccount: {name: ci, namespace: shop}}]'
+  assertSpec(`exportKubeConfig: {serviceAccount: {name: a, clusterRole: view}, additionalSecrets: ${additional}}`, {
+    kubeconfigSecrets: [
+      { name: 'vc-{name}', key: 'config', serviceAccount: 'kube-system/a', clusterRole: 'view' },
+      { name: 'b', key: 'config', serviceAccount: 'shop/ci' },
+    ],
+  })
+})
+
 test('convertValues maps the arguments of k3s', () => {
   const url = 'https://id.example'
   const flags = `['--kube-apiserver-arg=oidc-issuer-url=${url}', --kube-apiserver-arg, oidc-client-id=k8s, '--tls-san=b.example,c.example', --disable=traefik]`

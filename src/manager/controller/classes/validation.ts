@@ -4,6 +4,7 @@ import type { HostRules } from '../../../syncer/policy/host-rules.ts'
 import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
 import type { VirtualClusterClassSpec } from '../../api/class.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
+import { validateProxy } from '../../api/expose-proxy.ts'
 import type { VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { checkClassInit } from '../../init/content.ts'
 import { validateBackup } from '../../backup/scheduled/settings.ts'
@@ -13,7 +14,7 @@ import { validateServiceRange } from '../../networking/service-range.ts'
 import { validateSleep } from '../../lifecycle/sleep-timing.ts'
 import { resolveAuthenticationAndAudit } from '../../runtime/settings/authentication-audit.ts'
 import { resolveIssuer } from '../../runtime/settings/issuer.ts'
-import { resolveKubeconfigSecrets } from '../../runtime/kubeconfigs/formats.ts'
+import { expandNames, resolveKubeconfigSecrets } from '../../runtime/kubeconfigs/formats.ts'
 
 /** The manager's settings that a class builds on. */
 export interface ManagerDefaults {
@@ -44,6 +45,7 @@ export function findClassProblem(
     getProblem(() => validateSleep(spec, Date.now()), inDefaults) ??
     getProblem(() => checkClassInit(defaults.init), inDefaults) ??
     getProblem(() => resolveKubeconfigSecrets(defaults.kubeconfigSecrets, EXAMPLE_OWNER), inDefaults) ??
+    getProblem(() => validateProxy(expandNames(spec, EXAMPLE_OWNER)), inDefaults) ??
     getProblem(() => resolveDns(defaults.dns), inDefaults) ??
     getProblem(checkIsolation, inDefaults) ??
     getProblem(() => validateBackup(defaults.backup, Date.now()), inDefaults) ??

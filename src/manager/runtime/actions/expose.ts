@@ -1,6 +1,7 @@
 /** Gives the API server its addresses on the host, and publishes them once it listens. */
 import { withServer } from '../../../cluster/pki/kubeconfig.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
+import type { ProxySpec } from '../../api/expose-proxy.ts'
 import { getUid } from '../../api/ids.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
@@ -12,6 +13,7 @@ import {
 } from '../../networking/host-services.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { formatPublicKubeconfig } from '../kubeconfigs/proxy.ts'
 import { writeKubeconfig, type KubeconfigSecret } from '../kubeconfigs/secret.ts'
 
 export interface ApiAddresses {
@@ -24,6 +26,8 @@ export interface ApiAddresses {
 export interface Publication {
   /** The value for `status.endpoint`. */
   readonly endpoint: string
+  /** Set if TLS terminates at `endpoint`. */
+  readonly proxy: ProxySpec | undefined
   /** The endpoint without `spec.expose`. */
   readonly internal: string
   /** The port on which this process accepts the cluster's connections. */
@@ -78,7 +82,7 @@ export function listHostNames(
 /** Starts writing the kubeconfig Secret and the EndpointSlices concurrently, and returns without waiting for them. */
 export function publishEndpoint(
   context: ReconcileContext,
-  { object, owner }: Reconciliation,
+  { object, owner, runtime }: Reconciliation,
   { service, exposure }: ApiAddresses,
   plane: Pick<ControlPlane, 'endpoint' | 'kubeconfig' | 'kept'>,
 ): Publication {
@@ -87,15 +91,20 @@ export function publishEndpoint(
   const internal = services.reachable ? `https://${service.names[0]!}:443` : `https://${plane.endpoint.host}:${port}`
   const endpoint = exposure?.endpoint ?? internal
   const ports = { https: port }
+  const proxy = (runtime.proxy = exposure?.proxy)
+  const kubeconfigs = {
+    text: formatPublicKubeconfig(owner.name, plane.kubeconfig, endpoint, proxy),
+    direct: proxy && withServer(plane.kubeconfig, internal),
+  }
   const written = Promise.all([
-    writeKubeconfig(host, object, withServer(plane.kubeconfig, endpoint), context.now()),
+    writeKubeconfig(host, object, kubeconfigs, context.now()),
     services.setEndpoints(owner, service, 'api', ports),
     exposure?.service && services.setEndpoints(owner, { ...service, name: exposure.service }, 'api', ports),
     plane.kept,
   ]).then(([secret]) => secret)
   // The caller awaits the promise only after the sync step, so an earlier failure must not count as unhandled.
   written.catch(() => undefined)
-  return { endpoint, internal, port, written }
+  return { endpoint, proxy, internal, port, written }
 }
 
 /** Records an event for each host Service that was recreated at another address. Returns whether there was one. */

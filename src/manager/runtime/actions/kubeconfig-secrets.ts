@@ -1,7 +1,6 @@
 /** Writes `spec.kubeconfigSecrets`. A Secret that cannot be written is reported, and the cluster still runs. */
 import { StatusError } from '../../../machinery/status.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
-import { matchGlob } from '../../../syncer/policy/host-rules.ts'
 import { describeImportHold, isImporting } from '../../api/import.ts'
 import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
@@ -9,8 +8,8 @@ import type { ControlPlane } from '../../engines/engine.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import {
   buildSecret,
-  expandNames,
   findImitatedNamespace,
+  isNamespaceAllowed,
   resolveKubeconfigSecrets,
   type ExportedSecret,
 } from '../kubeconfigs/formats.ts'
@@ -22,7 +21,7 @@ type Problem = readonly [reason: Reason<'KubeconfigsWritten'>, cause: string]
 /** Nothing watches a foreign Secret or a missing namespace. */
 const RETRY_MS = 15_000
 
-const findCondition = ({ status }: VirtualCluster) =>
+export const findCondition = ({ status }: VirtualCluster) =>
   status?.conditions?.find(({ type }) => type === 'KubeconfigsWritten')
 
 const mayHaveSecrets = (object: VirtualCluster): boolean =>
@@ -33,15 +32,13 @@ export async function exportKubeconfigs(
   context: ReconcileContext,
   { object, owner }: Reconciliation,
   plane: Pick<ControlPlane, 'kubeconfig'>,
-  { endpoint, internal, written }: Publication,
+  { endpoint, internal, proxy, written }: Publication,
 ): Promise<ConditionUpdate | undefined> {
   const { kubeconfigs } = context
   if (!kubeconfigs.isWatching && !mayHaveSecrets(object)) return undefined
   const entries = resolveKubeconfigSecrets(object.spec.kubeconfigSecrets, owner)
-  const { kubeconfigNamespaces } = resolveRules(context, object.spec)
-  const isAllowed = ({ namespace }: Owner): boolean =>
-    namespace === owner.namespace ||
-    expandNames(kubeconfigNamespaces, owner).some((pattern) => matchGlob(pattern, namespace))
+  const rules = resolveRules(context, object.spec)
+  const isAllowed = (entry: Owner): boolean => isNamespaceAllowed(entry, owner, rules)
   await kubeconfigs.retain(owner, entries.filter(isAllowed))
   if (entries.length === 0) return undefined
   // A GitOps tool that found its Secret would fill the cluster before the import does.
@@ -56,13 +53,14 @@ export async function exportKubeconfigs(
   )
     return undefined
 
+  const source = { kubeconfig: plane.kubeconfig, endpoint, internal, proxy, now: context.now() }
   const problems: Problem[] = []
   for (const [index, entry] of entries.entries()) {
     const problem: Problem | undefined = isAllowed(entry)
       ? await writeSecret(
           context,
           owner,
-          buildSecret(entry, owner, { kubeconfig: plane.kubeconfig, endpoint, internal }),
+          buildSecret(entry, owner, source),
           findImitatedNamespace(object.spec.kubeconfigSecrets![index]!.name, entry, owner),
         )
       : ['NamespaceNotAllowed', 'the namespace is not allowed; add it to the rule kubeconfigNamespaces of the class']
@@ -80,10 +78,19 @@ export async function exportKubeconfigs(
       `up to date: ${entries.map(({ namespace, name }) => `${namespace}/${name}`).join(', ')}`,
     ]
   if (problems.some(([reason]) => reason !== 'NamespaceNotAllowed')) context.requeue(object, RETRY_MS)
-  const message = problems.map(([, cause]) => cause).join('. ')
+  return reportProblem(context, object, problems[0]![0], problems.map(([, cause]) => cause).join('. '))
+}
+
+/** Returns the condition, and records an event if its message is new. */
+export function reportProblem(
+  context: ReconcileContext,
+  object: VirtualCluster,
+  reason: Problem[0],
+  message: string,
+): ConditionUpdate {
   if (findCondition(context.statusWriter.getLatest(object))?.message !== message)
     context.event(object, 'Warning', 'KubeconfigNotWritten', message)
-  return ['KubeconfigsWritten', 'False', problems[0]![0], message]
+  return ['KubeconfigsWritten', 'False', reason, message]
 }
 
 async function writeSecret(

@@ -38,6 +38,7 @@ export async function keepAsleep(
     endpoint: { host, port },
     identity: withNames(stored, { ...naming, addresses: names }),
     issuers: access.authentication?.config.jwt?.map(({ issuer }) => issuer.url) ?? [],
+    grants: access.tokenGrants ?? [],
     serviceAccountIssuer: access.serviceAccountIssuer,
   }
   runtime.checkHeld()

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { systemClock } from '../../../client/clock.ts'
 import { createCluster, resources } from '../../../index.ts'
 import { KubeconfigExports } from './exports.ts'
 
@@ -21,7 +22,7 @@ test('KubeconfigExports adopts, updates and deletes a stored Secret', async () =
   const data = { value: btoa('config') }
   const stored = await host.client.create(resources.secrets, { metadata: { name: 'dev', ...STORED }, data }, at)
   const read = () => host.client.get(resources.secrets, 'dev', at)
-  const exports = new KubeconfigExports({ host: host.client, signal, enqueue() {} })
+  const exports = new KubeconfigExports({ host: host.client, clock: systemClock, signal, enqueue() {} })
   const owner = { namespace: 'team-a', name: 'dev' }
   const secret = { ...at, name: 'dev', labels: { stage: 'preview' }, annotations: { note: 'old' }, data }
 

@@ -2,9 +2,11 @@
  * Writes, repairs and deletes the Secrets of `spec.kubeconfigSecrets`. An owner reference cannot cross namespaces, so an
  * annotation names the VirtualCluster. A Secret without it is never changed.
  */
+import { every, type Clock } from '../../../client/clock.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
+import { hasDueToken, renewTokens } from '../../../cluster/authentication/kubeconfig-tokens.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
@@ -17,9 +19,12 @@ const OWNER_ANNOTATION = 'tenantry.dev/kubeconfig-of'
 /** The keys of the labels and annotations that the manager wrote. Other writers keep theirs. */
 const KEYS_ANNOTATION = 'tenantry.dev/kubeconfig-keys'
 const OWNER_INDEX = 'owner'
+/** One timer looks for due tokens in the Secrets of all clusters. */
+export const RENEWAL_CHECK_INTERVAL_MS = 3_600_000
 
 export interface KubeconfigExportsOptions {
   readonly host: Client
+  readonly clock: Clock
   /** Aborted when the manager stops. */
   readonly signal: AbortSignal
   enqueue(owner: Owner): void
@@ -27,6 +32,13 @@ export interface KubeconfigExportsOptions {
 
 const formatKey = ({ namespace, name }: Partial<Owner>): string => `${namespace!}/${name!}`
 const readOwner = ({ metadata }: KubeObject): string => metadata.annotations?.[OWNER_ANNOTATION] ?? ''
+const decodeData = (secret: KubeObject): (readonly [key: string, text: string])[] =>
+  Object.entries((secret['data'] ?? {}) as StringMap).map(([key, value]) => [
+    key,
+    Buffer.from(value, 'base64').toString(),
+  ])
+const isDue = (secret: KubeObject, now: number): boolean =>
+  decodeData(secret).some(([, text]) => hasDueToken(text, now))
 
 export class KubeconfigExports {
   readonly #options: KubeconfigExportsOptions
@@ -83,6 +95,28 @@ export class KubeconfigExports {
     return (await ignoreNotFound(host.get(resources.namespaces, imitated))) !== undefined
   }
 
+  /** Replaces only the due tokens in the cluster's Secrets. @throws Error for the first Secret that keeps one */
+  async renew(owner: Owner, readAdminKey: () => Promise<string>): Promise<void> {
+    const { host, clock } = this.#options
+    const now = clock.now()
+    const due = (await this.#watch()).byIndex(OWNER_INDEX, formatKey(owner)).filter((secret) => isDue(secret, now))
+    if (due.length === 0) return
+    const adminKey = await readAdminKey()
+    const results = await Promise.allSettled(
+      due.map(async (secret) => {
+        const { name = '', namespace = '', resourceVersion } = secret.metadata
+        const texts = decodeData(secret).map(([key, text]) => [key, renewTokens(text, adminKey, now)] as const)
+        if (texts.some(([, text]) => hasDueToken(text, now)))
+          throw new Error(`the Secret ${namespace}/${name} has a token of other credentials`)
+        const body = { metadata: { resourceVersion }, stringData: Object.fromEntries(texts) }
+        await host.patch(resources.secrets, name, { type: 'merge', body }, { namespace })
+      }),
+    )
+    // After a conflict, the newer version causes another reconciliation.
+    for (const result of results)
+      if (result.status === 'rejected' && !isReason(result.reason, 'Conflict')) throw result.reason
+  }
+
   /** Deletes the cluster's other Secrets. One that the cache lacks causes another reconciliation when it arrives. */
   async retain(owner: Owner, wanted: readonly Owner[]): Promise<void> {
     const keys = new Set(wanted.map(formatKey))
@@ -105,15 +139,22 @@ export class KubeconfigExports {
     }
   }
 
+  #enqueueOwner(secret: KubeObject): void {
+    const [namespace = '', name] = readOwner(secret).split('/')
+    if (name !== undefined) this.#options.enqueue({ namespace, name })
+  }
+
   async #watch(): Promise<Informer> {
-    const { host, signal, enqueue } = this.#options
+    const { host, signal, clock } = this.#options
     if (this.#informer === undefined) {
       this.#informer = host.informer(resources.secrets, { labelSelector: EXPORT_LABEL, signal })
       this.#informer.addIndex(OWNER_INDEX, (secret) => [readOwner(secret)])
-      this.#informer.onEvent((event) => {
-        const [namespace = '', name] = readOwner(event.type === 'update' ? event.old : event.object).split('/')
-        if (name !== undefined) enqueue({ namespace, name })
+      this.#informer.onEvent((event) => this.#enqueueOwner(event.type === 'update' ? event.old : event.object))
+      const stopChecking = every(clock, RENEWAL_CHECK_INTERVAL_MS, () => {
+        for (const secret of this.#informer!.list()) if (isDue(secret, clock.now())) this.#enqueueOwner(secret)
       })
+      if (signal.aborted) stopChecking()
+      signal.addEventListener('abort', stopChecking)
     }
     await this.#informer.ready()
     return this.#informer

@@ -1,12 +1,18 @@
 /** Builds the Secrets of `spec.kubeconfigSecrets`. */
+import type { Connection } from '../../../client/connection.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../../client/kubeconfig.ts'
 import { hostOf } from '../../../client/url-host.ts'
+import { issueGrantToken, type TokenGrant } from '../../../cluster/authentication/kubeconfig-tokens.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
+import { isDns1123Label, isDns1123Subdomain } from '../../../machinery/names.ts'
 import type { StringMap } from '../../../machinery/object.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
+import { matchGlob, type HostRules } from '../../../syncer/policy/host-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
+import type { ProxySpec } from '../../api/expose-proxy.ts'
 import type { KubeconfigSecretSpec } from '../../api/kubeconfig-secrets.ts'
 import { KUBECONFIG_KEY } from '../../api/virtual-cluster.ts'
+import { connectThroughProxy } from './proxy.ts'
 
 export interface ExportedSecret {
   readonly namespace: string
@@ -23,6 +29,9 @@ export interface KubeconfigSource {
   readonly endpoint: string
   /** The address for pods of the host. */
   readonly internal: string
+  /** Set if TLS terminates at `endpoint`. */
+  readonly proxy: ProxySpec | undefined
+  readonly now: number
 }
 
 const FORMAT_LABELS = {
@@ -63,17 +72,58 @@ export function findImitatedNamespace(template: string, entry: Owner, owner: Own
   return suffix !== owner.namespace && template.split('.').at(-1)!.includes('{name}') ? suffix : undefined
 }
 
-function findProblem({ name, format, key, server, labels, annotations }: KubeconfigSecretSpec): string | undefined {
+function findProblem(entry: KubeconfigSecretSpec): string | undefined {
+  const { name, format, key, server, labels, annotations, clusterRole, serviceAccount } = entry
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name))
     return 'name: write a DNS name; the variables are {name} and {namespace}'
   if (format === 'argocd' && key !== undefined) return 'key: Argo CD defines the keys of its Secret; remove it'
   if (server !== undefined && !/^[-.:a-z0-9]+$/.test(readHost(server)))
     return 'server: write a URL such as https://a.example:6443'
+  if (clusterRole !== undefined && /[/%]/.test(clusterRole))
+    return 'clusterRole: write the name of a ClusterRole, without / and %'
+  const account = serviceAccount === undefined ? undefined : parseAccount(serviceAccount)
+  if (account && [...isDns1123Label(account.namespace), ...isDns1123Subdomain(account.name)].length > 0)
+    return 'serviceAccount: write NAMESPACE/NAME, or the name of a ServiceAccount in kube-system'
   // The syncer and the manager recognise their own objects by such keys.
   for (const [field, map = {}] of Object.entries({ labels, annotations }))
     if (Object.keys(map).some((one) => /(^|\.)tenantry\.dev\//.test(one)))
       return `${field}: keys of tenantry.dev are reserved; remove them`
   return undefined
+}
+
+function parseAccount(text: string): Owner {
+  const slash = text.indexOf('/')
+  return { namespace: slash < 0 ? 'kube-system' : text.slice(0, slash), name: text.slice(slash + 1) }
+}
+
+/** Returns undefined for an entry with the administrator's credentials. */
+function toGrant({
+  namespace,
+  name,
+  clusterRole,
+  serviceAccount,
+}: KubeconfigSecretSpec & Owner): TokenGrant | undefined {
+  if ((clusterRole ?? serviceAccount) === undefined) return undefined
+  const account = serviceAccount === undefined ? undefined : parseAccount(serviceAccount)
+  return { secret: `${namespace}/${name}`, serviceAccount: account, clusterRole }
+}
+
+export function isNamespaceAllowed({ namespace }: Owner, owner: Owner, { kubeconfigNamespaces }: HostRules): boolean {
+  return (
+    namespace === owner.namespace ||
+    expandNames(kubeconfigNamespaces, owner).some((pattern) => matchGlob(pattern, namespace))
+  )
+}
+
+/** A Secret that the rules no longer allow is deleted, and its token is revoked with it. */
+export function listTokenGrants(
+  given: readonly KubeconfigSecretSpec[] | undefined,
+  owner: Owner,
+  rules: HostRules,
+): TokenGrant[] | undefined {
+  if (given === undefined) return undefined
+  const allowed = resolveKubeconfigSecrets(given, owner).filter((entry) => isNamespaceAllowed(entry, owner, rules))
+  return allowed.flatMap((entry) => toGrant(entry) ?? [])
 }
 
 const readHost = (server: string): string => hostOf(URL.parse(server) ?? { hostname: '' })
@@ -85,7 +135,22 @@ export function listServerNames(given: readonly KubeconfigSecretSpec[] | undefin
   )
 }
 
-const encode = (text = ''): string => Buffer.from(text).toString('base64')
+const encode = (text: string): string => Buffer.from(text).toString('base64')
+
+function buildConnection(server: string, grant: TokenGrant | undefined, source: KubeconfigSource): Connection {
+  const { endpoint, proxy, now } = source
+  const admin = { ...parseKubeconfig(source.kubeconfig), server }
+  const isProxied = proxy !== undefined && new URL(server).origin === new URL(endpoint).origin
+  const connection = isProxied ? connectThroughProxy(admin, server, proxy) : admin
+  if (grant === undefined) return connection
+  const { ca } = connection
+  return { server, ...(ca !== undefined && { ca }), token: issueGrantToken(admin.clientKey!, grant, now) }
+}
+
+function formatArgoConfig({ ca, clientCertificate, clientKey, token }: Connection): string {
+  const [caData, certData, keyData] = [ca, clientCertificate, clientKey].map((pem) => pem && encode(pem))
+  return JSON.stringify({ bearerToken: token, tlsClientConfig: { caData, certData, keyData } })
+}
 
 export function buildSecret(
   entry: KubeconfigSecretSpec & Owner,
@@ -97,18 +162,13 @@ export function buildSecret(
     server = format === 'kubeconfig' ? source.endpoint : source.internal,
     key = format === 'flux' ? 'value' : KUBECONFIG_KEY,
   } = entry
-  const connection = { ...parseKubeconfig(source.kubeconfig), server }
-  const tlsClientConfig = {
-    caData: encode(connection.ca),
-    certData: encode(connection.clientCertificate),
-    keyData: encode(connection.clientKey),
-  }
+  const connection = buildConnection(server, toGrant(entry), source)
   const data =
     format === 'argocd'
       ? {
           name: encode(context ?? `${owner.name}.${owner.namespace}`),
           server: encode(server),
-          config: encode(JSON.stringify({ tlsClientConfig })),
+          config: encode(formatArgoConfig(connection)),
         }
       : { [key]: encode(formatKubeconfig(context ?? owner.name, connection)) }
   return { namespace, name, labels: { ...entry.labels, ...FORMAT_LABELS[format] }, annotations, data }

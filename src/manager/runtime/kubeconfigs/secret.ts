@@ -5,10 +5,16 @@ import { ignoreNotFound } from '../../../client/errors.ts'
 import { follow } from '../../../client/follow.ts'
 import { parseKubeconfig } from '../../../client/kubeconfig.ts'
 import { resources } from '../../../client/resources.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
+import type { AdminKubeconfigs } from '../../api/admin-kubeconfigs.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
-import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import {
+  DIRECT_KUBECONFIG_KEY,
+  KUBECONFIG_KEY,
+  kubeconfigSecretName,
+  type VirtualCluster,
+} from '../../api/virtual-cluster.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 export const KUBECONFIG_SECRET_TYPE = 'tenantry.dev/kubeconfig'
@@ -21,16 +27,27 @@ export interface KubeconfigSecret {
   readonly copiesEnd?: string
 }
 
+/** Lets a proxy verify the API server. Ingress controllers expect this key. */
+const CA_KEY = 'ca.crt'
+
+const encode = (text: string): string => Buffer.from(text).toString('base64')
+
 /** Creates or repairs the Secret, which the VirtualCluster owns. @throws InvalidSpecError if another Secret has the name */
 export async function writeKubeconfig(
   host: Client,
   object: VirtualCluster,
-  text: string,
+  { text, direct }: AdminKubeconfigs,
   now: number,
 ): Promise<KubeconfigSecret> {
   const name = kubeconfigSecretName(object.metadata)
   const where = { namespace: object.metadata.namespace! }
-  const data = { [KUBECONFIG_KEY]: Buffer.from(text).toString('base64') }
+  const data = {
+    [KUBECONFIG_KEY]: encode(text),
+    ...(direct !== undefined && {
+      [DIRECT_KUBECONFIG_KEY]: encode(direct),
+      [CA_KEY]: encode(parseKubeconfig(direct).ca!),
+    }),
+  }
   const owner = {
     apiVersion: 'tenantry.dev/v1alpha1',
     kind: 'VirtualCluster',
@@ -66,17 +83,21 @@ export async function writeKubeconfig(
       `the Secret ${where.namespace}/${name} exists and is not this virtual cluster's; delete or rename it`,
     )
   }
-  const old = existing['data']?.[KUBECONFIG_KEY] as string | undefined
+  const stored = (existing['data'] ?? {}) as StringMap
+  const old = stored[DIRECT_KUBECONFIG_KEY] ?? stored[KUBECONFIG_KEY]
+  // Somebody else may have added a CA to the Secret of a cluster without a proxy.
+  const wanted = DIRECT_KUBECONFIG_KEY in stored ? { [DIRECT_KUBECONFIG_KEY]: null, [CA_KEY]: null, ...data } : data
   let copiesEnd = existing.metadata.annotations?.[COPIES_END_ANNOTATION]
-  if (old !== data[KUBECONFIG_KEY] || !isOwnedBy(existing, object)) {
+  if (Object.entries(wanted).some(([key, value]) => (stored[key] ?? null) !== value) || !isOwnedBy(existing, object)) {
     const { credentialsVersion } = object.spec
     // After a rotation, no earlier copy is valid.
     const isRotated = credentialsVersion !== undefined && credentialsVersion !== object.status?.credentialsVersion
-    const previous = old === undefined ? undefined : getPreviousExpiry(Buffer.from(old, 'base64').toString(), text)
+    const previous =
+      old === undefined ? undefined : getPreviousExpiry(Buffer.from(old, 'base64').toString(), direct ?? text)
     const expiry = isRotated ? null : previous
     if (expiry !== undefined) copiesEnd = expiry ?? undefined
     const annotations = expiry !== undefined && { annotations: { [COPIES_END_ANNOTATION]: expiry } }
-    const body = { metadata: { uid: existing.metadata.uid, ownerReferences: [owner], ...annotations }, data }
+    const body = { metadata: { uid: existing.metadata.uid, ownerReferences: [owner], ...annotations }, data: wanted }
     await host.patch(resources.secrets, name, { type: 'merge', body }, where)
   }
   return copiesEnd !== undefined && Date.parse(copiesEnd) > now ? { name, copiesEnd } : { name }

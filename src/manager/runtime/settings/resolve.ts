@@ -3,6 +3,7 @@ import type { HostRules } from '../../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { checkTenantRules, mergeRules } from '../../../syncer/policy/tenant-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
+import { validateProxy } from '../../api/expose-proxy.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
 import { MAX_NAME_LENGTH, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { checkInit } from '../../init/content.ts'
@@ -12,7 +13,7 @@ import { validateSleep } from '../../lifecycle/sleep-timing.ts'
 import { ConfigReferenceError } from './config-references.ts'
 import type { ReconcileContext, ResolvedSettings, Subject } from '../context.ts'
 import { resolveClusterDns } from './dns.ts'
-import { resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
+import { listTokenGrants, resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
 import { resolveWithdrawnRules } from '../reports/rules.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
 import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
@@ -34,6 +35,7 @@ function validateSpec({ host, states, now }: ReconcileContext, { object, state, 
   rejectUnknownFields(spec)
   checkInit(spec.init)
   resolveKubeconfigSecrets(spec.kubeconfigSecrets, { namespace: metadata.namespace!, name })
+  validateProxy(spec)
   if (spec.nodes === 'own' && spec.isolation !== undefined)
     throw new InvalidSpecError(
       'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
@@ -72,7 +74,12 @@ export async function resolveSettings(
       status?.state === undefined ? context.syncer.hostRanges : undefined,
     )
   const serviceAccountIssuer = resolveIssuer(object)
-  const access = { serviceAccountIssuer, ...resolveAuthenticationAndAudit(spec, text, serviceAccountIssuer) }
+  const tokenGrants = listTokenGrants(spec.kubeconfigSecrets, subject.owner, rules)
+  const access = {
+    serviceAccountIssuer,
+    tokenGrants,
+    ...resolveAuthenticationAndAudit(spec, text, serviceAccountIssuer),
+  }
   return { spec, access, rules, withdrawnRules: resolveWithdrawnRules(object, rules), isolation, dns }
 }
 

@@ -35,14 +35,26 @@ function convertDeploy(section: Setting, target: Target): void {
     target.set(entry, { init: { charts: [...(target.spec.init?.charts ?? []), convertChart(entry)] } })
 }
 
+function convertServiceAccount(account: Setting): object {
+  if (isOff(account.at('name').value)) {
+    account.ignore("without a `name`, vcluster also writes the administrator's certificate")
+    return {}
+  }
+  const [name, namespace = 'kube-system', clusterRole] = ['name', 'namespace', 'clusterRole'].map((key) =>
+    account.at(key).text(),
+  )
+  return { serviceAccount: name && `${namespace}/${name}`, clusterRole }
+}
+
 function convertKubeconfig(settings: Setting, target: Target): object {
+  const access = convertServiceAccount(settings.at('serviceAccount'))
   const [server, context] = ['server', 'context'].map((key) => settings.at(key).text())
   // vcluster's default address is that of a port forward.
   if (!isServiceAddress(server, target))
-    return { key: 'config', context, server: server?.includes('//localhost') ? undefined : server }
+    return { ...access, key: 'config', context, server: server?.includes('//localhost') ? undefined : server }
   settings.at('server').ignore(NEW_SERVICE)
   // This format has the address of the Service, also if the API server is exposed.
-  return { format: 'flux', key: 'config', context }
+  return { ...access, format: 'flux', key: 'config', context }
 }
 
 /** Only a client on the host can use the address of a Service, so that client reads the default Secret if no other is named. */
@@ -53,6 +65,15 @@ function convertMainSecret(secret: Setting, target: Target): void {
   const server = settings.at('server')
   if (isServiceAddress(server.value, target))
     target.set(server, { kubeconfigSecrets: [{ name: DEFAULT_SECRET_NAME, ...convertKubeconfig(settings, target) }] })
+}
+
+/** The account applies to the Secret of `secret`, or else to the default Secret. */
+function convertMainAccount(account: Setting, target: Target): void {
+  const settings = account.root.at('exportKubeConfig')
+  const isConverted = !isOff(settings.at('secret').value) || isServiceAddress(settings.at('server').value, target)
+  if (isConverted || isOff(account.at('name').value)) return void convertServiceAccount(account)
+  const entry = { name: DEFAULT_SECRET_NAME, ...convertKubeconfig(settings, target) }
+  target.set(account, { kubeconfigSecrets: [...(target.spec.kubeconfigSecrets ?? []), entry] })
 }
 
 function convertSecret(secret: Setting, settings: Setting, target: Target): void {
@@ -68,7 +89,6 @@ function convertAdditionalSecrets(list: Setting, target: Target): void {
   for (const secret of list.items()) {
     convertSecret(secret, secret, target)
     secret.at('insecure').rejectIfSet('the certificate covers `server`, and is always verified; remove the key')
-    secret.at('serviceAccount').rejectIfSet("these Secrets hold the administrator's credentials; remove the key")
   }
 }
 
@@ -78,6 +98,7 @@ const SECRETS = '`kubeconfigSecrets` with the key `config`; another namespace is
 export const DEPLOY_ROWS: readonly Row[] = [
   unnecessary('exportKubeConfig.context', 'the context in `NAME-kubeconfig` is named after the virtual cluster'),
   mapped('exportKubeConfig.secret', SECRETS, convertMainSecret),
+  mapped('exportKubeConfig.serviceAccount', '`serviceAccount` and `clusterRole` of the entry in `kubeconfigSecrets`, by default `vc-NAME`', convertMainAccount),
   mapped('exportKubeConfig.additionalSecrets', SECRETS, convertAdditionalSecrets),
   mapped('experimental.deploy.vcluster', '`init.manifests` and `init.charts`', convertDeploy),
   unsupported('experimental.deploy.vcluster.manifestsTemplate', 'render the template, and put the result into `manifests`'),

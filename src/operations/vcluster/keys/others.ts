@@ -3,8 +3,7 @@ import { isNotEnabled, unnecessary, unsupported, type Row } from '../row.ts'
 
 // prettier-ignore
 export const OTHER_ROWS: readonly Row[] = [
-  unsupported('exportKubeConfig.insecure', 'the certificate is always verified; add the host name to `controlPlane.proxy.extraSANs`'),
-  unsupported('exportKubeConfig.serviceAccount', 'create the account in the virtual cluster, and get its token with `kubectl create token`'),
+  unsupported('exportKubeConfig.insecure', 'the certificate is always verified; add the host name to `controlPlane.proxy.extraSANs`, or set `expose.proxy` if a proxy terminates TLS'),
   unnecessary('integrations.metricsServer', '`kubectl top` and autoscalers work whenever the host has a metrics server'),
   unsupported('integrations.{certManager,externalSecrets,istio,kubeVirt}', 'list the kinds and their references in the rules `customResources` and `fromHost`, or install the operator into the virtual cluster', isNotEnabled),
   unsupported('integrations.argoCD', 'add an entry with `format: argocd` to `kubeconfigSecrets`', isNotEnabled),
