@@ -73,6 +73,8 @@ test('spec.expose.proxy passes watch, exec and port-forward until a rotation', {
     await assertForwards(kubectl, ['port-forward', 'web'], env)
   }
 
+  // The cleanup of the pod has only the certificate that the rotation revokes.
+  await kubectl.run('delete pod web --force --wait=false')
   const { kubeconfig } = await rotateCredentials(tenant)
   assert.match((await kubectl.try('get pods')).stderr, /must be logged in/)
   for (const text of [kubeconfig, await createLimitedKubeconfig(tenant, { clusterRole: 'view' })]) {

@@ -14,7 +14,7 @@ test('kubeconfig tokens are limited, renewed in every state, and revoked', async
   await using host = await ManagedHost.start()
   // The client checks certificates against the real time, which the jumps must not pass.
   const clock = new JumpingClock(Date.now() - 50 * DAY_MS)
-  await using _ = await host.manager('state', { clock, leaseSeconds: 20_000_000 })
+  await using _ = await host.manager('state', { clock, leaseSeconds: 2_000_000 })
   const read = async (name = 'tool') =>
     parseKubeconfig(atob((await host.client.get(resources.secrets, name, at)).data.kubeconfig))
   const edit = (body: object, query = {}) =>

@@ -701,7 +701,7 @@ spec:
                     kubeconfigSecrets:
                       type: array
                       maxItems: 8
-                      description: Further Secrets with the admin kubeconfig, which the manager keeps up to date. {name} and {namespace} in a value stand for those of the VirtualCluster.
+                      description: Further Secrets with a kubeconfig, which the manager keeps up to date. {name} and {namespace} in a value stand for those of the VirtualCluster.
                       items:
                         type: object
                         required:
@@ -757,9 +757,19 @@ spec:
                             minLength: 1
                             maxLength: 253
                             description: The name of the context, or of the cluster in Argo CD. Defaults to NAME, or NAME.NAMESPACE for argocd.
+                          clusterRole:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            description: A ClusterRole of the virtual cluster. The Secret has a token with this role instead of the administrator's credentials.
+                          serviceAccount:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            description: NAMESPACE/NAME of a ServiceAccount of the virtual cluster, or a name in kube-system. The Secret has a token with its roles, and with clusterRole, instead of the administrator's credentials.
                     expose:
                       type: object
-                      description: How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
+                      description: How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. Without proxy, TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
                       properties:
                         loadBalancer:
                           type: object
@@ -808,7 +818,7 @@ spec:
                           type: object
                           required:
                             - host
-                          description: Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.
+                          description: Exposes the API server with an Ingress. Without proxy, the ingress controller must support TLS passthrough.
                           properties:
                             host:
                               type: string
@@ -829,6 +839,11 @@ spec:
                               minimum: 1
                               maximum: 65535
                               description: The port of the ingress controller. Defaults to 443.
+                            tlsSecret:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: 'With proxy: the Secret with the certificate for host. Defaults to the controller''s own.'
                         gateway:
                           type: object
                           required:
@@ -856,6 +871,26 @@ spec:
                               minimum: 1
                               maximum: 65535
                               description: The port of the listener. Defaults to 443.
+                        proxy:
+                          type: object
+                          description: TLS terminates at the load balancer, the ingress controller or another proxy, which connects to the API server with HTTPS. Kubeconfigs for the endpoint have a token instead of a client certificate.
+                          properties:
+                            host:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: The DNS name or address of the proxy. Defaults to that of loadBalancer, nodePort or ingress.
+                            port:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 65535
+                              description: The port at host. Defaults to 443.
+                            caBundle:
+                              type: string
+                              minLength: 1
+                              maxLength: 16384
+                              description: The PEM certificates of the CAs that clients trust for the proxy. Defaults to the system's CAs.
                         names:
                           type: array
                           maxItems: 64
@@ -1648,7 +1683,7 @@ spec:
                             kubeconfigSecrets:
                               type: array
                               maxItems: 8
-                              description: Further Secrets with the admin kubeconfig, which the manager keeps up to date. {name} and {namespace} in a value stand for those of the VirtualCluster.
+                              description: Further Secrets with a kubeconfig, which the manager keeps up to date. {name} and {namespace} in a value stand for those of the VirtualCluster.
                               items:
                                 type: object
                                 required:
@@ -1704,9 +1739,19 @@ spec:
                                     minLength: 1
                                     maxLength: 253
                                     description: The name of the context, or of the cluster in Argo CD. Defaults to NAME, or NAME.NAMESPACE for argocd.
+                                  clusterRole:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    description: A ClusterRole of the virtual cluster. The Secret has a token with this role instead of the administrator's credentials.
+                                  serviceAccount:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                    description: NAMESPACE/NAME of a ServiceAccount of the virtual cluster, or a name in kube-system. The Secret has a token with its roles, and with clusterRole, instead of the administrator's credentials.
                             expose:
                               type: object
-                              description: How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
+                              description: How the API server is exposed outside the host cluster. At most one of loadBalancer, nodePort, ingress and gateway may be set. Without proxy, TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
                               properties:
                                 loadBalancer:
                                   type: object
@@ -1755,7 +1800,7 @@ spec:
                                   type: object
                                   required:
                                     - host
-                                  description: Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.
+                                  description: Exposes the API server with an Ingress. Without proxy, the ingress controller must support TLS passthrough.
                                   properties:
                                     host:
                                       type: string
@@ -1776,6 +1821,11 @@ spec:
                                       minimum: 1
                                       maximum: 65535
                                       description: The port of the ingress controller. Defaults to 443.
+                                    tlsSecret:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      description: 'With proxy: the Secret with the certificate for host. Defaults to the controller''s own.'
                                 gateway:
                                   type: object
                                   required:
@@ -1803,6 +1853,26 @@ spec:
                                       minimum: 1
                                       maximum: 65535
                                       description: The port of the listener. Defaults to 443.
+                                proxy:
+                                  type: object
+                                  description: TLS terminates at the load balancer, the ingress controller or another proxy, which connects to the API server with HTTPS. Kubeconfigs for the endpoint have a token instead of a client certificate.
+                                  properties:
+                                    host:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      description: The DNS name or address of the proxy. Defaults to that of loadBalancer, nodePort or ingress.
+                                    port:
+                                      type: integer
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 65535
+                                      description: The port at host. Defaults to 443.
+                                    caBundle:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 16384
+                                      description: The PEM certificates of the CAs that clients trust for the proxy. Defaults to the system's CAs.
                                 names:
                                   type: array
                                   maxItems: 64
