@@ -5,7 +5,6 @@ node bin/run.js scripts/installed.ts
 export PATH="$PWD/node_modules/.bin:$PATH"
 node scripts/kubernetes.ts
 node scripts/promtool.ts
-node scripts/nginx.ts
 packed=$(mktemp -d)
 export packed
 trap 'rm -rf "$packed"' EXIT

@@ -69,6 +69,7 @@ const CREATIONS: readonly (readonly [args: readonly string[], cases: readonly Ca
       [{ nodeView: 'all' }, 'nodeView'],
       [{ expose: { loadBalancer: {} } }, 'expose.loadBalancer'],
       [{ expose: { nodePort: {} } }, 'expose.nodePort'],
+      [{ expose: { proxy: { host: 'a.example' } } }, 'expose.proxy'],
       [{ expose: { ingress: { host: 'a.example' } } }, 'expose.ingress'],
       [{ expose: { gateway: { host: 'a.example', name: 'edge' } } }, 'expose.gateway'],
     ],

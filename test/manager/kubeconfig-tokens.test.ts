@@ -14,7 +14,7 @@ test('kubeconfig tokens are limited, renewed in every state, and revoked', async
   await using host = await ManagedHost.start()
   // The client checks certificates against the real time, which the jumps must not pass.
   const clock = new JumpingClock(Date.now() - 50 * DAY_MS)
-  await using _ = await host.manager('state', { clock, leaseSeconds: 2_000_000 })
+  await using running = await host.manager('state', { clock, leaseSeconds: 2_000_000 })
   const read = async (name = 'tool') =>
     parseKubeconfig(atob((await host.client.get(resources.secrets, name, at)).data.kubeconfig))
   const edit = (body: object, query = {}) =>
@@ -43,6 +43,17 @@ test('kubeconfig tokens are limited, renewed in every state, and revoked', async
 
   await edit({ spec: { paused: true } })
   await renewIn('Paused')
+  // A token that is copied to another Secret must not be renewed there.
+  const { metadata: original, data } = await host.client.get(resources.secrets, 'tool', at)
+  const copy = { name: 'copy', labels: original.labels, annotations: original.annotations }
+  const stringData = { kubeconfig: atob(data.kubeconfig).replace((await read()).token, first.token) }
+  await host.client.create(resources.secrets, { metadata: copy, stringData }, at)
+  const failing = /^tenantry_virtual_cluster_access_failing\{.*condition="KubeconfigsWritten",reason="NotRenewed"/m
+  const isFailing = () => failing.test([...running.runtime.registry.texts()].join('\n'))
+  await eventually('the failure is reported', isFailing)
+  assert.equal((await read('copy')).token, first.token)
+  await host.client.delete(resources.secrets, 'copy', at)
+  await eventually('the failure ends', () => !isFailing())
   const strike = { time: new Date(clock.now()).toISOString(), cause: 'Crash', work: 'Reconcile' }
   await edit({ status: { quarantine: { strikes: { a: strike, b: strike, c: strike } } } }, { subresource: 'status' })
   await edit({ spec: { paused: false } })
@@ -82,4 +93,26 @@ test('kubeconfig tokens are limited, renewed in every state, and revoked', async
   await edit({ spec: { credentialsVersion: '1' } })
   await expect(last, 401)
   await eventually('a new token', async () => (await send(await read(), '/api/v1/pods')).code === 200)
+})
+
+test('a dedicated control plane accepts a limited token after a restart, until its entry is removed', async () => {
+  await using host = await ManagedHost.start()
+  const read = async () => parseKubeconfig(atob((await host.client.get(resources.secrets, 'tool', at)).data.kubeconfig))
+  let tool
+  {
+    await using _ = await host.manager('state')
+    await host.create('a', {
+      spec: { engine: 'dedicated', kubeconfigSecrets: [{ name: 'tool', clusterRole: 'view' }] },
+    })
+    await host.phase('a', 'Running')
+    tool = await read()
+  }
+  await using _ = await host.manager('state')
+  const expect = (code: number, kind = 'pods') =>
+    eventually(`status ${code}`, async () => (await send(tool, `/api/v1/${kind}`)).code === code)
+  await expect(200)
+  await expect(403, 'secrets')
+  const body = { spec: { kubeconfigSecrets: null } }
+  await host.client.patch(resources.virtualclusters, 'a', { type: 'merge', body }, at)
+  await expect(401)
 })

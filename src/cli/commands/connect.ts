@@ -96,6 +96,10 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
       : await resolveConnection(host.client, cluster, own, backend)
   if (route === 'unreachable')
     printMessage(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
+  if (backend !== undefined && server === undefined && admin.server !== own.server)
+    printMessage(
+      `the proxy at ${own.server} is unreachable or untrusted from this machine, so the kubeconfig has the address ${admin.server}; use --no-forward for that of the proxy`,
+    )
   // --server may be an address that only the recipient reaches, or the only one that this machine reaches.
   const isDirect =
     access !== undefined &&

@@ -36,20 +36,22 @@ function computeGrantId({ secret, serviceAccount: account, clusterRole }: TokenG
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
-function formatToken(key: string, id: string, expirySeconds: number): string {
+/** @param secret that of the grant. The MAC covers it, so that a token which is copied to another Secret is not renewed. */
+function formatToken(key: string, id: string, expirySeconds: number, secret?: string): string {
   const text = `tenantry1_${id}_${expirySeconds}`
-  return `${text}_${createHmac('sha256', key).update(text).digest('hex')}`
+  const signed = secret === undefined ? text : `${text} ${secret}`
+  return `${text}_${createHmac('sha256', key).update(signed).digest('hex')}`
 }
 
-function issueForPeriod(key: string, id: string, now: number): string {
+function issueForPeriod(key: string, id: string, secret: string, now: number): string {
   // Each cluster has its own periods, so that a manager does not renew all tokens at once.
   const offset = createHash('sha256').update(key).digest().readUInt32BE() % PERIOD_SECONDS
   const end = (Math.floor((now / 1000 - offset) / PERIOD_SECONDS) + 1) * PERIOD_SECONDS + offset
-  return formatToken(key, id, end + GRACE_SECONDS)
+  return formatToken(key, id, end + GRACE_SECONDS, secret)
 }
 
-function isSigned([token, id, expiry]: RegExpMatchArray, key: string): boolean {
-  const [given, wanted] = [Buffer.from(token), Buffer.from(formatToken(key, id!, Number(expiry)))]
+function isSigned([token, id, expiry]: RegExpMatchArray, key: string, secret: string | undefined): boolean {
+  const [given, wanted] = [Buffer.from(token), Buffer.from(formatToken(key, id!, Number(expiry), secret))]
   return given.length === wanted.length && timingSafeEqual(given, wanted)
 }
 
@@ -58,7 +60,7 @@ export const issueAdminToken = (adminKey: string): string => formatToken(adminKe
 
 /** The token is valid for 20 to 30 days. */
 export const issueGrantToken = (adminKey: string, grant: TokenGrant, now: number): string =>
-  issueForPeriod(adminKey, computeGrantId(grant), now)
+  issueForPeriod(adminKey, computeGrantId(grant), grant.secret, now)
 
 const isDue = ([, id, expiry]: RegExpMatchArray, now: number): boolean =>
   id !== ADMIN_ID && (Number(expiry) - GRACE_SECONDS) * 1000 <= now
@@ -67,12 +69,12 @@ const isDue = ([, id, expiry]: RegExpMatchArray, now: number): boolean =>
 export const hasDueToken = (text: string, now: number): boolean =>
   text.matchAll(TOKEN_PATTERN).some((match) => isDue(match, now))
 
-/** Replaces the due tokens in a text, also expired ones. A token that `adminKey` has not signed stays. */
-export function renewTokens(text: string, adminKey: string, now: number): string {
+/** Replaces the due tokens in a text, also expired ones. A token that `adminKey` has not signed for `secret` stays. */
+export function renewTokens(text: string, secret: string, adminKey: string, now: number): string {
   let renewed = text
   for (const match of text.matchAll(TOKEN_PATTERN))
-    if (isDue(match, now) && isSigned(match, adminKey))
-      renewed = renewed.replace(match[0], issueForPeriod(adminKey, match[1]!, now))
+    if (isDue(match, now) && isSigned(match, adminKey, secret))
+      renewed = renewed.replace(match[0], issueForPeriod(adminKey, match[1]!, secret, now))
   return renewed
 }
 
@@ -94,14 +96,15 @@ export function listGrantBindings(grants: readonly TokenGrant[]): FixedBinding[]
 export function checkKubeconfigToken(token: string, { identity, grants }: TokenTrust, now: number): PlainResult {
   const [match] = token.startsWith('tenantry1_') ? token.matchAll(TOKEN_PATTERN) : []
   if (match?.[0] !== token) return { problem: '' }
-  if (!listAdminKeys(identity, now).some((key) => isSigned(match, key)))
-    return { problem: 'the kubeconfig token was revoked by a rotation, or belongs to another cluster' }
   const [, id, expiry] = match
+  const grant = grants.find((one) => computeGrantId(one) === id)
+  if (id !== ADMIN_ID && grant === undefined)
+    return { problem: 'the entry of the kubeconfig token was changed or removed' }
+  if (!listAdminKeys(identity, now).some((key) => isSigned(match, key, grant?.secret)))
+    return { problem: 'the kubeconfig token was revoked by a rotation, or belongs to another cluster' }
   if (id === ADMIN_ID) return { user: ADMIN_USER }
   if (Number(expiry) * 1000 <= now) return { problem: 'the kubeconfig token has expired' }
-  const grant = grants.find((one) => computeGrantId(one) === id)
-  if (grant === undefined) return { problem: 'the entry of the kubeconfig token was changed or removed' }
-  return { user: buildUser(grant) }
+  return { user: buildUser(grant!) }
 }
 
 /** The token source of an API server, whose identity and grants change at run time. */

@@ -105,7 +105,9 @@ export class KubeconfigExports {
     const results = await Promise.allSettled(
       due.map(async (secret) => {
         const { name = '', namespace = '', resourceVersion } = secret.metadata
-        const texts = decodeData(secret).map(([key, text]) => [key, renewTokens(text, adminKey, now)] as const)
+        const texts = decodeData(secret).map(
+          ([key, text]) => [key, renewTokens(text, formatKey(secret.metadata), adminKey, now)] as const,
+        )
         if (texts.some(([, text]) => hasDueToken(text, now)))
           throw new Error(`the Secret ${namespace}/${name} has a token of other credentials`)
         const body = { metadata: { resourceVersion }, stringData: Object.fromEntries(texts) }
