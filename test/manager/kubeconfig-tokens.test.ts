@@ -49,7 +49,7 @@ test('kubeconfig tokens are limited, renewed in every state, and revoked', async
   const stringData = { kubeconfig: atob(data.kubeconfig).replace((await read()).token, first.token) }
   await host.client.create(resources.secrets, { metadata: copy, stringData }, at)
   const failing = /^tenantry_virtual_cluster_access_failing\{.*condition="KubeconfigsWritten",reason="NotRenewed"/m
-  const isFailing = () => failing.test([...running.runtime.registry.texts()].join('\n'))
+  const isFailing = () => failing.test(running.runtime.registry.render())
   await eventually('the failure is reported', isFailing)
   assert.equal((await read('copy')).token, first.token)
   await host.client.delete(resources.secrets, 'copy', at)
