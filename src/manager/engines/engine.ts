@@ -103,7 +103,7 @@ export interface ControlPlane extends AsyncDisposable {
   readonly kubeconfig: string
   /** The value that the control plane has started with. */
   readonly credentialsVersion?: string | undefined
-  /** A client with the syncer's identity. */
+  /** A client with the syncer's identity. With `startsLazily`, reading this property starts the API server. */
   readonly client: Client
   /** Creates another client with the syncer's identity. The caller must close it. */
   readonly newClient: () => Client

@@ -45,14 +45,19 @@ function deleteHelmJob({ signal, log }: ReconcileContext, object: VirtualCluster
  * Deletes the Job of a quarantined cluster once, because each request would keep an idle control plane loaded. If nothing is
  * synced, the pod stays on the host, and Helm fails for lack of its ServiceAccount.
  */
-function followQuarantine(context: ReconcileContext, object: VirtualCluster, running: Running, client: Client): void {
+function followQuarantine(
+  context: ReconcileContext,
+  object: VirtualCluster,
+  running: Running,
+  plane: Pick<ControlPlane, 'client'>,
+): void {
   const latest = context.statusWriter.getLatest(object)
   const isUnfinished = latest.status?.conditions?.some(
     ({ type, status }) => type === 'Initialized' && status === 'False',
   )
   if (!isQuarantined(latest)) running.helmJobDeletion = undefined
   else if (object.spec.init?.charts !== undefined || isUnfinished === true)
-    running.helmJobDeletion ??= deleteHelmJob(context, object, client).then((isDeleted) => {
+    running.helmJobDeletion ??= deleteHelmJob(context, object, plane.client).then((isDeleted) => {
       if (isDeleted) return
       running.helmJobDeletion = undefined
       context.requeue(object, DELETION_RETRY_MS)
@@ -76,7 +81,7 @@ export async function ensureInit(
   // The status saves a request that would start a lazy control plane, but it does not describe replaced data.
   const isReplaced = runtime.isDataReplaced
   const applied = isReplaced ? undefined : init
-  if (runtime.running !== undefined) followQuarantine(context, object, runtime.running, plane.client)
+  if (runtime.running !== undefined) followQuarantine(context, object, runtime.running, plane)
   // The last valid spec has no `init`, so new content waits for the correction.
   if (isPrevious === true) return { status: applied, conditions: [] }
   if (object.spec.init === undefined) {
