@@ -21,7 +21,7 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { DefaultingClient } from './client.ts'
 import { runCommand, TIMEOUT_SECONDS } from './commands.ts'
 import { deleteAndWait, openHandle, openOnHost, type ClusterReference, type TestVirtualCluster } from './handle.ts'
-import type { HostCluster } from './host.ts'
+import { HostCluster } from './host.ts'
 import type { ClusterSelection, Definitions, ForkSettings, Upgrading } from './options.ts'
 import { ACCESS_OPTIONS, listUnknownOptions, SELECTION_OPTIONS, VIRTUAL_CLUSTER_OPTIONS } from './unknown-options.ts'
 
@@ -137,10 +137,10 @@ export async function resumeVirtualCluster(cluster: ClusterReference): Promise<T
 
 /** Returns a kubeconfig with a service account token in place of the admin certificate. */
 export async function createLimitedKubeconfig(
-  cluster: Pick<TestVirtualCluster, 'host' | 'object' | 'client' | 'kubeconfig'>,
+  cluster: Parameters<typeof createUnchecked>[0],
   access: LimitedAccess,
 ): Promise<string> {
-  warnOfUnknownAccess(cluster.host, access)
+  if (cluster.host instanceof HostCluster) warnOfUnknownAccess(cluster.host, access)
   return createUnchecked(cluster, access)
 }
 

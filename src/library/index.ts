@@ -123,10 +123,10 @@ export function resumeVirtualCluster({ host, object }: TestVirtualCluster): Prom
 
 /** Returns a kubeconfig with a service account token in place of the admin certificate. */
 export async function createLimitedKubeconfig(
-  cluster: Pick<TestVirtualCluster, 'host' | 'object' | 'client' | 'kubeconfig'>,
+  cluster: Parameters<typeof createUnchecked>[0],
   access: LimitedAccess,
 ): Promise<string> {
-  await run(cluster.host, { name: 'checkAccess', args: [access] })
+  if (cluster.host instanceof HostCluster) await run(cluster.host, { name: 'checkAccess', args: [access] })
   return createUnchecked(cluster, access)
 }
 
