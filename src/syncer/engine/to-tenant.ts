@@ -84,7 +84,7 @@ export class ToTenantReconciler {
     subresource?: string,
   ): Promise<void> {
     const { uid, namespace, name } = object.metadata
-    const host = this.#host.find(kind, session.tenant, namespace!, name!)
+    const host = this.#host.find(kind, session.tenant, namespace ?? '', name!)
     const actor = this.#hooksOf(kind).getActor?.(object, host, subresource) ?? {}
     await session.tenant.client
       .patch(
