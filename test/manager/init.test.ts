@@ -9,6 +9,7 @@ import { after, before, describe, it, test } from 'node:test'
 import { systemClock } from '../../src/client/clock.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
+import { JobReservations } from '../../src/cluster/jobs/reservations.ts'
 import { resources } from '../../src/client/resources.ts'
 import { createCluster, createVirtualCluster } from '../../src/index.ts'
 import { createLocalInstaller } from '../../src/manager/init/helm-local.ts'
@@ -232,7 +233,8 @@ describe('spec.init', () => {
     process.env.PATH = `${host.path('bin')}:${PATH}`
     t.after(() => void (process.env.PATH = PATH))
     const connection = { server: `https://127.0.0.1:${api.address().port}`, insecureSkipTlsVerify: true, token: 'a' }
-    const target = { client: host.client, connection, clock: systemClock, signal: t.signal, onWait() {} }
+    const jobs = new JobReservations(() => Infinity)
+    const target = { client: host.client, connection, jobs, clock: systemClock, signal: t.signal, onWait() {} }
     const spec = { name: 'a', archive: packageChart().toString('base64') }
     await assert.rejects(
       createLocalInstaller(2 ** 30)(target, { spec, namespace: 'default', timeoutMs: 1000, values: [] }),
