@@ -35,10 +35,10 @@ after(async () => {
 const getPlane = async (name) => manager.manager.controlPlane((await host.phase(name, 'Running')).metadata.uid)
 const buildRule = (names) => ({ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: names })
 
-async function deny(tenant, name, names) {
+async function deny(tenant, name, names, expression = 'false') {
   const spec = {
     matchConstraints: { resourceRules: [buildRule(names)] },
-    validations: [{ expression: 'false', message: 'not today' }],
+    validations: [{ expression, message: 'not today' }],
   }
   await tenant.create(resources.validatingadmissionpolicies, { metadata: { name }, spec })
   const binding = { metadata: { name }, spec: { policyName: name, validationActions: ['Deny'] } }
@@ -66,6 +66,60 @@ async function registerWebhook(t, tenant) {
   await tenant.create(resources.validatingwebhookconfigurations, { metadata: { name: 'pods' }, webhooks: [webhook] })
   return { requests, denied }
 }
+
+const findHostPod = async ({ uid }) =>
+  (await host.client.list(resources.pods)).items.find(({ metadata }) => JSON.stringify(metadata).includes(uid))
+
+const waitForEvent = (tenant, { uid }, reason, pattern) =>
+  eventually(`the event ${reason}`, async () => {
+    const fieldSelector = `reason=${reason},involvedObject.uid=${uid}`
+    const { items } = await tenant.list(resources.events, { ...where, fieldSelector })
+    return items.some(({ message }) => pattern.test(message))
+  })
+
+async function assertHeldOffHost(tenant, pod) {
+  await waitForEvent(tenant, pod, 'NotSynced', /allows its binding to node .*denied/)
+  assert.equal(await findHostPod(pod), undefined)
+  const { metadata, spec, status } = await tenant.get(resources.pods, pod.name, where)
+  assert.deepEqual([metadata.deletionTimestamp, spec.nodeName, status.phase], [undefined, undefined, 'Pending'])
+}
+
+async function pauseAndResume(name) {
+  const setPaused = (paused) =>
+    host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { paused } } }, at)
+  await setPaused(true)
+  await host.phase(name, 'Paused')
+  await setPaused(false)
+  return (await getPlane(name)).admin
+}
+
+test('policies on the binding and the status of a pod hold before and after a pause', async () => {
+  await host.create('held')
+  let tenant = (await getPlane('held')).admin
+  await eventually('the account exists', () => tenant.get(resources.serviceaccounts, 'default', where))
+  await deny(tenant, 'binding', ['pods/binding'], "request.name != 'unbound'")
+  await deny(tenant, 'status', ['pods/status'], "request.name != 'unready'")
+  const create = async (name) => {
+    const pod = { metadata: { name }, spec: { containers: [{ name: 'main', image: 'work:1' }] } }
+    return (await tenant.create(resources.pods, pod, where)).metadata
+  }
+  const [unbound, unready] = [await create('unbound'), await create('unready')]
+  await assertHeldOffHost(tenant, unbound)
+  await waitForEvent(tenant, unready, 'WriteRejected', /patch pods\/status/)
+
+  tenant = await pauseAndResume('held')
+  await eventually('the pod runs on the host', async () => (await findHostPod(unready))?.status.phase === 'Running')
+  await eventually('the pod is bound', async () => (await tenant.get(resources.pods, 'unready', where)).spec.nodeName)
+  const { items } = await tenant.list(resources.events, { ...where, fieldSelector: 'reason=WriteRejected' })
+  for (const { metadata } of items) await tenant.delete(resources.events, metadata.name, where)
+  await waitForEvent(tenant, unready, 'WriteRejected', /patch pods\/status/)
+  const { status } = await tenant.get(resources.pods, 'unready', where)
+  assert.deepEqual([status.phase, status.containerStatuses], ['Pending', undefined])
+
+  for (const name of ['binding', 'status']) await tenant.delete(resources.validatingadmissionpolicybindings, name)
+  for (const { status } of await running(tenant, 2))
+    assert.ok(!status.conditions.some(({ type }) => type === 'tenantry.dev/Restored'))
+})
 
 for (const engine of ['packed', 'dedicated'])
   test(`built-in components in a ${engine} virtual cluster`, async (t) => {
@@ -114,22 +168,26 @@ for (const engine of ['packed', 'dedicated'])
       assert.deepEqual(others, [])
     })
 
-    await t.test('a rejected first binding gives one event, and is retried', async () => {
-      denied.add('binding')
-      const pod = { metadata: { name: 'new' }, spec: { containers: [{ name: 'main', image: 'work:1' }] } }
-      const { metadata } = await tenant.create(resources.pods, pod, where)
-      const events = await eventually('the event counts a retry', async () => {
-        const { items } = await tenant.list(resources.events, { ...where, fieldSelector: 'reason=WriteRejected' })
-        return items.some((event) => event.count > 1) && items
-      })
-      assert.deepEqual(
-        events.map(({ type, involvedObject }) => [type, involvedObject.kind, involvedObject.uid]),
-        [['Warning', 'Pod', metadata.uid]],
-      )
-      assert.match(events[0].message, /create pods\/binding.*"pods\.example\.com" denied the request: review \d+$/)
-      denied.clear()
-      await running(tenant, 3)
-    })
+    await t.test(
+      'a rejected first binding gives one event, and keeps the pod off the host until it is allowed',
+      async () => {
+        denied.add('binding')
+        const pod = { metadata: { name: 'new' }, spec: { containers: [{ name: 'main', image: 'work:1' }] } }
+        const { metadata } = await tenant.create(resources.pods, pod, where)
+        const events = await eventually('the event counts a retry', async () => {
+          const { items } = await tenant.list(resources.events, { ...where, fieldSelector: 'reason=WriteRejected' })
+          return items.some((event) => event.count > 1) && items
+        })
+        assert.deepEqual(
+          events.map(({ type, involvedObject }) => [type, involvedObject.kind, involvedObject.uid]),
+          [['Warning', 'Pod', metadata.uid]],
+        )
+        assert.match(events[0].message, /create pods\/binding.*"pods\.example\.com" denied the request: review \d+$/)
+        await assertHeldOffHost(tenant, metadata)
+        denied.clear()
+        await running(tenant, 3)
+      },
+    )
 
     await t.test('the names, a token and the headers of a component give a tenant nothing', async () => {
       const account = { namespace: 'kube-system', name: 'replicaset-controller' }
@@ -206,11 +264,6 @@ for (const engine of ['packed', 'dedicated'])
     })
 
     await t.test('pods run again after a pause under a policy that denies everything', async () => {
-      const setPaused = (paused) =>
-        host.client.patch(resources.virtualclusters, engine, { type: 'merge', body: { spec: { paused } } }, at)
-      await setPaused(true)
-      await host.phase(engine, 'Paused')
-      await setPaused(false)
-      await waitForReadyPods((await getPlane(engine)).admin)
+      await waitForReadyPods(await pauseAndResume(engine))
     })
   })

@@ -1,6 +1,6 @@
 /** Adapts the objects of a backup for a restore, depending on what exists on the host cluster. */
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
-import { isRestored, RESTORED_CONDITION } from '../../controllers/restored-pods.ts'
+import { buildRestoredCondition, isRestored } from '../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
 import { withoutAddresses } from './services.ts'
@@ -64,7 +64,8 @@ function restorePod(saved: KubeObject, now: KubeObject | undefined, mode: Restor
   if (phase === 'Succeeded' || phase === 'Failed') return { ...saved, spec }
   // Only the syncer removes the condition, so a pod that it does not sync gets none.
   const isSynced = mode.hostedServices === true && !runsOnOwnNodes(saved)
-  const conditions = isSynced && (wasScheduled(saved) || isRestored(saved)) && { conditions: [RESTORED_CONDITION] }
+  const conditions = isSynced &&
+    (wasScheduled(saved) || isRestored(saved)) && { conditions: [buildRestoredCondition(saved)] }
   const status = { phase: 'Pending', ...(qosClass !== undefined && { qosClass }), ...conditions }
   return { ...saved, spec: wasScheduled(saved) ? spec : saved['spec'], status }
 }

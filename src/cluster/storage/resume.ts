@@ -12,7 +12,7 @@ import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder } from '../../apiserver/registry/stored.ts'
 import type { Pod, PodStatus } from '../../controllers/objects.ts'
 import { isTerminal } from '../../controllers/pods.ts'
-import { isRestored, RESTORED_CONDITION } from '../../controllers/restored-pods.ts'
+import { buildRestoredCondition, isRestored } from '../../controllers/restored-pods.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range, Write } from '../../store/contract.ts'
@@ -52,7 +52,7 @@ function unschedulePod(pod: Pod): Pod | undefined {
     phase: 'Pending',
     ...(qosClass !== undefined && { qosClass }),
     ...(resourceClaimStatuses !== undefined && { resourceClaimStatuses }),
-    conditions: isRestored(pod) ? tenantConditions : [...tenantConditions, RESTORED_CONDITION],
+    conditions: isRestored(pod) ? tenantConditions : [...tenantConditions, buildRestoredCondition(pod)],
   }
   return { ...pod, spec: namesItsNode(pod) ? pod.spec : unbound, status }
 }

@@ -13,6 +13,14 @@ import { copyGeneratedSecrets } from '../lifecycle/generated-secrets.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
+interface PatchTarget {
+  readonly session: Session
+  readonly kind: SyncedKind
+  readonly object: KubeObject
+  /** The version that the patch was computed from, which decides on the actor. */
+  readonly host: KubeObject | undefined
+}
+
 export class ToTenantReconciler {
   readonly #host: Host
   readonly #hooksOf: HooksOf
@@ -32,11 +40,12 @@ export class ToTenantReconciler {
     const intercepted = hooks.interceptStatusSync?.(session, namespace, name, object, host)
     if (intercepted !== undefined) return intercepted
     if (object === undefined) return host === undefined ? undefined : 'down'
+    const target = { session, kind, object, host }
     if (host === undefined) {
       const lost = this.#host.isCacheAuthoritative(kind)
         ? session.kinds.of(kind).buildLostStatus?.(object, session)
         : undefined
-      if (lost !== undefined) await this.#patch(session, kind, object, 'merge', { status: lost }, 'status')
+      if (lost !== undefined) await this.#patch(target, 'merge', { status: lost }, 'status')
       return 'down'
     }
     if (identityOf(host)!.uid !== object.metadata.uid) return 'down'
@@ -54,14 +63,14 @@ export class ToTenantReconciler {
       if (update.patch !== undefined || update.annotations !== undefined) {
         const { resourceVersion } = object.metadata
         const metadata = { resourceVersion, ...(update.annotations && { annotations: update.annotations }) }
-        await this.#patch(session, kind, object, 'merge', { metadata, ...update.patch })
+        await this.#patch(target, 'merge', { metadata, ...update.patch })
       }
     } finally {
       if (update.statusPatch !== undefined)
-        await this.#patch(session, kind, object, 'strategic', { status: update.statusPatch }, 'status')
+        await this.#patch(target, 'strategic', { status: update.statusPatch }, 'status')
       else if (update.status !== undefined) {
         const status = mergeDiff(object['status'] ?? {}, update.status)
-        await this.#patch(session, kind, object, 'merge', { status }, 'status')
+        await this.#patch(target, 'merge', { status }, 'status')
       }
     }
     if (update.generatedSecrets !== undefined)
@@ -76,15 +85,12 @@ export class ToTenantReconciler {
 
   /** The patch carries the tenant object's uid, so that it cannot change a recreated object of the same name. */
   async #patch(
-    session: Session,
-    kind: SyncedKind,
-    object: KubeObject,
+    { session, kind, object, host }: PatchTarget,
     type: 'merge' | 'strategic',
     { metadata, ...body }: { readonly metadata?: object } & Record<string, unknown>,
     subresource?: string,
   ): Promise<void> {
     const { uid, namespace, name } = object.metadata
-    const host = this.#host.find(kind, session.tenant, namespace ?? '', name!)
     const actor = this.#hooksOf(kind).getActor?.(object, host, subresource) ?? {}
     await session.tenant.client
       .patch(

@@ -8,7 +8,7 @@ import { recordSyncerEvent } from './warning-events.ts'
 
 /** A webhook or a policy chooses the code and the reason of its denial, so only the message identifies one. */
 const WEBHOOK_OR_POLICY = /admission webhook "|failed calling webhook "|denied request: /
-const MAX_CAUSE_LENGTH = 700
+export const MAX_CAUSE_LENGTH = 700
 
 interface Attempt {
   readonly verb: 'create' | 'update' | 'patch' | 'delete'
@@ -112,7 +112,7 @@ export class RejectionReportingClient extends ClientMiddleware {
 }
 
 /** The syncer needs no permission, so Forbidden comes from admission. A terminating namespace accepts no event either. */
-function isRejection(error: unknown): error is StatusError {
+export function isRejection(error: unknown): error is StatusError {
   if (!(error instanceof StatusError)) return false
   const { message } = error
   return WEBHOOK_OR_POLICY.test(message) || (isReason(error, 'Forbidden') && !message.includes('is being terminated'))

@@ -7,6 +7,7 @@ import type { Outcome } from '../../work/tracker.ts'
 import { ISOLATION_POLICIES } from '../../resources/network-policy.ts'
 import { getDaemonOwners } from '../../resources/pod/autoscaling.ts'
 import { waitsForPredecessor, wasOnHost } from '../../resources/pod/binding.ts'
+import type { PodBindings } from './bindings.ts'
 import type { PodDepartures } from './departure.ts'
 import { findStaleAddress } from '../../resources/pod/stale-addresses.ts'
 import { formatList, translateToHost } from '../../resources/translation.ts'
@@ -20,7 +21,11 @@ import { decideAboutService, findMissingServices } from './service-order.ts'
 const MIN_POLL_MS = 10
 const MAX_POLL_MS = 1000
 
-export function createToHostHooks(context: HookContext, departures: PodDepartures): ToHostHooks<Pod> {
+export function createToHostHooks(
+  context: HookContext,
+  departures: PodDepartures,
+  bindings: PodBindings,
+): ToHostHooks<Pod> {
   const { host, namespaces, queues, recordWarning } = context
   return {
     removeOptions: { gracePeriodSeconds: 0 },
@@ -28,6 +33,7 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
     waitsForPredecessor,
 
     onUnwanted(session, namespace, name) {
+      bindings.forget(session, namespace, name)
       if (host.find('Pod', session.tenant, namespace, name) === undefined)
         releasePendingSlot(queues, session, `${namespace}/${name}`)
     },
@@ -49,6 +55,8 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
         return undefined
       }
       if (isTerminal(pod)) return undefined
+      const rechecking = bindings.recheck(session, pod)
+      if (rechecking !== undefined) await rechecking
       const key = `${pod.metadata.namespace!}/${pod.metadata.name!}`
       if (!session.pendingPods.enter(key)) return THROTTLED
       let outcome: Outcome

@@ -2,15 +2,13 @@
 import { exemptIf, SCHEDULER_ACTOR, toNodeActor } from '../../../client/actors.ts'
 import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
-import { isTerminal } from '../../../controllers/pods.ts'
-import { isRestored } from '../../../controllers/restored-pods.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import { isRecoveringStatus } from '../../../controllers/restored-pods.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
-import { isReason } from '../../../machinery/status.ts'
 import type { NodeWriter } from '../node-writer.ts'
 import { identityOf } from '../../identity.ts'
 import { checkScaleUp } from '../../resources/pod/affinity.ts'
 import { waitsForPredecessor, wasOnHost } from '../../resources/pod/binding.ts'
+import type { PodBindings } from './bindings.ts'
 import type { PodDepartures } from './departure.ts'
 import type { Session } from '../../tenant/session.ts'
 import type { HookContext, ToTenantHooks } from '../hooks.ts'
@@ -18,6 +16,7 @@ import type { HookContext, ToTenantHooks } from '../hooks.ts'
 export function createToTenantHooks(
   { host, recordWarning }: HookContext,
   departures: PodDepartures,
+  bindings: PodBindings,
   nodes: NodeWriter,
 ): ToTenantHooks<Pod> {
   async function finish(session: Session, pod: Pod): Promise<undefined> {
@@ -29,7 +28,8 @@ export function createToTenantHooks(
   return {
     getActor(pod, hostPod) {
       const node = hostPod?.spec.nodeName
-      return exemptIf(isRestoring(pod), node === undefined ? SCHEDULER_ACTOR : toNodeActor(node))
+      const isExempt = hostPod !== undefined && isRecoveringStatus(pod, hostPod)
+      return exemptIf(isExempt, node === undefined ? SCHEDULER_ACTOR : toNodeActor(node))
     },
 
     interceptStatusSync(session, namespace, name, pod, hostPod) {
@@ -41,6 +41,7 @@ export function createToTenantHooks(
         return finish(session, pod)
       departures.forget(session, namespace, name)
       const isOwn = pod !== undefined && hostPod !== undefined && identityOf(hostPod)!.uid === pod.metadata.uid
+      if (isOwn && bindings.isRejected(session, pod, hostPod)) return bindings.withdraw(hostPod)
       return isOwn && waitsForPredecessor(pod, hostPod) ? Promise.resolve(undefined) : undefined
     },
 
@@ -59,8 +60,7 @@ export function createToTenantHooks(
       }
       // A mirrored node that already exists is kept up to date by node events.
       if (node === undefined) await nodes.sync(session, nodeName, true)
-      await createBinding(session, pod, nodeName)
-      return true
+      return bindings.bind(session, pod, hostPod, nodeName)
     },
 
     beforeEventCopy(session, event, hostPod) {
@@ -70,28 +70,5 @@ export function createToTenantHooks(
       const warning = pod && checkScaleUp(pod, session)
       return warning === undefined ? undefined : recordWarning(session, pod!, 'NotCarried', warning)
     },
-  }
-}
-
-/** A finished pod keeps its status in a resume or a restore, and loses only its node. */
-const isRestoring = (pod: Pod): boolean => isRestored(pod) || (pod.spec.nodeName === undefined && isTerminal(pod))
-
-async function createBinding(session: Session, pod: Pod, node: string): Promise<void> {
-  const binding: KubeObject = {
-    apiVersion: 'v1',
-    kind: 'Binding',
-    metadata: { name: pod.metadata.name!, namespace: pod.metadata.namespace!, uid: pod.metadata.uid! },
-    target: { apiVersion: 'v1', kind: 'Node', name: node },
-  }
-  try {
-    await session.tenant.client.create(resources.pods, binding, {
-      namespace: pod.metadata.namespace!,
-      subresource: 'binding',
-      actor: exemptIf(isRestoring(pod), SCHEDULER_ACTOR),
-      name: pod.metadata.name!,
-    })
-  } catch (error) {
-    // The pod is bound already, and the cache was stale.
-    if (!isReason(error, 'Conflict')) throw error
   }
 }

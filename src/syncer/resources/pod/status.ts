@@ -1,6 +1,5 @@
 /** Merges the status of a host pod into the tenant pod. Some conditions belong to the host, others to the tenant. */
-import { isTerminal } from '../../../controllers/pods.ts'
-import { RESTORED_CONDITION } from '../../../controllers/restored-pods.ts'
+import { hasRecovered, RESTORED_CONDITION_TYPE } from '../../../controllers/restored-pods.ts'
 import type { Pod, PodCondition, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 
@@ -30,9 +29,10 @@ export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
         ? condition
         : { ...condition, observedGeneration: status.observedGeneration ?? generation },
     )
-  const hasStarted = isTerminal(host) || conditions.some((one) => one.type === 'Ready' && one.status === 'True')
   conditions.push(
-    ...getTenantConditions(pod, host).filter(({ type }) => !hasStarted || type !== RESTORED_CONDITION.type),
+    ...getTenantConditions(pod, host).filter(
+      ({ type }) => type !== RESTORED_CONDITION_TYPE || !hasRecovered(pod, host),
+    ),
   )
   if (conditions.length > 0 || status.conditions !== undefined) status.conditions = conditions
   return status
