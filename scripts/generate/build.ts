@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { ResourceInfo } from '../../src/machinery/types/table.ts'
 import { servedResources } from './discovery.ts'
 import { type Table, tableSource } from './emit.ts'
-import { Universe, groupNameOf } from './facts.ts'
+import { type FieldFilter, Universe, groupNameOf } from './facts.ts'
 import { internalSource } from './internal.ts'
 import { kindsSource } from './kinds.ts'
 import type { Modules } from './modules.ts'
@@ -13,25 +13,42 @@ const META = 'k8s.io/apimachinery/pkg/apis/meta/v1'
 /** Packages that no resource refers to, but whose kinds are still sent over the wire. */
 const OTHERS = ['admission/v1', 'apidiscovery/v2']
 
+/** The part of a release's API that goes into the table. */
+export interface ApiFilter {
+  readonly hasField: FieldFilter
+  /** @param resource `pods`, or a subresource such as `pods/log` */
+  hasResource(group: string, version: string, resource: string): boolean
+}
+
+export const WHOLE_API: ApiFilter = { hasField: () => true, hasResource: () => true }
+
 /** File name, relative to src/machinery/types/generated, to its text. */
-export function buildAll(modules: Modules): Map<string, string> {
-  const table = buildTable(modules)
+export function buildAll(modules: Modules, filter: ApiFilter): Map<string, string> {
+  const table = buildTable(modules, filter)
   return new Map([
     ['table.ts', tableSource(table)],
     ['kinds.ts', kindsSource(table.types)],
-    ['internal.ts', internalSource(modules)],
+    ['internal.ts', internalSource(modules, filter.hasField)],
   ])
 }
 
 /** Collects types and resources from the modules. */
-export function buildTable(modules: Modules): Table {
+export function buildTable(modules: Modules, filter: ApiFilter): Table {
   const served = servedResources(modules.kubernetes)
-  const packages = packagesOf(modules, new Set(served.map((r) => `${r.group}/${r.version}`)))
-  const universe = new Universe(modules)
+    .filter((r) => filter.hasResource(r.group, r.version, r.resource))
+    .map((r) => ({
+      ...r,
+      subresources: r.subresources.filter(({ name }) =>
+        filter.hasResource(r.group, r.version, `${r.resource}/${name}`),
+      ),
+    }))
+  const universe = new Universe(modules, filter.hasField)
+  const packages = packagesOf(modules, universe.extensions, new Set(served.map((r) => `${r.group}/${r.version}`)))
   const kinds = new Set<string>()
   const versions = new Map<string, string>()
   for (const [gv, path] of packages) {
     for (const kind of universe.kinds(path)) {
+      if (!filter.hasField(universe.nameOf(path, kind), 'kind')) continue
       const name = universe.add(path, kind)
       kinds.add(name)
       versions.set(gv, name.slice(0, name.lastIndexOf('.')))
@@ -48,12 +65,12 @@ export function buildTable(modules: Modules): Table {
     const listKind = r.verbs.includes('list') ? `${r.kind}List` : ''
     return { ...rest, listKind, type, subresources, groupPriority, versionPriority }
   })
-  return { types, kinds, versions, resources }
+  return { types, kinds, versions, resources, gates: universe.gates }
 }
 
-function packagesOf(modules: Modules, served: ReadonlySet<string>): Map<string, string> {
+function packagesOf(modules: Modules, extensions: string, served: ReadonlySet<string>): Map<string, string> {
   const found = new Map<string, string>([
-    ['apiextensions.k8s.io/v1', 'k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1'],
+    ['apiextensions.k8s.io/v1', extensions],
     ['apiregistration.k8s.io/v1', 'k8s.io/kube-aggregator/pkg/apis/apiregistration/v1'],
     ['meta.k8s.io/v1', META],
   ])

@@ -31,6 +31,8 @@ export interface Table {
   /** `group/version` to the name prefix of its types. */
   versions: ReadonlyMap<string, string>
   resources: readonly ResourceInfo[]
+  /** The feature gates that upstream's markers name for each `TYPE.FIELD`. */
+  gates: ReadonlyMap<string, readonly string[]>
 }
 
 /** The source text of generated/table.ts. */

@@ -24,7 +24,6 @@ export interface TypeFacts {
 
 const META = 'k8s.io/apimachinery/pkg/apis/meta/v1'
 const RUNTIME = 'k8s.io/apimachinery/pkg/runtime'
-const EXTENSIONS = 'k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1'
 
 const SPECIAL: ReadonlyMap<string, SpecialType> = new Map([
   [`${META}.Time`, 'Time'],
@@ -34,11 +33,18 @@ const SPECIAL: ReadonlyMap<string, SpecialType> = new Map([
   [`${RUNTIME}.RawExtension`, 'RawExtension'],
   ['k8s.io/apimachinery/pkg/api/resource.Quantity', 'Quantity'],
   ['k8s.io/apimachinery/pkg/util/intstr.IntOrString', 'IntOrString'],
-  [`${EXTENSIONS}.JSON`, 'JSON'],
-  [`${EXTENSIONS}.JSONSchemaPropsOrBool`, 'JSONSchemaPropsOrBool'],
-  [`${EXTENSIONS}.JSONSchemaPropsOrArray`, 'JSONSchemaPropsOrArray'],
-  [`${EXTENSIONS}.JSONSchemaPropsOrStringArray`, 'JSONSchemaPropsOrStringArray'],
 ])
+
+/** The special types in the package of the CRD types. */
+const SPECIAL_EXTENSIONS: readonly SpecialType[] = [
+  'JSON',
+  'JSONSchemaPropsOrBool',
+  'JSONSchemaPropsOrArray',
+  'JSONSchemaPropsOrStringArray',
+]
+
+/** Whether a field of a type, under its name in the table, goes into the table. */
+export type FieldFilter = (type: string, field: string) => boolean
 
 const SCALARS: Readonly<Record<string, ValueKind>> = {
   string: 'string',
@@ -69,9 +75,16 @@ export class Universe {
   private readonly packages = new Map<string, GoPackage>()
   private readonly protos = new Map<string, ProtoFile>()
   private readonly done = new Map<string, TypeFacts>()
+  private readonly includes: FieldFilter
+  /** The package of the CRD types. */
+  readonly extensions: string
+  /** The feature gates that upstream's markers name for each `TYPE.FIELD`. */
+  readonly gates = new Map<string, readonly string[]>()
 
-  constructor(modules: Modules) {
+  constructor(modules: Modules, includes: FieldFilter) {
     this.modules = modules
+    this.includes = includes
+    this.extensions = `${modules.apiextensionsPath}/pkg/apis/apiextensions/v1`
   }
 
   /** Go structs of a package that are kinds: they embed TypeMeta. */
@@ -86,6 +99,11 @@ export class Universe {
         out.push(declaration.name)
     }
     return out.sort()
+  }
+
+  /** The name of a type in the table. */
+  nameOf(path: string, name: string): string {
+    return this.tableName(this.package(path).types.get(name)!)
   }
 
   /** Adds a type and all that it refers to; returns its name in the table. */
@@ -106,18 +124,22 @@ export class Universe {
     const atomic = declaration.markers.some((m) => m === 'structType=atomic' || m === 'mapType=atomic')
     const facts: TypeFacts = { name, atomic, fields: [] }
     this.done.set(name, facts)
-    const special = SPECIAL.get(`${declaration.package}.${declaration.name}`)
+    const special = this.findSpecial(declaration)
     if (special !== undefined) {
       facts.special = special
-      if (special.startsWith('JSONSchemaProps')) this.add(EXTENSIONS, 'JSONSchemaProps')
+      if (special.startsWith('JSONSchemaProps')) this.add(this.extensions, 'JSONSchemaProps')
       return name
     }
-    const seen = new Map<string, FieldInfo>()
-    this.collect(declaration, [], seen, facts.fields)
+    this.collect(declaration, [], facts)
     return name
   }
 
-  private collect(declaration: GoDeclaration, path: readonly number[], seen: Map<string, FieldInfo>, out: FieldInfo[]) {
+  private findSpecial(type: { package: string; name: string }): SpecialType | undefined {
+    if (type.package === this.extensions) return SPECIAL_EXTENSIONS.find((name) => name === type.name)
+    return SPECIAL.get(`${type.package}.${type.name}`)
+  }
+
+  private collect(declaration: GoDeclaration, path: readonly number[], out: TypeFacts) {
     const structure = this.struct(declaration)
     if (structure?.fields === undefined) throw new Error(`${declaration.package}.${declaration.name} is not a struct`)
     const messages = this.proto(structure.package).get(structure.name)
@@ -131,14 +153,16 @@ export class Universe {
         if (inner === undefined) throw new Error(`${structure.name}.${field.name}: the inlined type is not a struct`)
         const inlined = field.tags.has('protobuf') && proto !== undefined ? [...path, proto.number] : path
         // TypeMeta travels in the envelope, not in the message.
-        this.collect(inner, proto === undefined && inner.name === 'TypeMeta' ? [-1] : inlined, seen, out)
+        this.collect(inner, proto === undefined && inner.name === 'TypeMeta' ? [-1] : inlined, out)
         continue
       }
-      if (seen.has(jsonName!)) throw new Error(`${structure.name}: two fields ${jsonName}`)
+      if (!this.includes(out.name, jsonName!)) continue
+      if (out.fields.some(({ name }) => name === jsonName)) throw new Error(`${structure.name}: two fields ${jsonName}`)
       const envelope = path[0] === -1
       const info = this.field(structure, field, jsonName!, options, envelope ? undefined : proto, envelope ? [] : path)
-      seen.set(jsonName!, info)
-      out.push(info)
+      out.fields.push(info)
+      const gates = field.markers.flatMap((marker) => /^featureGate=(.+)/.exec(marker)?.[1]!.match(/\w+/g) ?? [])
+      if (gates.length > 0) this.gates.set(`${out.name}.${info.name}`, gates)
     }
   }
 
@@ -224,7 +248,7 @@ export class Universe {
     const target = this.aliasTarget(type)
     const declaration = this.package(target.package).types.get(target.name)
     if (declaration === undefined) throw new Error(`unknown type ${target.package}.${target.name}`)
-    const special = SPECIAL.has(`${target.package}.${target.name}`)
+    const special = this.findSpecial(target) !== undefined
     if (declaration.fields !== undefined || special) return { ...scalar('object'), declaration }
     const underlying = this.shape(declaration.underlying!)
     if (underlying.kind === 'object' && underlying.container === 'none') return { ...underlying, declaration }
@@ -235,7 +259,7 @@ export class Universe {
   }
 
   private interfaceType(): GoDeclaration {
-    return this.package(EXTENSIONS).types.get('JSON')!
+    return this.package(this.extensions).types.get('JSON')!
   }
 
   private struct(declaration: GoDeclaration): GoDeclaration | undefined {
@@ -283,7 +307,7 @@ export class Universe {
     const roots: readonly (readonly [string, string])[] = [
       ['k8s.io/api/', this.modules.api],
       ['k8s.io/apimachinery/', this.modules.apimachinery],
-      ['k8s.io/apiextensions-apiserver/', this.modules.apiextensions],
+      [`${this.modules.apiextensionsPath}/`, this.modules.apiextensions],
       ['k8s.io/kube-aggregator/', this.modules.aggregator],
     ]
     const root = roots.find(([prefix]) => path.startsWith(prefix))

@@ -9,4 +9,5 @@ import (
 	_ "k8s.io/apimachinery/pkg/apis/meta/v1"
 	_ "k8s.io/kube-aggregator/pkg/apis/apiregistration/v1"
 	_ "k8s.io/kubernetes/pkg/apis/core"
+	_ "k8s.io/pod-security-admission/api"
 )

@@ -156,6 +156,17 @@ describe('certificates', () => {
     assert.match(user!.extra!['authentication.kubernetes.io/credential-id']![0]!, /^X509SHA256=[0-9a-f]{64}$/)
   })
 
+  test('name the UID in their subject', () => {
+    // Issued by OpenSSL for CN=eve and 1.3.6.1.4.1.57683.2=u1.
+    const certificate =
+      'MIH+MIGxAhR13YWrvbf7ORniUXZrHVXi3D3HizAFBgMrZXAwITEMMAoGA1UEAwwDZXZlMREwDwYJKwYBBAGDwlMCDAJ1MTAgFw0y' +
+      'NjEyMjgwNDE4MjBaGA8yMTI2MTIwNDA0MTgyMFowITEMMAoGA1UEAwwDZXZlMREwDwYJKwYBBAGDwlMCDAJ1MTAqMAUGAytlcAMh' +
+      'AA5rMPVdqgliwTpnYJyQnkwwsAhPnf49C/UbjNhxxyKUMAUGAytlcANBABG3l0apFTflJ3e0nwFmWJipIyQTsisALyLB6pVyS0ER' +
+      '2LSt1fr17BX9gMwRwjm5UClT9c2KQKN5fyHJuysgYwE='
+    now = Date.UTC(2030, 0, 1)
+    assert.equal(show(Buffer.from(certificate, 'base64'))?.uid, 'u1')
+  })
+
   test('cannot smuggle a group in a name', () => {
     const user = show(der({ commonName: 'eve\nO=system:masters,O=system:masters/O=system:masters' }))
     assert.deepEqual(user?.groups, ['system:authenticated'])

@@ -3,15 +3,16 @@ import { test } from 'node:test'
 import { evaluate, violationText } from './evaluate.ts'
 import { policyOf, standardText, type Level } from './policy.ts'
 
+const RESTRICTED = {
+  allowPrivilegeEscalation: false,
+  capabilities: { drop: ['ALL'] },
+  runAsNonRoot: true,
+  seccompProfile: { type: 'RuntimeDefault' },
+}
+
 /** A pod that "restricted" allows. */
 function good(spec: object = {}, container: object = {}): { metadata: object; spec: object } {
-  const securityContext = {
-    allowPrivilegeEscalation: false,
-    capabilities: { drop: ['ALL'] },
-    runAsNonRoot: true,
-    seccompProfile: { type: 'RuntimeDefault' },
-  }
-  return { metadata: {}, spec: { containers: [{ name: 'a', securityContext, ...container }], ...spec } }
+  return { metadata: {}, spec: { containers: [{ name: 'a', securityContext: RESTRICTED, ...container }], ...spec } }
 }
 
 const plain = (spec: object = {}, ...containers: object[]): { metadata: object; spec: object } => ({
@@ -122,6 +123,11 @@ const cases: readonly [level: Level, pod: object, expected: string, minor?: numb
     'procMount (container "a" must not set securityContext.procMount to "Unmasked")',
   ],
   ['baseline', plain({ hostUsers: false }, { name: 'a', securityContext: { procMount: 'Unmasked' } }), ''],
+  [
+    'restricted',
+    good({ hostUsers: false }, { name: 'b', securityContext: { ...RESTRICTED, procMount: 'Unmasked' } }),
+    'procMount (container "b" must not set securityContext.procMount to "Unmasked")',
+  ],
   ['restricted', good({ securityContext: { runAsUser: 0 } }), 'runAsUser=0 (pod must not set runAsUser=0)'],
   ['restricted', good({ securityContext: { runAsUser: 0 }, hostUsers: false }), ''],
   [

@@ -32,7 +32,6 @@ io.k8s.api.core.v1.EnvFromSource Prefix=prefix ConfigMapRef*=configMapRef Secret
 io.k8s.api.core.v1.EnvVar Name=name Value=value ValueFrom*=valueFrom
 io.k8s.api.core.v1.EnvVarSource FieldRef*=fieldRef ResourceFieldRef*=resourceFieldRef ConfigMapKeyRef*=configMapKeyRef SecretKeyRef*=secretKeyRef FileKeyRef*=fileKeyRef
 io.k8s.api.core.v1.EphemeralContainer Name=name Image=image Command=command Args=args WorkingDir=workingDir Ports=ports EnvFrom=envFrom Env=env Resources=resources ResizePolicy=resizePolicy RestartPolicy*=restartPolicy RestartPolicyRules=restartPolicyRules VolumeMounts=volumeMounts VolumeDevices=volumeDevices LivenessProbe*=livenessProbe ReadinessProbe*=readinessProbe StartupProbe*=startupProbe Lifecycle*=lifecycle TerminationMessagePath=terminationMessagePath TerminationMessagePolicy=terminationMessagePolicy ImagePullPolicy=imagePullPolicy SecurityContext*=securityContext Stdin=stdin StdinOnce=stdinOnce TTY=tty TargetContainerName=targetContainerName
-io.k8s.api.core.v1.EphemeralContainerCommon Name=name Image=image Command=command Args=args WorkingDir=workingDir Ports=ports EnvFrom=envFrom Env=env Resources=resources ResizePolicy=resizePolicy RestartPolicy*=restartPolicy RestartPolicyRules=restartPolicyRules VolumeMounts=volumeMounts VolumeDevices=volumeDevices LivenessProbe*=livenessProbe ReadinessProbe*=readinessProbe StartupProbe*=startupProbe Lifecycle*=lifecycle TerminationMessagePath=terminationMessagePath TerminationMessagePolicy=terminationMessagePolicy ImagePullPolicy=imagePullPolicy SecurityContext*=securityContext Stdin=stdin StdinOnce=stdinOnce TTY=tty
 io.k8s.api.core.v1.EphemeralVolumeSource VolumeClaimTemplate*=volumeClaimTemplate
 io.k8s.api.core.v1.EvictionResponder Name=name Priority*=priority
 io.k8s.api.core.v1.ExecAction Command=command
@@ -85,7 +84,6 @@ io.k8s.api.core.v1.PodTemplateSpec + Spec=spec
 io.k8s.api.core.v1.PortworxVolumeSource VolumeID=volumeID FSType=fsType ReadOnly=readOnly
 io.k8s.api.core.v1.PreferredSchedulingTerm Weight=weight Preference=preference
 io.k8s.api.core.v1.Probe Exec*=exec HTTPGet*=httpGet TCPSocket*=tcpSocket GRPC*=grpc InitialDelaySeconds=initialDelaySeconds TimeoutSeconds=timeoutSeconds PeriodSeconds=periodSeconds SuccessThreshold=successThreshold FailureThreshold=failureThreshold TerminationGracePeriodSeconds*=terminationGracePeriodSeconds
-io.k8s.api.core.v1.ProbeHandler Exec*=exec HTTPGet*=httpGet TCPSocket*=tcpSocket GRPC*=grpc
 io.k8s.api.core.v1.ProjectedVolumeSource Sources=sources DefaultMode*=defaultMode DefaultUser*=defaultUser
 io.k8s.api.core.v1.QuobyteVolumeSource Registry=registry Volume=volume ReadOnly=readOnly User=user Group=group Tenant=tenant
 io.k8s.api.core.v1.RBDVolumeSource CephMonitors=monitors RBDImage=image FSType=fsType RBDPool=pool RadosUser=user Keyring=keyring SecretRef*=secretRef ReadOnly=readOnly
@@ -117,7 +115,6 @@ io.k8s.api.core.v1.VolumeMount Name=name ReadOnly=readOnly RecursiveReadOnly*=re
 io.k8s.api.core.v1.VolumeNodeAffinity Required*=required
 io.k8s.api.core.v1.VolumeProjection Secret*=secret DownwardAPI*=downwardAPI ConfigMap*=configMap ServiceAccountToken*=serviceAccountToken ClusterTrustBundle*=clusterTrustBundle PodCertificate*=podCertificate
 io.k8s.api.core.v1.VolumeResourceRequirements Limits=limits Requests=requests
-io.k8s.api.core.v1.VolumeSource HostPath*=hostPath EmptyDir*=emptyDir GCEPersistentDisk*=gcePersistentDisk AWSElasticBlockStore*=awsElasticBlockStore GitRepo*=gitRepo Secret*=secret NFS*=nfs ISCSI*=iscsi Glusterfs*=glusterfs PersistentVolumeClaim*=persistentVolumeClaim RBD*=rbd FlexVolume*=flexVolume Cinder*=cinder CephFS*=cephfs Flocker*=flocker DownwardAPI*=downwardAPI FC*=fc AzureFile*=azureFile ConfigMap*=configMap VsphereVolume*=vsphereVolume Quobyte*=quobyte AzureDisk*=azureDisk PhotonPersistentDisk*=photonPersistentDisk Projected*=projected PortworxVolume*=portworxVolume ScaleIO*=scaleIO StorageOS*=storageos CSI*=csi Ephemeral*=ephemeral Image*=image
 io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource VolumePath=volumePath FSType=fsType StoragePolicyName=storagePolicyName StoragePolicyID=storagePolicyID
 io.k8s.api.core.v1.WeightedPodAffinityTerm Weight=weight PodAffinityTerm=podAffinityTerm
 io.k8s.api.core.v1.WindowsSecurityContextOptions GMSACredentialSpecName*=gmsaCredentialSpecName GMSACredentialSpec*=gmsaCredentialSpec RunAsUserName*=runAsUserName HostProcess*=hostProcess
@@ -125,7 +122,6 @@ io.k8s.api.resource.v1.CELDeviceSelector Expression=expression
 io.k8s.api.resource.v1.CapacityRequirements Requests=requests
 io.k8s.api.resource.v1.DeviceClaim Requests=requests Constraints=constraints Config=config
 io.k8s.api.resource.v1.DeviceClaimConfiguration Requests=requests Opaque*=opaque
-io.k8s.api.resource.v1.DeviceConfiguration Opaque*=opaque
 io.k8s.api.resource.v1.DeviceConstraint Requests=requests MatchAttribute*=matchAttribute DistinctAttribute*=distinctAttribute
 io.k8s.api.resource.v1.DeviceDerivedAttribute Name=name Expression=expression
 io.k8s.api.resource.v1.DeviceRequest Name=name Exactly*=exactly FirstAvailable=firstAvailable
