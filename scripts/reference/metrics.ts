@@ -25,6 +25,7 @@ import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.
 import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
 import { InstallationMonitor } from '../../src/manager/state/monitor.ts'
 import { registerHealthMetrics } from '../../src/serving/health-metrics.ts'
+import { createHostVersionCheck } from '../../src/serving/host-version.ts'
 
 export interface Metric {
   readonly name: string
@@ -56,7 +57,9 @@ export function ofProcess(): readonly Metric[] {
   registerBackupMetrics(registry, () => [])
   void new InstallationMonitor(registry, false)
   const check = { name: '', problem: () => undefined }
-  registerHealthMetrics(registry, { host: check, store: check, dataDir: '', steady: () => 0 })
+  const host = { client: undefined as never }
+  const hostVersion = createHostVersionCheck(registry, host, { warn: () => {} })
+  registerHealthMetrics(registry, { host: check, hostVersion, store: check, dataDir: '', steady: () => 0 })
   waitMetrics(registry)
   registerQueueMetrics(registry, () => 0)
   registerProcessMetrics(registry)

@@ -1,7 +1,7 @@
 /** Installs or upgrades the manager on a host. */
 import { resources } from '../client/resources.ts'
 import { applyAll, ForeignObjectError, listLeftovers, findExisting, deleteObject } from '../install/apply.ts'
-import { readMinorVersion, listServedApis } from '../install/discovery.ts'
+import { explainUntestedHost, listServedApis, parseMinorVersion, readVersion } from '../install/discovery.ts'
 import { isEscalationPolicy, formatObjectRef } from '../install/kinds.ts'
 import { readManagerDefaults } from '../install/manager-defaults.ts'
 import { renderObjects, type InstallTarget } from '../install/objects.ts'
@@ -32,7 +32,10 @@ export async function applyInstallation(
   const hasPolicy = options.get('escalationPolicy.enabled') === true
   try {
     const apis = await listServedApis(host.client)
-    const minor = await readMinorVersion(host.client)
+    const hostVersion = await readVersion(host.client)
+    const untested = explainUntestedHost(hostVersion)
+    if (untested !== undefined) host.notify(`warning: ${untested}`)
+    const minor = parseMinorVersion(hostVersion)
     const place: InstallTarget = { namespace, version, minor, serves: (api) => apis.has(api) }
     const objects = renderObjects(options, place)
     for (const { apiVersion, kind } of objects)

@@ -5,6 +5,8 @@ import { ResultCache, type Check } from './probes.ts'
 
 export interface HealthSources {
   readonly host: Check
+  /** Updates its own gauge. */
+  readonly hostVersion: Check
   /** Undefined with PostgreSQL, for which each replica reports its heartbeat. */
   readonly store: Check | undefined
   readonly dataDir: string
@@ -13,7 +15,7 @@ export interface HealthSources {
 
 /** Returns a function that updates the gauges for a scrape. It ends within the timeout of a check, and never rejects. */
 export function registerHealthMetrics(registry: Registry, sources: HealthSources): () => Promise<void> {
-  const { host, store, dataDir, steady } = sources
+  const { host, hostVersion, store, dataDir, steady } = sources
   const add = (name: string, help: string) => registry.gauge({ name, help })
   const reachable = add('tenantry_host_reachable', "1 if the host's API server responds to this manager.")
   const writable = store && add('tenantry_store_writable', '1 if the store accepts writes. Not with PostgreSQL.')
@@ -37,6 +39,7 @@ export function registerHealthMetrics(registry: Registry, sources: HealthSources
       results.get(host),
       store && results.get(store),
       results.get(volume),
+      results.get(hostVersion),
     ])
     reachable.set(Number(hostProblem === undefined))
     writable?.set(Number(storeProblem === undefined))

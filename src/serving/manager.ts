@@ -15,6 +15,7 @@ import type { PostgresOptions } from '../store/postgres.ts'
 import { createHostCheck, createStoreCheck } from './checks.ts'
 import { optimizeEarly } from './early-optimization.ts'
 import { registerHealthMetrics } from './health-metrics.ts'
+import { createHostVersionCheck } from './host-version.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from './metrics.ts'
 import { POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, type Pod } from './pod.ts'
 import { serveProbes, type Check } from './probes.ts'
@@ -134,8 +135,10 @@ async function serve(
     log,
     store,
   })
+  const hostVersion = createHostVersionCheck(runtime.registry, host, log)
   const updateHealth = registerHealthMetrics(runtime.registry, {
     host: createHostCheck(host),
+    hostVersion,
     store: database === undefined ? createStoreCheck(() => opened, 'readiness') : undefined,
     dataDir,
     steady: systemClock.steady,
@@ -148,7 +151,8 @@ async function serve(
     if (pod !== undefined || health.hasRun) await waitForHost(host, log, waiting.signal)
     // Clients wait while a replica starts the clusters that are handed to it, and cold code is ten times slower.
     if (database !== undefined && !health.hasRun) await (await import('./warm-up.ts')).warmUp()
-    await manager.start()
+    // The warning also helps to explain a start that fails.
+    await Promise.all([hostVersion.problem(), manager.start()])
     if (waiting.signal.aborted) return
     optimizeEarly()
     health.isReady = health.hasRun = true
