@@ -31,6 +31,21 @@ test('readValuesFile finds the values in a HelmRelease, an Application and a par
     assert.deepEqual(read(text), [{ sync: { toHost: { ingresses: { enabled: true } } } }], text)
 })
 
+test('readValuesFile finds a subchart by any section of its own, and leaves out its condition', () => {
+  const policies = 'policies: {podSecurityStandard: restricted}'
+  for (const text of [
+    `shop: {${policies}}`,
+    `{global: {a: b}, shop: {enabled: true, ${policies}}, redis: {auth: {enabled: false}}, web: {rbac: {create: true}}}`,
+    `{vcluster: {enabled: true, ${policies}}, redis: {networking: {port: 1}}}`,
+    `{kind: HelmRelease, spec: {values: {shop: {${policies}}}}}`,
+  ])
+    assert.deepEqual(read(text), [{ policies: { podSecurityStandard: 'restricted' } }], text)
+  assert.deepEqual(read('{vcluster: {enabled: true}, redis: {a: b}}'), [{}])
+  assert.throws(() => read(`vcluster: {enabled: false, ${policies}}`), /vcluster\.enabled is false/)
+  assert.throws(() => read(`{a: {${policies}}, b: {${policies}}}`), /2 vcluster subcharts/)
+  assert.deepEqual(read('web: {policies: {}, image: a}'), [{ web: { policies: {}, image: 'a' } }])
+})
+
 test('readValuesFile rejects a release whose values are incomplete or ambiguous', () => {
   const release = `{kind: HelmRelease, spec: {chart: {spec: {chart: vcluster}}, valuesFrom: [{name: a}], values: ${VALUES}}}`
   assert.throws(() => read(release), /further settings in spec\.valuesFrom/)

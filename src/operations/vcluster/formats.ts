@@ -141,11 +141,33 @@ function findSubchart(values: Mapping): EmbeddedValues | undefined {
   if (Object.keys(values).some((key) => isSpecField(key) && !COMMON_KEYS.has(key))) return undefined
   const candidates = Object.entries(values).flatMap(([key, inner]) => {
     if (!isObject(inner) || COMMON_KEYS.has(key)) return []
-    const isMatch = key.includes('vcluster')
-      ? Object.keys(inner).some((one) => SECTIONS.has(one)) || findLegacyKeys(inner).length > 0
-      : 'controlPlane' in inner || lookUp(inner, 'sync.toHost') !== undefined
-    return isMatch ? [{ values: inner, location: `the key ${key} of a parent chart`, unreadFields: [] }] : []
+    // `enabled` is the condition of the dependency in the parent chart, and no value of vcluster.
+    const { enabled, ...others } = inner
+    const own = typeof enabled === 'boolean' ? others : inner
+    const rank = rankSubchart(key, own, enabled !== undefined)
+    return rank === 0 ? [] : [{ key, own, rank, isDisabled: enabled === false }]
   })
-  if (candidates.length > 1) throw new Error(`it has the values of ${candidates.length} vcluster subcharts; keep one`)
-  return candidates[0]
+  const best = Math.max(0, ...candidates.map(({ rank }) => rank))
+  const matching = candidates.filter(({ rank }) => rank === best)
+  if (matching.length > 1) throw new Error(`it has the values of ${matching.length} vcluster subcharts; keep one`)
+  const [found] = matching
+  if (found === undefined) return undefined
+  if (found.isDisabled)
+    throw new Error(`${found.key}.enabled is false, so the parent chart installs no vcluster; set it to true`)
+  return { values: found.own, location: `the key ${found.key} of a parent chart`, unreadFields: [] }
+}
+
+/** Sections that other charts have too, and that therefore do not identify an alias. */
+const GENERIC_SECTIONS: ReadonlySet<string> = new Set([...COMMON_KEYS, 'external', 'logging', 'platform', 'plugins'])
+
+/** Returns how surely a key has the values of vcluster: 0 for not at all. */
+function rankSubchart(key: string, own: Mapping, hasCondition: boolean): number {
+  const keys = Object.keys(own)
+  if (key.includes('vcluster')) {
+    if (keys.some((one) => SECTIONS.has(one)) || findLegacyKeys(own).length > 0) return 3
+    return hasCondition && keys.length === 0 ? 2 : 0
+  }
+  if ('controlPlane' in own || (lookUp(own, 'sync.toHost') ?? lookUp(own, 'sync.fromHost')) !== undefined) return 3
+  const hasOnlySections = keys.every((one) => isVclusterKey(one, own[one]))
+  return hasOnlySections && keys.some((one) => !GENERIC_SECTIONS.has(one)) ? 1 : 0
 }
