@@ -68,7 +68,11 @@ export const command: Command = {
       const tenant = await openTenant(host, cluster, cleanup)
       cleanup.defer(() => tenant.close())
       const named = { kind: synced, name, namespace }
-      const pod = workload && (await selectPod(tenant, workload, { namespace, name }))
+      const pod =
+        workload &&
+        (await selectPod(tenant, workload, { namespace, name }, (actAs) =>
+          openTenant(host, cluster, cleanup, { actAs }),
+        ))
       if (workload !== undefined && pod !== undefined) {
         named.name = pod.name
         printMessage(`pods of ${workload.kind} "${name}": ${pod.count}; showing "${pod.name}"`)

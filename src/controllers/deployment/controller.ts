@@ -484,7 +484,7 @@ class Rollout {
 }
 
 /** Whether two templates are the same but for the hash label that the controller adds. */
-function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
+export function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
   return sameValue(withoutHash(a), withoutHash(b))
 }
 

@@ -1,16 +1,22 @@
 /** Opens an admin client of a virtual cluster from any machine that reaches its host. */
 import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
+import type { TransportOptions } from '../../client/transport.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { openPortForward } from './port-forward.ts'
 import { readAdminConnections, resolveConnection } from './route.ts'
 
 /** Connects directly or through a port-forward. @param cleanup the caller disposes of it after closing the client */
-export async function openTenant(host: Host, cluster: VirtualCluster, cleanup: AsyncDisposableStack): Promise<Client> {
+export async function openTenant(
+  host: Host,
+  cluster: VirtualCluster,
+  cleanup: AsyncDisposableStack,
+  options?: Pick<TransportOptions, 'actAs'>,
+): Promise<Client> {
   const { own, backend } = await readAdminConnections(host, cluster)
   const { route, connection } = await resolveConnection(host.client, cluster, own, backend)
   if (route === 'unreachable') throw new Error('the virtual cluster is unreachable from this machine')
-  if (route === 'direct') return new HttpsClient(connection)
-  return new HttpsClient(cleanup.use(await openPortForward(host, route, backend ?? own, undefined)).connection)
+  if (route === 'direct') return new HttpsClient(connection, options)
+  return new HttpsClient(cleanup.use(await openPortForward(host, route, backend ?? own, undefined)).connection, options)
 }

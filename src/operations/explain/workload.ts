@@ -3,6 +3,7 @@
  */
 import type { Client, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { sameTemplate } from '../../controllers/deployment/controller.ts'
 import { controllerOf } from '../../controllers/meta.ts'
 import { isTerminal } from '../../controllers/pods.ts'
 import { workloads } from '../../controllers/resources.ts'
@@ -10,6 +11,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import { CliError } from '../errors.ts'
 import { refreshQuotaMessage } from './quota.ts'
+import { tryReplicaSet, type Impersonate } from './replica-set-trial.ts'
 
 const { deployments, replicasets } = resources
 const { statefulsets, daemonsets, jobs, cronjobs, replicationcontrollers } = workloads
@@ -38,6 +40,7 @@ export async function selectPod(
   tenant: Client,
   workload: Resource,
   at: { readonly namespace: string; readonly name: string },
+  impersonate?: Impersonate,
 ): Promise<WorkloadState> {
   const { namespace, name } = at
   const top = { ...(await tenant.get(workload, name, { namespace })), kind: workload.kind }
@@ -56,11 +59,30 @@ export async function selectPod(
     .filter(({ involvedObject }) => owners.has(involvedObject.uid))
     .toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
   const causes = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
+  if (top.kind === 'Deployment')
+    causes.unshift(...(await explainMissingSet(top, [...owners.values()], warnings, impersonate)))
   const blockers = await Promise.all(causes.map((cause) => refreshQuotaMessage(tenant, namespace, cause)))
   const pod = found.find((one) => !isHealthy(one)) ?? found[0]
   if (pod !== undefined) return { name: pod.metadata.name!, count: found.length, blockers }
   const why = blockers[0] ?? (warnings.at(-1)?.['message'] as string | undefined)
   throw new CliError(`${workload.kind} "${name}" has no pods${why === undefined ? '' : `: ${why}`}`)
+}
+
+/** The controller reports a rejected ReplicaSet in a condition and in an event, unless admission rejects those too. */
+async function explainMissingSet(
+  deployment: KubeObject,
+  owners: readonly KubeObject[],
+  warnings: readonly KubeObject[],
+  impersonate: Impersonate | undefined,
+): Promise<string[]> {
+  const { spec, status = {}, metadata } = deployment
+  const isCurrent = (one: KubeObject): boolean =>
+    one.kind === 'ReplicaSet' && sameTemplate(one['spec'].template, spec.template)
+  if (spec.paused === true || owners.some(isCurrent)) return []
+  const isFailure = ({ reason }: KubeObject): boolean => reason === 'ReplicaSetCreateError'
+  const reported = warnings.findLast(isFailure) ?? ((status.conditions ?? []) as readonly KubeObject[]).find(isFailure)
+  const cause = reported?.['message'] ?? (impersonate && (await tryReplicaSet(impersonate, deployment)))
+  return cause === undefined ? [] : [`Deployment ${metadata.name!} cannot create its ReplicaSet: ${cause}`]
 }
 
 /** A pod that admission rejected does not exist, so the reason is in a condition or an event of its controller. */
