@@ -36,9 +36,9 @@ for (const placement of ['namespaces', 'single'] as const) {
         nodes: 0,
         rules: {
           gatewayClasses: ['shared'],
-          gateways: ['infra/public'],
+          gateways: ['infra/public', 'hidden/inner'],
           exclusiveHosts: true,
-          fromHost: [mirrored, { ...mirrored, to: 'edge' }],
+          fromHost: [mirrored, { ...mirrored, to: 'edge' }, { ...mirrored, namespace: 'hidden', to: 'shown' }],
         },
       })
       await installGatewayApi(host.client, versions)
@@ -173,6 +173,42 @@ for (const placement of ['namespaces', 'single'] as const) {
           { namespace: 'default', name: 'door' },
           { namespace: 'infra', name: 'public' },
         ],
+      )
+    })
+
+    test("the status of a BackendTLSPolicy has the tenant's namespaces", async () => {
+      const gatewaySpec = { gatewayClassName: 'shared', listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }] }
+      await host.client.create(resources.namespaces, { metadata: { name: 'hidden' } })
+      await tenant.client.create(resources.namespaces, { metadata: { name: 'shown' } })
+      await host.client.create(of('Gateway'), object('Gateway', 'inner', gatewaySpec), { namespace: 'hidden' })
+      await eventually('the mirror', () => tenant.client.get(of('Gateway'), 'inner', { namespace: 'shown' }))
+      await create('Gateway', 'far', gatewaySpec, 'kube-public')
+      const validation = { hostname: 'a.example', caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] }
+      await create('BackendTLSPolicy', 'named', {
+        targetRefs: [{ group: '', kind: 'Service', name: 'web' }],
+        validation,
+      })
+      const policy = await waitForHostObject(of('BackendTLSPolicy'), 'named')
+      const locate = async (resource, name) => {
+        const { metadata } = await waitForHostObject(resource, name)
+        return `${metadata.namespace}/${metadata.name}`
+      }
+      const paths = [
+        await locate(resources.services, 'web'),
+        await locate(resources.configmaps, 'ca'),
+        await locate(of('Gateway'), 'far'),
+      ]
+      const message = `${paths.join(', ')} and hidden/inner in namespace "${policy.metadata.namespace}"`
+      const conditions = [{ type: 'Accepted', status: 'False', reason: 'Invalid', message }]
+      const ancestorRef = { namespace: 'hidden', name: 'inner' }
+      await report(of('BackendTLSPolicy'), policy, { ancestors: [{ ancestorRef, controllerName: 'a/b', conditions }] })
+      const [ancestor] = await eventually(
+        'the status',
+        async () => (await tenant.client.get(of('BackendTLSPolicy'), 'named', at))['status']?.ancestors,
+      )
+      assert.deepEqual(
+        [ancestor.ancestorRef.namespace, ancestor.conditions[0].message],
+        ['shown', 'default/web, default/ca, kube-public/far and shown/inner in namespace "default"'],
       )
     })
 

@@ -118,8 +118,12 @@ export const backendTlsPolicies: Descriptor<BackendTlsPolicy> = {
     })
     const copied = (host.status?.ancestors ?? []).flatMap((ancestor) => {
       const ancestorRef = translateAncestor(ancestor.ancestorRef, policy, view)
-      const conditions = translateConditions(ancestor.conditions, host, policy, view.tenant)
-      return ancestorRef === undefined ? [] : [{ ...ancestor, ancestorRef, conditions }]
+      if (ancestorRef === undefined) return []
+      const renamed = ancestor.conditions?.map(({ message, ...condition }) => ({
+        ...condition,
+        ...(message !== undefined && { message: translateNamespaces(message, policy, view) }),
+      }))
+      return [{ ...ancestor, ancestorRef, conditions: translateConditions(renamed, host, policy, view.tenant) }]
     })
     const ancestors = [...own, ...copied]
     return equalJson(ancestors, before) ? {} : { status: { ancestors } }
@@ -141,5 +145,28 @@ function translateAncestor(reference: Reference, policy: BackendTlsPolicy, view:
       placement.namespace(namespace) === hostNamespace && view.hostName(kind, namespace, name) === hostName,
   )
   if (found !== undefined) return { ...reference, ...found }
-  return kind === 'Gateway' && matches(view.rules.gateways, `${hostNamespace}/${hostName}`) ? reference : undefined
+  if (kind !== 'Gateway' || !matches(view.rules.gateways, `${hostNamespace}/${hostName}`)) return undefined
+  // A route names an offered Gateway by its mirror, or else as it is on the host.
+  const mirrors = view.rules.fromHost
+    .map(({ namespace, to = namespace }) => to)
+    .filter((namespace) => namespace !== undefined && view.gatewaySources(namespace, hostName)?.includes(hostNamespace))
+  return mirrors.length === 0 || mirrors.includes(hostNamespace) ? reference : { ...reference, namespace: mirrors[0]! }
+}
+
+/** `NAMESPACE/NAME`, or a name after the word "namespace". */
+const NAMESPACE_PATTERN =
+  /(?<![-\w./])([a-z0-9][-a-z0-9]*)\/([-.a-z0-9]*[a-z0-9])|(?<=\bnamespace ["']?)[-a-z0-9]+(?![-\w/])/g
+
+/** `translateMessage` knows only the policy's own namespace, and keeps even that if tenants share it on the host. */
+function translateNamespaces(message: string, policy: BackendTlsPolicy, view: TenantView): string {
+  const ownNamespace = policy.metadata.namespace!
+  const hostNamespace = view.tenant.placement.namespace(ownNamespace)
+  return message.replace(NAMESPACE_PATTERN, (text, namespace: string | undefined, name: string) => {
+    if (namespace === undefined) return text === hostNamespace ? ownNamespace : text
+    const known =
+      translateAncestor({ kind: 'Service', namespace, name }, policy, view) ??
+      translateAncestor({ namespace, name }, policy, view)
+    if (known !== undefined) return `${known.namespace!}/${known.name}`
+    return namespace === hostNamespace ? `${ownNamespace}/${name}` : text
+  })
 }
