@@ -1,5 +1,7 @@
 /** The tokens of `spec.kubeconfigSecrets` and `spec.expose.proxy` in each state of a cluster. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -7,6 +9,7 @@ import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 import { readConnection, send } from '../support/sleep.ts'
+import { Tenantry } from '../support/tenantry.ts'
 
 const DAY_MS = 86_400_000
 
@@ -93,6 +96,47 @@ test('kubeconfig tokens are limited, renewed in every state, and revoked', async
   await edit({ spec: { credentialsVersion: '1' } })
   await expect(last, 401)
   await eventually('a new token', async () => (await send(await read(), '/api/v1/pods')).code === 200)
+})
+
+test('a missing role or account gives an event, and a token works after a restore but not in a copy', async () => {
+  using cli = new Tenantry()
+  await using host = await ManagedHost.start()
+  await using _ = await host.manager('state')
+  const read = async (name) =>
+    parseKubeconfig(atob((await host.client.get(resources.secrets, name, at)).data.kubeconfig))
+  const expect = (to, code: number, kind = 'pods') =>
+    eventually(`status ${code}`, async () => (await send(to, `/api/v1/${kind}`)).code === code)
+  const kubeconfigSecrets = [
+    { name: '{name}-tool', clusterRole: 'view', serviceAccount: 'default/default' },
+    { name: '{name}-role', clusterRole: 'veiw' },
+    { name: '{name}-account', serviceAccount: 'default/ci' },
+  ]
+  await host.create('a', { spec: { kubeconfigSecrets } })
+  await host.phase('a', 'Running')
+  const tool = await read('a-tool')
+  await expect(tool, 200)
+  const messages = await eventually('two events', async () => {
+    const { items } = await host.client.list(resources.events, { fieldSelector: 'reason=KubeconfigSubjectMissing' })
+    return items.length >= 2 && items.map(({ message }) => message).sort()
+  })
+  assert.equal(messages.length, 2)
+  assert.match(messages[0], /a-account: serviceAccount: .* no ServiceAccount default\/ci/)
+  assert.match(messages[1], /a-role: clusterRole: .* no ClusterRole "veiw"/)
+
+  writeFileSync(join(cli.home, 'host'), host.kubeconfig)
+  const file = join(cli.home, 'a.backup')
+  for (const words of [`backup a -o ${file}`, `restore ${file}`, `restore ${file} --as b`]) {
+    const { code, stderr } = await cli.run(`${words} --kubeconfig ${cli.home}/host`)
+    assert.equal(code, 0, stderr)
+  }
+  await expect(tool, 200)
+  await expect(tool, 403, 'secrets')
+  // A copy does not take the field from the backup.
+  await host.client.patch(resources.virtualclusters, 'b', { type: 'merge', body: { spec: { kubeconfigSecrets } } }, at)
+  const copy = await eventually('the copy has its Secret', () => read('b-tool'))
+  await expect(copy, 200)
+  await expect(copy, 403, 'secrets')
+  await expect({ ...copy, token: tool.token }, 401)
 })
 
 test('a dedicated control plane accepts a limited token after a restart, until its entry is removed', async () => {

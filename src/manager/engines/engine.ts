@@ -103,6 +103,8 @@ export interface ControlPlane extends AsyncDisposable {
   readonly kubeconfig: string
   /** The value that the control plane has started with. */
   readonly credentialsVersion?: string | undefined
+  /** Whether a request of `client` would start the control plane or load its data. @default false */
+  readonly isDormant?: boolean
   /** A client with the syncer's identity. With `startsLazily`, reading this property starts the API server. */
   readonly client: Client
   /** Creates another client with the syncer's identity. The caller must close it. */

@@ -75,6 +75,10 @@ export class ClusterRuntime {
 
   /** The proxy for which the kubeconfig Secret was last written. */
   proxy: ProxySpec | undefined
+  /** The fingerprint of the token grants whose roles and accounts were looked up. */
+  checkedGrants: string | undefined
+  /** Whether a step waits for a dormant control plane to start. */
+  reconcilesOnUse = false
 
   /** See `Observed`. */
   isWakeRequested = false

@@ -108,6 +108,10 @@ export class PackedPlane implements ControlPlane {
     return this.#spec.credentialsVersion
   }
 
+  get isDormant(): boolean {
+    return !this.#cluster.isLoaded || !this.#cluster.isStarted
+  }
+
   get client(): Client {
     return this.#cluster.isLoaded ? (this.#client ??= this.#cluster.clientAs(SYNCER_USER)) : this.#cluster.client
   }

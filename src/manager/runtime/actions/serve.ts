@@ -18,6 +18,7 @@ import { cloneVolumes } from './fork.ts'
 import { ensureInit } from './init.ts'
 import { exportKubeconfigs } from './kubeconfig-secrets.ts'
 import { ensureSync } from './sync.ts'
+import { checkTokenSubjects } from './token-subjects.ts'
 import { watchIdleness } from './unload.ts'
 
 /** @throws InvalidSpecError, RecoveryRequiredError */
@@ -55,6 +56,7 @@ export async function serve(
     ),
   )
   await step(cloneVolumes(context, current, plane))
+  checkTokenSubjects(context, current, settings, plane, init.conditions)
   watchIdleness(context, current, settings, init.conditions)
   return {
     state: 'Serving',

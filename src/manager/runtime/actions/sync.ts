@@ -47,6 +47,7 @@ export async function ensureSync(
   const startSyncing = async (use: StartKind): Promise<void> => {
     // A deferred start is obsolete once its scope has closed.
     if (syncing.scope.disposed) return
+    if (runtime.reconcilesOnUse) runtime.enqueue()
     const volumes = listVolumes(context, object)
     await syncer.add(
       {
