@@ -27,7 +27,7 @@ test('only a pass writes the phase', () => {
 })
 
 test('only the set-up knows whether a manager is a replica', () => {
-  assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['manager.ts', 'setup.ts'])
+  assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['setup.ts'])
 })
 
 test('a new map by state id or uid belongs into ClusterRuntime', () => {
