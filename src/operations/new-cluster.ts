@@ -105,18 +105,28 @@ async function createOnce({ client }: Host, object: VirtualCluster, again: boole
   }
 }
 
+/** The host validates nothing in a namespace that does not exist, which the real command would create. */
+export class MissingNamespaceError extends CliError {}
+
+/** The manager's checks are loaded only for a dry run. @throws PredictedFailureError, StatusError */
+export async function checkDryRun(host: Host, stored: VirtualCluster): Promise<void> {
+  const { checkPrediction } = await import('./prediction.ts')
+  await checkPrediction(host, stored)
+}
+
 /** Returns the new object as the host would store it. @throws StatusError, CliError */
 export async function validateOnHost(host: Host, object: VirtualCluster): Promise<VirtualCluster> {
   const namespace = object.metadata.namespace!
   try {
     const plan = await planInitSecret(host, object, (one) => postCluster(host, one, true))
     const stored = await postCluster(host, plan.object, true)
+    await checkDryRun(host, stored)
     reportInitSecret(host, plan, true)
     return stored
   } catch (error) {
     if (!(error instanceof StatusError) || error.code !== 404 || error.status.details?.kind !== 'namespaces')
       throw error
-    throw new CliError(
+    throw new MissingNamespaceError(
       `the host cannot validate virtual cluster "${object.metadata.name!}": namespace "${namespace}" does not exist`,
       exitCodes.failed,
       'A dry run does not create the namespace. Create it first, or use --dry-run=client.',

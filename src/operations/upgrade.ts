@@ -12,7 +12,7 @@ import {
   reportInitSecret,
   reportUnreadSecrets,
 } from './init-secret.ts'
-import { createOnHost } from './new-cluster.ts'
+import { checkDryRun, createOnHost } from './new-cluster.ts'
 import { createUnknownFieldsError, findUnknownFields } from './unknown-fields.ts'
 import { buildUpgradePatch, recordKeys, type UpgradePatch } from './upgrade-patch.ts'
 import { waitFor, type Host } from './virtual-clusters.ts'
@@ -73,6 +73,7 @@ export async function upgradeOnHost(
     if (unknown.length > 0) throw createUnknownFieldsError(name, unknown)
     try {
       const object = await patchCluster(host, existing, wanted, { prunes, dryRun })
+      if (dryRun) await checkDryRun(host, object)
       return { object, isChanged: object.metadata.resourceVersion !== existing.metadata.resourceVersion }
     } catch (error) {
       if (!(isReason(error, 'Conflict') || isReason(error, 'NotFound')) || attempt === MAX_ATTEMPTS) throw error

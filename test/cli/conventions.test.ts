@@ -182,6 +182,17 @@ suite('on an embedded host', () => {
     assert.match((await cli.run('create trial --dry-run=server -n absent')).stderr, /namespace "absent" does not exist/)
   })
 
+  test('create --dry-run=server fails for what only the manager rejects', async () => {
+    for (const [words, problem] of [
+      ['trial --class nope', /would fail: spec\.className: there is no VirtualClusterClass "nope"/],
+      ['trial --set expose.proxy.host=A.example', /would fail: spec\.expose\.proxy\.host/],
+    ]) {
+      const { code, stderr } = await cli.run(`create ${words} --dry-run=server`)
+      assert.equal(code, 1, stderr)
+      assert.match(stderr, problem)
+    }
+  })
+
   test('create suggests the field for a mistyped --set', async () => {
     const { code, stderr } = await cli.run('create trial --set wieght=3,isolation.profil=shared')
     assert.equal(code, 1)

@@ -307,6 +307,15 @@ suite('import from kube-apiserver', { skip }, () => {
     assert.ok(!(await namesOf(host, resources.virtualclusters)).includes('blocked'))
   })
 
+  test('an import and its dry run fail for a missing class, and create nothing', async () => {
+    for (const words of ['classless --class nope --dry-run', 'classless --class nope']) {
+      const { code, stderr } = await runImport(words)
+      assert.equal(code, 1, stderr)
+      assert.match(stderr, /there is no VirtualClusterClass "nope"/)
+    }
+    assert.ok(!(await namesOf(host, resources.virtualclusters)).includes('classless'))
+  })
+
   test('an import forks nothing, also if the class is unknown until the virtual cluster exists', async () => {
     assert.match((await runImport('forked --set from.name=shop')).stderr, /spec\.from: an import needs an empty/)
     const spec = { defaults: { from: { name: 'shop' } } }

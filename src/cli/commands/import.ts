@@ -5,7 +5,14 @@ import { resources } from '../../client/resources.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
 import { IMPORT_ANNOTATION } from '../../manager/api/import.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { CONTINUE_HINT, startCluster, copyObjects, finishImport } from '../../operations/import/steps.ts'
+import {
+  checkWithoutHost,
+  CONTINUE_HINT,
+  rehearseStart,
+  startCluster,
+  copyObjects,
+  finishImport,
+} from '../../operations/import/steps.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
@@ -19,6 +26,7 @@ import type { Host } from '../../operations/virtual-clusters.ts'
 import { openSource, readSource } from '../../operations/import/source.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
+import { PredictedFailureError } from '../../operations/prediction.ts'
 import { formatCount } from '../../operations/plural.ts'
 import { convertVclusterKeys } from '../vcluster/recognize.ts'
 import { command as create } from './create.ts'
@@ -90,7 +98,7 @@ export const command: Command = {
     const name = manifest.metadata.name!
     if (input.options['dry-run'] === true) {
       const inventory = await readInventory(source, options)
-      const destination = await inspectHost(input, manifest)
+      const destination = await inspectHost(input, manifest, inventory)
       const plan = planImport(inventory, readOptions(input, destination ?? manifest))
       const failed = [...inventory.failed, ...predictObstacles(plan, options, destination?.storageClasses)]
       const copied = countByResource(plan.stages.flatMap(({ objects }) => objects))
@@ -112,8 +120,7 @@ export const command: Command = {
         'Fix the causes, or leave the resources out with --exclude-resources.',
       )
     }
-    const annotations = { ...manifest.metadata.annotations, [IMPORT_ANNOTATION]: inventory.id }
-    const object = markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace, annotations } })
+    const object = buildObject(manifest, namespace, inventory)
     await rejectObstacles(host, input, object, inventory)
     const cluster = await startCluster(host, object, readSeconds(input, 'timeout') ?? 60)
     // The class, or the first run of a continued import, may have set spec.nodes.
@@ -136,15 +143,25 @@ export const command: Command = {
   },
 }
 
+function buildObject(manifest: VirtualCluster, namespace: string, { id }: Inventory): VirtualCluster {
+  const annotations = { ...manifest.metadata.annotations, [IMPORT_ANNOTATION]: id }
+  return markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace, annotations } })
+}
+
 /** A dry run also works without a host. */
-async function inspectHost(input: Input, manifest: VirtualCluster): Promise<Destination | undefined> {
+async function inspectHost(
+  input: Input,
+  manifest: VirtualCluster,
+  inventory: Inventory,
+): Promise<Destination | undefined> {
   try {
     await using host = await openHost(input)
-    const metadata = { ...manifest.metadata, namespace: await resolveNamespace(host, input) }
-    return await predictDestination(host.client, markOwnFields({ ...manifest, metadata }))
+    const object = buildObject(manifest, await resolveNamespace(host, input), inventory)
+    return await predictDestination(host.client, (await rehearseStart(host, object)) ?? object)
   } catch (error) {
     const { message, code } = toCliError(error)
-    if (code === exitCodes.usage) throw error
+    if (code === exitCodes.usage || error instanceof PredictedFailureError) throw error
+    checkWithoutHost(manifest)
     printMessage(`warning: the class and the StorageClasses are not checked: ${message}`)
     return undefined
   }

@@ -16,6 +16,9 @@ const AUTHORIZED_FOR_MS = 3_600_000
 /** The source may still appear or get its data back, so the fork is tried again. */
 export class SourceMissingError extends InvalidSpecError {}
 
+export const describeMissingSource = (namespace: string, name: string): string =>
+  `spec.from: there is no virtual cluster "${name}" in namespace "${namespace}"; create it, or correct the field`
+
 export interface SourceLookup extends RevisionSources {
   readonly host: Client
   readonly states: StateRegistry
@@ -45,9 +48,7 @@ export async function findSource(
     )
   const object = await ignoreNotFound(host.get<VirtualCluster>(resources.virtualclusters, name, { namespace }))
   if (object === undefined || object.metadata.deletionTimestamp !== undefined)
-    throw new SourceMissingError(
-      `spec.from: there is no virtual cluster "${name}" in namespace "${namespace}"; create it, or correct the field`,
-    )
+    throw new SourceMissingError(describeMissingSource(namespace, name))
   // The owner of the source can write its annotation, but not the manager's record.
   const named = toStateId(object.metadata.annotations?.[STATE_ANNOTATION] ?? '')
   const { id } = states.getCreationSettings(object, named)

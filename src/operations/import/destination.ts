@@ -1,15 +1,11 @@
 /** Predicts the settings of the virtual cluster that an import would create, and rejects those that prevent an import. */
 import type { Client } from '../../client/contract.ts'
-import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { matchesLabels } from '../../machinery/selector/labels.ts'
-import { collectClassDefaults, listDefaultClasses, type VirtualClusterClass } from '../../manager/api/class.ts'
-import { getEffectiveSpec, selectCreationFields } from '../../manager/api/effective-spec.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
-import { getNamespaceSelector } from '../../manager/controller/classes/catalog.ts'
 import { createClassFilter } from '../../syncer/from-host/classes.ts'
 import { defaultRules } from '../../syncer/policy/host-rules.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { checkSpec, predictClass, predictSpec } from '../prediction.ts'
 
 export interface Destination {
   /** Includes the defaults of the class. */
@@ -18,28 +14,17 @@ export interface Destination {
   readonly storageClasses: readonly string[]
 }
 
-/** Only reads. @throws CliError if the class prevents an import, StatusError, ConnectionError */
+/** Only reads. @throws CliError if the class or the spec prevents an import, StatusError, ConnectionError */
 export async function predictDestination(host: Client, object: VirtualCluster): Promise<Destination> {
-  const found = await findClass(host, object)
-  const defaults = found === undefined ? {} : collectClassDefaults(found)
-  const spec = { ...getEffectiveSpec(object, defaults), ...selectCreationFields(object, defaults) }
-  if (defaults.from !== undefined) throw createForkingClassError(found!.metadata.name!)
+  const found = await predictClass(host, object)
+  const spec = predictSpec(object, found)
+  if (found?.defaults.from !== undefined) throw createForkingClassError(found.name)
   checkImportable(spec)
+  checkSpec(object, spec)
   if (spec.nodes === 'own') return { spec, storageClasses: [] }
   const isOffered = createClassFilter({ ...defaultRules, ...spec.rules }, 'storageClasses')
   const { items } = await host.list(resources.storageclasses)
   return { spec, storageClasses: items.filter(isOffered).map(({ metadata }) => metadata.name!) }
-}
-
-async function findClass(host: Client, { metadata, spec }: VirtualCluster): Promise<VirtualClusterClass | undefined> {
-  if (spec.className === '') return undefined
-  if (spec.className !== undefined)
-    return host.get<VirtualClusterClass>(resources.virtualclusterclasses, spec.className)
-  const candidates = listDefaultClasses((await host.list<VirtualClusterClass>(resources.virtualclusterclasses)).items)
-  if (candidates.length === 0) return undefined
-  const namespace = await ignoreNotFound(host.get(resources.namespaces, metadata.namespace!))
-  const labels = namespace?.metadata.labels ?? { 'kubernetes.io/metadata.name': metadata.namespace! }
-  return candidates.find((one) => matchesLabels(getNamespaceSelector(one), labels))
 }
 
 /** @throws CliError */

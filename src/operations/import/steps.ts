@@ -2,17 +2,20 @@
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { isReason } from '../../machinery/status.ts'
+import { isReason, StatusError } from '../../machinery/status.ts'
 import { isSourceUnconfirmed } from '../../manager/api/class-source.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { IMPORT_ANNOTATION, IMPORT_MARKER } from '../../manager/api/import.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openTenant } from '../connect/tenant.ts'
-import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { CliError, exitCodes, isUnserved, toCliError } from '../errors.ts'
 import { checkManagerLease } from '../manager-liveness.ts'
-import { createOnHost, explainRejection } from '../new-cluster.ts'
+import { createOnHost, explainRejection, MissingNamespaceError, validateOnHost } from '../new-cluster.ts'
+import { PredictedFailureError } from '../prediction.ts'
 import { waitUntilSettled } from '../readiness.ts'
 import { undoCreation } from '../undo-creation.ts'
+import { createUnknownFieldsError, findUnknownFields } from '../unknown-fields.ts'
+import { checkSchema } from '../vcluster/validation.ts'
 import type { Host } from '../virtual-clusters.ts'
 import type { ImportOptions, Plan, Report, OnProgress } from './contract.ts'
 import { createForkingClassError } from './destination.ts'
@@ -23,19 +26,13 @@ export const CONTINUE_HINT = 'Run the same command again to copy the remaining o
 
 /** Creates the virtual cluster, or continues with one that an incomplete import of the same source has created. */
 export async function startCluster(host: Host, object: VirtualCluster, seconds: number): Promise<VirtualCluster> {
-  const { name = '', namespace = '', annotations } = object.metadata
+  const { name = '', namespace = '' } = object.metadata
   try {
     await createOnHost(host, object, seconds)
     host.notify(`virtual cluster "${name}" created`)
   } catch (error) {
     if (!isReason(error, 'AlreadyExists')) throw explainRejection(error, host, object)
-    const { metadata } = await host.client.get(resources.virtualclusters, name, { namespace })
-    if (metadata.annotations?.[IMPORT_ANNOTATION] !== annotations![IMPORT_ANNOTATION] || metadata.deletionTimestamp)
-      throw new CliError(
-        `virtual cluster "${name}" already exists in namespace "${namespace}"`,
-        exitCodes.failed,
-        'An import never changes another virtual cluster. Choose another name, or delete the existing one first.',
-      )
+    checkContinuable(await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }), object)
     host.notify(`continuing the incomplete import into virtual cluster "${name}", whose spec stays as it is`)
   }
   const managerWarning = await checkManagerLease(host.client)
@@ -46,6 +43,53 @@ export async function startCluster(host: Host, object: VirtualCluster, seconds: 
   const isDeleted = await undoCreation(host, cluster)
   host.notify(isDeleted ? `virtual cluster "${name}" deleted` : `to remove it, run "${host.again(`delete ${name}`)}"`)
   throw createForkingClassError(cluster.spec.className!)
+}
+
+function checkContinuable({ metadata }: VirtualCluster, wanted: VirtualCluster): void {
+  const source = wanted.metadata.annotations![IMPORT_ANNOTATION]
+  if (metadata.annotations?.[IMPORT_ANNOTATION] !== source || metadata.deletionTimestamp !== undefined)
+    throw new PredictedFailureError(
+      `virtual cluster "${metadata.name!}" already exists in namespace "${metadata.namespace!}"`,
+      exitCodes.failed,
+      'An import never changes another virtual cluster. Choose another name, or delete the existing one first.',
+    )
+}
+
+/**
+ * The dry run of {@link startCluster}. Returns the virtual cluster of an import that would be continued.
+ * @throws PredictedFailureError, or another error if the host cannot tell
+ */
+export async function rehearseStart(host: Host, object: VirtualCluster): Promise<VirtualCluster | undefined> {
+  const { name = '', namespace = '' } = object.metadata
+  try {
+    await validateOnHost(host, object)
+  } catch (error) {
+    if (isReason(error, 'AlreadyExists')) {
+      const existing = await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
+      checkContinuable(existing, object)
+      return existing
+    }
+    if (error instanceof MissingNamespaceError) {
+      checkWithoutHost(object)
+      host.notify(`warning: the host's admission is not checked, because namespace "${namespace}" does not exist yet`)
+      return undefined
+    }
+    if (!(error instanceof StatusError) || isUnserved(error) || error.code === 401 || error.code >= 500) throw error
+    const { message, code, hint } = explainRejection(error, host, object)
+    throw new PredictedFailureError(message, code, hint)
+  }
+  return undefined
+}
+
+/** Applies the schema of the CRD. @throws CliError */
+export function checkWithoutHost({ metadata: { name = '' }, spec }: VirtualCluster): void {
+  const unknown = findUnknownFields(spec)
+  if (unknown.length > 0) throw createUnknownFieldsError(name, unknown)
+  try {
+    checkSchema(spec)
+  } catch (error) {
+    throw new PredictedFailureError(`cannot create virtual cluster "${name}": ${(error as Error).message}`)
+  }
 }
 
 /** Writes nothing if it finds an obstacle in advance. */

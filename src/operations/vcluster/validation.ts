@@ -28,7 +28,7 @@ function compileSpecSchema(): CompiledSchema {
 }
 
 /** @throws Error for the first violation of the CRD's schema */
-function checkSchema(spec: Partial<VirtualClusterSpec>): void {
+export function checkSchema(spec: Partial<VirtualClusterSpec>): void {
   specSchema ??= compileSpecSchema()
   const object = parseJson(JSON.stringify({ spec })) as Data
   specSchema.defaults(object)

@@ -16,7 +16,7 @@ const MANAGER_RULES: Readonly<Partial<Record<keyof HostRules, string>>> = {
 }
 
 /** Validates the value of `spec.rules`. @throws TypeError that names the invalid field */
-export function checkTenantRules(value: unknown, inherited?: HostRules): Partial<HostRules> {
+export function checkTenantRules(value: unknown, inherited?: Partial<HostRules>): Partial<HostRules> {
   let rules: Partial<HostRules>
   try {
     rules = checkRules(value)

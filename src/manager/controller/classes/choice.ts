@@ -6,7 +6,6 @@
  */
 import { createHash } from 'node:crypto'
 import { isObject } from '../../../machinery/json-value.ts'
-import { formatLabelSelector } from '../../../machinery/selector/labels.ts'
 import { collectClassDefaults } from '../../api/class.ts'
 import {
   getEffectiveSpec,
@@ -20,7 +19,7 @@ import { readStop } from '../../api/lifecycle.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 import type { AppliedClass, VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { IdentifiedState } from '../../state/identify.ts'
-import { getNamespaceSelector } from './catalog.ts'
+import { explainUnusableClass } from './validation.ts'
 import type { ClassProblem } from '../../runtime/context.ts'
 import { resources } from '../../../client/resources.ts'
 import type { CopyTarget } from '../../backup/copy-admission.ts'
@@ -108,26 +107,22 @@ async function findVersion(
   if (classes.informer === undefined) return { reason: 'ClassNotFound', message: classes.explainUnavailable() }
   const found = await classes.find(name)
   const inForce = status?.class?.name === name ? status.class : undefined
-  if (found === undefined)
-    return {
-      reason: 'ClassNotFound',
-      message: `there is no VirtualClusterClass "${name}"; create it, or choose one from "kubectl get virtualclusterclasses"`,
-    }
-  if (found.metadata.deletionTimestamp !== undefined && inForce === undefined)
-    return { reason: 'ClassNotFound', message: `the class "${name}" is being deleted; choose another class` }
-  if (!(await classes.selects(found, metadata.namespace!))) {
-    const selector = formatLabelSelector(getNamespaceSelector(found))
-    const message = `the class "${name}" is not allowed in namespace "${metadata.namespace!}", which does not match its namespaceSelector (${selector}); label the namespace, or choose another class`
-    return { reason: 'NamespaceNotSelected', message }
-  }
-  const problem = classes.getProblem(found)
-  if (problem !== undefined) return { reason: 'ClassInvalid', message: `the class "${name}" is invalid: ${problem}` }
+  const namespace = metadata.namespace!
+  const unusable = explainUnusableClass(found, {
+    name,
+    namespace,
+    isInForce: inForce !== undefined,
+    isSelected: found !== undefined && (await classes.selects(found, namespace)),
+    problem: found && classes.getProblem(found),
+  })
+  if (unusable !== undefined) return unusable
+  const { uid, generation = 1 } = found!.metadata
   return {
     name,
-    uid: found.metadata.uid!,
-    generation: found.metadata.generation ?? 1,
+    uid: uid!,
+    generation,
     ...((isDefault || inForce?.default === true) && { default: true }),
-    defaults: collectClassDefaults(found),
+    defaults: collectClassDefaults(found!),
   }
 }
 

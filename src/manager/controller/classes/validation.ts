@@ -1,8 +1,8 @@
 /** Finds the errors in a VirtualClusterClass that the schema of its CRD cannot express. */
-import { labelSelectorOf, SelectorError } from '../../../machinery/selector/labels.ts'
+import { formatLabelSelector, labelSelectorOf, SelectorError } from '../../../machinery/selector/labels.ts'
 import type { HostRules } from '../../../syncer/policy/host-rules.ts'
 import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
-import type { VirtualClusterClassSpec } from '../../api/class.ts'
+import type { VirtualClusterClass, VirtualClusterClassSpec } from '../../api/class.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { validateProxy } from '../../api/expose-proxy.ts'
 import type { VirtualClusterSpec } from '../../api/virtual-cluster.ts'
@@ -12,6 +12,7 @@ import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../
 import { resolveDns } from '../../networking/dns-settings.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
 import { validateSleep } from '../../lifecycle/sleep-timing.ts'
+import type { ClassProblem } from '../../runtime/context.ts'
 import { resolveAuthenticationAndAudit } from '../../runtime/settings/authentication-audit.ts'
 import { resolveIssuer } from '../../runtime/settings/issuer.ts'
 import { expandNames, resolveKubeconfigSecrets } from '../../runtime/kubeconfigs/formats.ts'
@@ -19,7 +20,7 @@ import { expandNames, resolveKubeconfigSecrets } from '../../runtime/kubeconfigs
 /** The manager's settings that a class builds on. */
 export interface ManagerDefaults {
   readonly isolation: IsolationDefaults | undefined
-  readonly rules: HostRules
+  readonly rules: Partial<HostRules>
 }
 
 const EXAMPLE_OWNER = { namespace: 'example', name: 'example' }
@@ -54,6 +55,39 @@ export function findClassProblem(
       inDefaults,
     )
   )
+}
+
+interface ClassUse {
+  readonly name: string
+  /** That of the VirtualCluster. */
+  readonly namespace: string
+  /** Whether the virtual cluster already runs with a version of the class. */
+  readonly isInForce: boolean
+  /** Whether the class's `namespaceSelector` matches the namespace. */
+  readonly isSelected: boolean
+  /** The result of {@link findClassProblem}. */
+  readonly problem: string | undefined
+}
+
+/** Returns why a virtual cluster cannot take the current version of a class, or undefined if it can. */
+export function explainUnusableClass(
+  found: VirtualClusterClass | undefined,
+  { name, namespace, isInForce, isSelected, problem }: ClassUse,
+): ClassProblem | undefined {
+  if (found === undefined)
+    return {
+      reason: 'ClassNotFound',
+      message: `there is no VirtualClusterClass "${name}"; create it, or choose one from "kubectl get virtualclusterclasses"`,
+    }
+  if (found.metadata.deletionTimestamp !== undefined && !isInForce)
+    return { reason: 'ClassNotFound', message: `the class "${name}" is being deleted; choose another class` }
+  if (!isSelected) {
+    const selector = formatLabelSelector(labelSelectorOf(found.spec.namespaceSelector ?? {}))
+    const message = `the class "${name}" is not allowed in namespace "${namespace}", which does not match its namespaceSelector (${selector}); label the namespace, or choose another class`
+    return { reason: 'NamespaceNotSelected', message }
+  }
+  if (problem === undefined) return undefined
+  return { reason: 'ClassInvalid', message: `the class "${name}" is invalid: ${problem}` }
 }
 
 function getProblem(check: () => unknown, describe: (message: string) => string): string | undefined {

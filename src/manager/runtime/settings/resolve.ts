@@ -3,44 +3,30 @@ import type { HostRules } from '../../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { checkTenantRules, mergeRules } from '../../../syncer/policy/tenant-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
-import { validateProxy } from '../../api/expose-proxy.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
-import { MAX_NAME_LENGTH, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
-import { checkInit } from '../../init/content.ts'
+import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
-import { validateSleep } from '../../lifecycle/sleep-timing.ts'
 import { ConfigReferenceError } from './config-references.ts'
 import type { ReconcileContext, ResolvedSettings, Subject } from '../context.ts'
 import { resolveClusterDns } from './dns.ts'
-import { listTokenGrants, resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
+import { listTokenGrants } from '../kubeconfigs/formats.ts'
 import { resolveWithdrawnRules } from '../reports/rules.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
 import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
+import { validateFields } from './field-checks.ts'
 import { resolveIssuer } from './issuer.ts'
 
 /** @throws InvalidSpecError if the spec is invalid or an immutable field has changed */
 function validateSpec({ host, states, now }: ReconcileContext, { object, state, runtime: { running } }: Subject): void {
-  const { spec, metadata } = object
-  const name = metadata.name!
+  const { spec } = object
   const scope = describeNamespaceScope(host)
-  if (name.length > MAX_NAME_LENGTH)
-    throw new InvalidSpecError(
-      `metadata.name has ${name.length} characters; use a name of at most ${MAX_NAME_LENGTH} characters`,
-    )
   if (scope !== undefined && spec.placement !== 'single')
     throw new InvalidSpecError(
       `spec.placement ${spec.placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
     )
   rejectUnknownFields(spec)
-  checkInit(spec.init)
-  resolveKubeconfigSecrets(spec.kubeconfigSecrets, { namespace: metadata.namespace!, name })
-  validateProxy(spec)
-  if (spec.nodes === 'own' && spec.isolation !== undefined)
-    throw new InvalidSpecError(
-      'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
-    )
-  validateSleep(spec, now())
+  validateFields(object, now())
   if (running !== undefined && running.immutableFingerprint !== fingerprintFields(spec, IMMUTABLE_FIELDS))
     throw new InvalidSpecError(
       `${IMMUTABLE_FIELDS.map((field) => `spec.${field}`).join(', ')} cannot be changed; restore the previous values, or delete and recreate the virtual cluster`,
@@ -109,10 +95,6 @@ async function readAuthenticationText(
   references: Set<string>,
 ): Promise<string | undefined> {
   if (spec.authenticationFrom === undefined) return undefined
-  if (spec.authentication !== undefined)
-    throw new InvalidSpecError(
-      'spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them',
-    )
   const key = JSON.stringify(spec.authenticationFrom)
   references.add(key)
   try {

@@ -1,0 +1,57 @@
+/** The checks of an effective spec that need neither the host nor the manager's state, so that a dry run has them too. */
+import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
+import { validateProxy } from '../../api/expose-proxy.ts'
+import { MAX_NAME_LENGTH, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { checkInit } from '../../init/content.ts'
+import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
+import { validateSleep } from '../../lifecycle/sleep-timing.ts'
+import { resolveDns } from '../../networking/dns-settings.ts'
+import { validateServiceRange } from '../../networking/service-range.ts'
+import { resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
+import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
+import { resolveIssuer } from './issuer.ts'
+
+type NamedSpec = Pick<VirtualCluster, 'metadata' | 'spec'>
+
+/** A client cannot read the manager's options, and assumes those that allow the most. */
+export const ASSUMED_ISOLATION: IsolationDefaults = { sandbox: 'assumed', gate: 'assumed' }
+
+/** Checks the fields that `resolveSettings` does not resolve. @throws InvalidSpecError */
+export function validateFields({ metadata, spec }: NamedSpec, now: number): void {
+  const { name = '', namespace = '' } = metadata
+  if (name.length > MAX_NAME_LENGTH)
+    throw new InvalidSpecError(
+      `metadata.name has ${name.length} characters; use a name of at most ${MAX_NAME_LENGTH} characters`,
+    )
+  checkInit(spec.init)
+  resolveKubeconfigSecrets(spec.kubeconfigSecrets, { namespace, name })
+  validateProxy(spec)
+  if (spec.nodes === 'own' && spec.isolation !== undefined)
+    throw new InvalidSpecError(
+      'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
+    )
+  validateSleep(spec, now)
+  if (spec.authentication !== undefined && spec.authenticationFrom !== undefined)
+    throw new InvalidSpecError(
+      'spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them',
+    )
+}
+
+/** Returns a message with which `resolveSettings` rejects the spec, whatever the options of the manager are. */
+export function predictSpecProblem(object: NamedSpec, now: number): string | undefined {
+  const { spec, metadata } = object
+  const { name = '', namespace = '' } = metadata
+  try {
+    validateFields(object, now)
+    checkTenantRules(spec.rules ?? {})
+    const isolation = resolveIsolation(spec.isolation, { namespace, name }, ASSUMED_ISOLATION)
+    resolveDns(spec.dns)
+    if (spec.serviceCIDR !== undefined) validateServiceRange(spec.serviceCIDR, isolation, undefined)
+    resolveAuthenticationAndAudit(spec, undefined, resolveIssuer(object))
+    return undefined
+  } catch (error) {
+    if (![TypeError, IsolationError, InvalidSpecError].some((type) => error instanceof type)) throw error
+    return (error as Error).message
+  }
+}

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { createCluster, resources } from '../index.ts'
+import { IMPORT_ANNOTATION } from '../manager/api/import.ts'
+import { rehearseStart } from './import/steps.ts'
+import { validateOnHost } from './new-cluster.ts'
+import { upgradeOnHost } from './upgrade.ts'
+
+let cluster
+let host
+before(async () => {
+  cluster = await createCluster({ nodes: 0 })
+  await cluster.manager()
+  host = { client: cluster.client, notify() {}, again: String }
+  for (const [name, spec] of Object.entries({
+    elsewhere: { namespaceSelector: { matchLabels: { team: 'other' } } },
+    invalid: { defaults: { sleep: { schedule: '0 0 31 2 *' } } },
+    exposed: { defaults: { expose: { nodePort: {} } } },
+    own: { defaults: { nodes: 'own' } },
+  }))
+    await cluster.client.create(resources.virtualclusterclasses, { metadata: { name }, spec })
+})
+after(() => cluster[Symbol.asyncDispose]())
+
+const build = (spec, metadata = {}) => ({
+  apiVersion: 'tenantry.dev/v1alpha1',
+  kind: 'VirtualCluster',
+  metadata: { name: 'a', namespace: 'default', annotations: { [IMPORT_ANNOTATION]: 'source' }, ...metadata },
+  spec,
+})
+const withSecret = (fields) => ({ kubeconfigSecrets: [{ name: 'tool', ...fields }] })
+
+test('the dry runs of create and import fail for a spec that the manager rejects', async () => {
+  for (const [spec, problem] of [
+    [{ className: 'nope' }, /spec\.className: there is no VirtualClusterClass "nope"/],
+    [{ className: 'elsewhere' }, /is not allowed in namespace "default"/],
+    [{ className: 'invalid' }, /the class "invalid" is invalid/],
+    [{ className: 'own', expose: { proxy: { host: 'a.example' } } }, /proxy: the kubelets/],
+    [{ expose: { proxy: {} } }, /spec\.expose\.proxy\.host: it is required/],
+    [{ expose: { proxy: { host: 'a.example', caBundle: 'text' } } }, /spec\.expose\.proxy\.caBundle/],
+    [withSecret({ clusterRole: 'a/b' }), /\[0\]\.clusterRole: write/],
+    [withSecret({ clusterRole: '100%' }), /\[0\]\.clusterRole: write/],
+    ...['a/b/c', 'shop/', '/ci', 'Shop/ci', 'a:b'].map((serviceAccount) => [
+      withSecret({ serviceAccount }),
+      /\[0\]\.serviceAccount: write/,
+    ]),
+    [{ dns: { hosts: [{ ip: 'none', hostnames: ['a.example'] }] } }, /spec\.dns\.hosts/],
+    [{ from: { name: 'nope' } }, /spec\.from: there is no virtual cluster "nope"/],
+  ])
+    for (const dryRun of [validateOnHost, rehearseStart]) await assert.rejects(dryRun(host, build(spec)), problem)
+})
+
+test("a dry run accepts a spec that needs its class or the manager's options", async () => {
+  for (const spec of [
+    { className: 'exposed', expose: { proxy: {} } },
+    { isolation: { profile: 'sandboxed', services: 'node' }, serviceCIDR: '10.200.0.0/16' },
+    withSecret({ clusterRole: 'system:aggregate-to-view', serviceAccount: '{name}/ci.bot' }),
+  ])
+    await validateOnHost(host, build(spec))
+})
+
+test('the dry run of an import applies the schema, also before the namespace exists', async () => {
+  for (const namespace of ['default', 'absent'])
+    await assert.rejects(rehearseStart(host, build({ weight: 0 }, { namespace })), /spec\.weight/)
+  assert.equal(await rehearseStart(host, build({}, { namespace: 'absent' })), undefined)
+})
+
+test('the dry runs of an upgrade and of an import consider the existing virtual cluster', async () => {
+  const metadata = { name: 'existing' }
+  await cluster.client.create(resources.virtualclusters, build({ paused: true }, metadata), { namespace: 'default' })
+  const upgrade = (spec) => upgradeOnHost(host, build(spec, metadata), { prunes: false, dryRun: true, seconds: 1 })
+  await upgrade(withSecret({ clusterRole: 'view' }))
+  await assert.rejects(upgrade(withSecret({ clusterRole: 'a/b' })), /clusterRole: write/)
+  assert.equal((await rehearseStart(host, build({}, metadata))).spec.paused, true)
+  const other = build({}, { ...metadata, annotations: { [IMPORT_ANNOTATION]: 'other' } })
+  await assert.rejects(rehearseStart(host, other), /already exists/)
+})
