@@ -6,6 +6,7 @@
  * The mark is a condition, because the author of a pod can set any metadata but no status.
  */
 import type { KubeObject } from '../machinery/object.ts'
+import type { PodCondition } from '../machinery/types/generated/kinds.ts'
 
 export const RESTORED_CONDITION_TYPE = 'tenantry.dev/Restored'
 
@@ -13,11 +14,7 @@ export const RESTORED_CONDITION_TYPE = 'tenantry.dev/Restored'
 const REASONS = ['WasPending', 'WasRunning', 'WasReady'] as const
 const [PENDING, RUNNING, READY, FINISHED] = [0, 1, 2, 3]
 
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly reason?: string
-}
+type Condition = Pick<PodCondition, 'type' | 'status' | 'reason'>
 
 const listConditions = (pod: KubeObject): readonly Condition[] => pod['status']?.conditions ?? []
 const findMark = (pod: KubeObject): Condition | undefined =>

@@ -117,7 +117,7 @@ test('a missing role or account gives an event, and a token works after a restor
   await expect(tool, 200)
   const messages = await eventually('two events', async () => {
     const { items } = await host.client.list(resources.events, { fieldSelector: 'reason=KubeconfigSubjectMissing' })
-    return items.length >= 2 && items.map(({ message }) => message).sort()
+    return items.length >= 2 && items.map(({ message }) => String(message)).sort()
   })
   assert.equal(messages.length, 2)
   assert.match(messages[0], /a-account: serviceAccount: .* no ServiceAccount default\/ci/)
