@@ -19,7 +19,7 @@ test('createHostVersionCheck follows an upgrade of the host at each scrape, and 
   const scrape = async (version) => {
     gitVersion = version
     await update()
-    return /^tenantry_host_version_untested (\d)$/m.exec(await registry.render())?.[1]
+    return /^tenantry_host_version_untested (\d)$/m.exec(registry.render())?.[1]
   }
   assert.equal(await scrape(`v1.${minor}.99-eks-1`), '0')
   assert.deepEqual(warnings, [])

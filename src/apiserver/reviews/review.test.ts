@@ -210,7 +210,7 @@ describe('TokenRequest', () => {
       request({}, {}, { name: 'other' }),
       'TokenRequest.authentication.k8s.io "app" is invalid: metadata.name: Invalid value: "other": must match the service account name if specified',
     )
-    assert.match(String(request({}, {}, { uid: 'other' })), /the UID in the token request \(other\) does not match/)
+    assert.match(request({}, {}, { uid: 'other' }) as string, /the UID in the token request \(other\) does not match/)
     assert.equal(request(ref('Pod')), 'pods "nope" not found')
     assert.equal(request(ref('Secret')), 'secrets "nope" not found')
     assert.equal(request(ref('Node')), 'nodes "nope" not found')
