@@ -89,49 +89,6 @@ suite('explain', () => {
     assert.deepEqual([warnings, blockers], [told, holds])
   })
 
-  test('explain names the policy that denies the ReplicaSet of a Deployment', async (t) => {
-    const namespace = 'guarded'
-    await tenant.create(resources.namespaces, { metadata: { name: namespace } })
-    const labels = { app: 'web' }
-    const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } }
-    const deploy = (name) =>
-      tenant.create(
-        resources.deployments,
-        { metadata: { name }, spec: { selector: { matchLabels: labels }, template } },
-        { namespace },
-      )
-    async function deny(name, names) {
-      const matchConstraints = {
-        namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
-        resourceRules: [{ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: names }],
-      }
-      const validations = [{ expression: "'system:masters' in request.userInfo.groups", message: 'only for masters' }]
-      await tenant.create(resources.validatingadmissionpolicies, {
-        metadata: { name },
-        spec: { matchConstraints, validations },
-      })
-      const binding = { metadata: { name }, spec: { policyName: name, validationActions: ['Deny'] } }
-      await tenant.create(resources.validatingadmissionpolicybindings, binding)
-      t.after(() => tenant.delete(resources.validatingadmissionpolicybindings, name))
-    }
-
-    await deploy('updated')
-    const explainUpdated = () => selectPod(tenant, resources.deployments, { namespace, name: 'updated' })
-    await eventually('the first version has a pod', explainUpdated)
-    await deny('sets', ['replicasets'])
-    const body = { spec: { template: { metadata: { annotations: { version: '2' } } } } }
-    await tenant.patch(resources.deployments, 'updated', { type: 'merge', body }, { namespace })
-    await eventually('the rollout is explained', async () =>
-      /cannot create its ReplicaSet: .*only for masters/.test((await explainUpdated()).blockers.join()),
-    )
-
-    // The controller can write neither an event nor the status.
-    await deny('all', ['*/*'])
-    await deploy('silent')
-    const { stderr } = await cli.run(`explain deployment/silent -n ${namespace} --kubeconfig ${file}`)
-    assert.match(stderr, /has no pods: Deployment silent cannot create its ReplicaSet: .*only for masters/)
-  })
-
   test('a pod that runs is held up by nothing', async () => {
     const { host: place, holds, changed, otherwise, given } = await explained('pod/web')
     const { metadata, spec } = await host.client.get(resources.pods, place.name, { namespace: place.namespace })
@@ -244,5 +201,49 @@ suite('explain', () => {
       const { code, stderr } = await cli.run(`explain deployment bold --cluster acme --kubeconfig ${file}`)
       return code === 1 && /Deployment "bold" has no pods: .*host/i.test(stderr)
     })
+  })
+
+  // This test leaves a pod on the host, so it comes after the one that counts the pods of a quota.
+  test('explain names the policy that denies the ReplicaSet of a Deployment', async (t) => {
+    const namespace = 'guarded'
+    await tenant.create(resources.namespaces, { metadata: { name: namespace } })
+    const labels = { app: 'web' }
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+    const deploy = (name) =>
+      tenant.create(
+        resources.deployments,
+        { metadata: { name }, spec: { selector: { matchLabels: labels }, template } },
+        { namespace },
+      )
+    async function deny(name, names) {
+      const matchConstraints = {
+        namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+        resourceRules: [{ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: names }],
+      }
+      const validations = [{ expression: "'system:masters' in request.userInfo.groups", message: 'only for masters' }]
+      await tenant.create(resources.validatingadmissionpolicies, {
+        metadata: { name },
+        spec: { matchConstraints, validations },
+      })
+      const binding = { metadata: { name }, spec: { policyName: name, validationActions: ['Deny'] } }
+      await tenant.create(resources.validatingadmissionpolicybindings, binding)
+      t.after(() => tenant.delete(resources.validatingadmissionpolicybindings, name))
+    }
+
+    await deploy('updated')
+    const explainUpdated = () => selectPod(tenant, resources.deployments, { namespace, name: 'updated' })
+    await eventually('the first version has a pod', explainUpdated)
+    await deny('sets', ['replicasets'])
+    const body = { spec: { template: { metadata: { annotations: { version: '2' } } } } }
+    await tenant.patch(resources.deployments, 'updated', { type: 'merge', body }, { namespace })
+    await eventually('the rollout is explained', async () =>
+      /cannot create its ReplicaSet: .*only for masters/.test((await explainUpdated()).blockers.join()),
+    )
+
+    // The controller can write neither an event nor the status.
+    await deny('all', ['*/*'])
+    await deploy('silent')
+    const { stderr } = await cli.run(`explain deployment/silent --cluster acme -n ${namespace} --kubeconfig ${file}`)
+    assert.match(stderr, /has no pods: Deployment silent cannot create its ReplicaSet: .*only for masters/)
   })
 })
