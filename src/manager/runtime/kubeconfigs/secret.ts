@@ -85,7 +85,7 @@ export async function writeKubeconfig(
   }
   const stored = (existing['data'] ?? {}) as StringMap
   const old = stored[DIRECT_KUBECONFIG_KEY] ?? stored[KUBECONFIG_KEY]
-  // Somebody else may have added a CA to the Secret of a cluster without a proxy.
+  // Another client may have added a CA to the Secret of a cluster without a proxy.
   const wanted = DIRECT_KUBECONFIG_KEY in stored ? { [DIRECT_KUBECONFIG_KEY]: null, [CA_KEY]: null, ...data } : data
   let copiesEnd = existing.metadata.annotations?.[COPIES_END_ANNOTATION]
   if (Object.entries(wanted).some(([key, value]) => (stored[key] ?? null) !== value) || !isOwnedBy(existing, object)) {
