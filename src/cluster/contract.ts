@@ -123,6 +123,23 @@ export interface ClusterOptions {
     /** The PEM of the CAs that sign the proxies' client certificates. */
     readonly ca: string
   }
+  /**
+   * Runs kube-apiserver and kube-controller-manager on the cluster's keyspace, behind the own API server. `startCluster`
+   * returns when kube-apiserver is ready. Such a cluster ignores `lazyStart` and is never unloaded.
+   * @default the own API server and controllers
+   */
+  readonly kubernetes?: KubernetesOptions | undefined
+}
+
+export interface KubernetesOptions {
+  /** The version of the programs, such as `v1.36.7`. */
+  readonly version: string
+  readonly featureGates?: Readonly<Record<string, boolean>> | undefined
+  /**
+   * With `directory`, the cluster runs the two programs of that folder as child processes. With `shared`, the cluster
+   * writes keys and sockets to that folder, and other containers run the programs.
+   */
+  readonly programs: { readonly directory: string } | { readonly shared: string }
 }
 
 export interface LoadHooks {
