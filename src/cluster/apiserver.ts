@@ -22,6 +22,7 @@ import { startCustomResources } from '../apiserver/crd/manager.ts'
 import { createDiscovery } from '../apiserver/discovery/discovery.ts'
 import type { Handler } from '../apiserver/exchange.ts'
 import type { ActivityMeter } from '../apiserver/http/activity.ts'
+import type { HandlerOptions } from '../apiserver/http/contract.ts'
 import { createHandler } from '../apiserver/http/handler.ts'
 import { FlowClassifier } from '../apiserver/flowcontrol/classifier.ts'
 import { buildMetrics } from '../apiserver/metrics/build.ts'
@@ -38,15 +39,37 @@ import type { Runtime } from './runtime/runtime.ts'
 import { versionInfo } from './version.ts'
 import { SERVICE_ACCOUNT_ISSUER, type ClusterOptions } from './contract.ts'
 import { RemoteClients, createRemoteClient } from './apiserver/remote-clients.ts'
-import { createEgress, createPodConnectors } from './apiserver/egress.ts'
+import { createEgress, createPodConnectors, type Egress } from './apiserver/egress.ts'
 import { createBearerTokens, createAuthenticator, getTrustSettings } from './apiserver/authentication.ts'
 import { PodPolicy, createRegistry } from './apiserver/registry.ts'
+
+/** The parts of the own API server that a kube-apiserver behind it needs. */
+export interface UpstreamParts {
+  readonly http: HandlerOptions
+  readonly api: Registry
+  readonly podPolicy: PodPolicy
+  readonly egress: Egress
+}
+
+/** See upstream/upstream.ts. */
+export interface UpstreamServer {
+  /** The options of a handler that forwards requests. */
+  readonly http: HandlerOptions
+  /** Resolves when kube-apiserver is ready. The caller calls `stop` even if it rejects. */
+  start(identity: ClusterIdentity): Promise<void>
+  finishWatches(): void
+  renew(identity: ClusterIdentity): void
+  stop(): Promise<void>
+}
+
+export type UpstreamFactory = new (options: ClusterOptions, parts: UpstreamParts) => UpstreamServer
 
 /** An API server without its listener. */
 export interface ApiServer {
   /** Resolves when the ConfigMap from which aggregated servers read the trusted CAs is stored. */
   readonly trustPublished: Promise<void>
   readonly handler: Handler
+  readonly upstream: UpstreamServer | undefined
   readonly events: Registry['events']
   readonly aggregated: Aggregator
   readonly finishWatches: Registry['finishWatches']
@@ -80,6 +103,7 @@ export function createApiServer(
   identity: ClusterIdentity,
   serviceCidr: string,
   activity?: ActivityMeter,
+  Upstream?: UpstreamFactory,
 ): ApiServer {
   const { runtime, mixed = false } = options
   const { log, now } = runtime
@@ -128,17 +152,24 @@ export function createApiServer(
     metrics,
   })
   const { catalog } = api
-  const crds = startCustomResources({ range, catalog, api, log, dialer, metrics, now })
+  const onlyReads = Upstream !== undefined
+  const crds = startCustomResources({ range, catalog, api, log, dialer, metrics, now, onlyReads })
   const identities: Identities = new WeakMap()
   const authenticate = createAuthenticator(options, identity, identities, bearers, metrics)
   const own = createClientCertificates(identity, now)
   const quotaView = podPolicy.ledger && startQuotaView(runtime, range, podPolicy.ledger)
-  const aggregator = new Aggregator({ range, catalog, api, dialer, client: own.frontProxy, log, now, uuid })
-  const trust = syncAuthenticationConfigMap({ range, api, ...getTrustSettings(identity, options), log })
+  const aggregator = new Aggregator({ range, catalog, api, dialer, client: own.frontProxy, log, now, uuid, onlyReads })
+  const trust = syncAuthenticationConfigMap({
+    range,
+    api,
+    ...getTrustSettings(identity, options),
+    log,
+    isShared: onlyReads,
+  })
   const connectors = createPodConnectors(options, egress, own.kubelets)
   const flows = new FlowClassifier(range)
   const usage = options.hostPods?.usage
-  const handler = createHandler({
+  const http: HandlerOptions = {
     api,
     authenticate,
     activity,
@@ -167,16 +198,22 @@ export function createApiServer(
     log,
     now,
     random: runtime.random,
-  })
+  }
+  const upstream = Upstream && new Upstream(options, { http, api, podPolicy, egress })
+  const handler = createHandler(upstream?.http ?? http)
   const raw = createRawHandler(() => handler, identities)
   const remotes = new RemoteClients(aggregator, (user) => createRemoteClient(runtime, handler, identities, user))
   return {
     handler: (exchange) => (issuerDocuments?.serve(exchange) === true ? Promise.resolve() : handler(exchange)),
+    upstream,
     setIssuer,
     setTokenGrants,
     trustPublished: trust.ready,
     events: api.events,
-    finishWatches: () => api.finishWatches(),
+    finishWatches() {
+      api.finishWatches()
+      upstream?.finishWatches()
+    },
     vacant: egress.vacant,
     closeDialers: () => Promise.all([dialer.close(), egress.issuerDialer.close()]),
     setAuthentication: (authentication) => bearers.set(authentication),
@@ -185,6 +222,7 @@ export function createApiServer(
     aggregated: aggregator,
     renew(next) {
       own.renew()
+      upstream?.renew(next)
       kubeconfigs.identity = next
       const { clientCa, proxyCa } = getTrustSettings(next, options)
       trust.change({ clientCa, proxyCa })

@@ -34,7 +34,7 @@ import { openRange } from './storage/keyspace.ts'
 import { computeCronDelayMs, hasActivePods } from './storage/stored-work.ts'
 import { LoadingClient } from './clients.ts'
 import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contract.ts'
-import { createApiServer, type ApiServer } from './apiserver.ts'
+import { createApiServer, type ApiServer, type UpstreamFactory } from './apiserver.ts'
 import { getTrustSettings } from './apiserver/authentication.ts'
 import { prepareKeyspace } from './prepare-keyspace.ts'
 import { LazyControllers } from './startup/lazy-controllers.ts'
@@ -65,10 +65,13 @@ interface Components {
  * Opens the cluster's keyspace and listens on its port.
  *
  * @throws StaleStateError if the stored state is older than `options.seen` allows
+ * @throws Error if kube-apiserver cannot run as `options.kubernetes` specifies
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const { range, revisionAdvanced } = await prepareKeyspace(options)
-  return EmbeddedCluster.listen(options, range, revisionAdvanced)
+  const upstream = options.kubernetes && (await import('./upstream/upstream.ts'))
+  const adapted = upstream === undefined ? options : await upstream.adaptOptions(options, options.kubernetes!)
+  const { range, revisionAdvanced } = await prepareKeyspace(adapted)
+  return EmbeddedCluster.listen(adapted, range, revisionAdvanced, upstream?.Upstream)
 }
 
 class EmbeddedCluster implements Cluster {
@@ -90,6 +93,7 @@ class EmbeddedCluster implements Cluster {
   readonly #activity: ActivityMeter
   #options: ClusterOptions
   #components: Components | undefined
+  #Upstream: UpstreamFactory | undefined
   readonly #address: string
   readonly #serviceIp: string
   readonly #identity: IdentityHolder
@@ -121,9 +125,16 @@ class EmbeddedCluster implements Cluster {
     )
   }
 
-  static async listen(options: ClusterOptions, range: Range, revisionAdvanced: boolean): Promise<Cluster> {
+  static async listen(
+    options: ClusterOptions,
+    range: Range,
+    revisionAdvanced: boolean,
+    Upstream: UpstreamFactory | undefined,
+  ): Promise<Cluster> {
     const cluster = new EmbeddedCluster(options, range)
+    cluster.#Upstream = Upstream
     await cluster.#listen(revisionAdvanced)
+    if (Upstream !== undefined) await cluster.#startUpstream()
     return cluster
   }
 
@@ -369,6 +380,19 @@ class EmbeddedCluster implements Cluster {
     this.#scheduleMaintenance()
   }
 
+  async #startUpstream(): Promise<void> {
+    // The programs need the keyspace at all times.
+    this.hold()
+    try {
+      const { server, ready } = this.#use()
+      await Promise.all([this.persisted, ready, server.trustPublished])
+      await server.upstream!.start(this.#identity.used)
+    } catch (error) {
+      await this.stop()
+      throw error
+    }
+  }
+
   #buildCallbacks(): Pick<ListenOptions, 'credentials' | 'handler'> {
     return {
       credentials: () => {
@@ -422,6 +446,7 @@ class EmbeddedCluster implements Cluster {
       identity,
       options.serviceCidr ?? DEFAULT_SERVICE_CIDR,
       this.#activity,
+      this.#Upstream,
     )
     const client = server.clientAs(undefined)
     const facts = this.#buildFacts(server)
@@ -483,6 +508,7 @@ class EmbeddedCluster implements Cluster {
 
   async #closeServer(components: Components | undefined): Promise<void> {
     if (components === undefined) return
+    await components.server.upstream?.stop()
     await components.client.close()
     await components.server.closeDialers()
     components.server.close()

@@ -125,7 +125,7 @@ export interface ClusterOptions {
   }
   /**
    * Runs kube-apiserver and kube-controller-manager on the cluster's keyspace, behind the own API server. `startCluster`
-   * returns when kube-apiserver is ready. Such a cluster ignores `lazyStart` and is never unloaded.
+   * returns when kube-apiserver is ready. Such a cluster starts at once, is never unloaded, and ignores `lazyControllers`.
    * @default the own API server and controllers
    */
   readonly kubernetes?: KubernetesOptions | undefined
@@ -140,6 +140,11 @@ export interface KubernetesOptions {
    * writes keys and sockets to that folder, and other containers run the programs.
    */
   readonly programs: { readonly directory: string } | { readonly shared: string }
+  /**
+   * Called when a child process keeps exiting after the start and is no longer restarted. The error has the end of its
+   * log. The owner then stops the cluster. @default the failure is only logged
+   */
+  onFailure?(error: Error): void
 }
 
 export interface LoadHooks {

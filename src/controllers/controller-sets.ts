@@ -145,18 +145,24 @@ type Of = (facts: ControllerFacts) => ControllerFactory | undefined
 /** Adds the kinds that start the controller lazily. Without kinds, any object that contains the `words` starts it. */
 type Entry = readonly [Of, ReadonlySet<string>?, (readonly string[])?]
 
+const KUBERNETES_SERVICE: Entry = [
+  ({ serviceIp, endpoint: { host, port } }) =>
+    // Endpoints can contain neither a host name nor a local address.
+    kubernetesServiceController({
+      clusterIP: serviceIp,
+      ...(isIP(host) !== 0 && mayBeEndpoint(host) && { address: host }),
+      port,
+    }),
+  KINDS.kubernetes,
+]
+const ROOT_CA: Entry = [({ ca }) => rootCaController({ ca }), KINDS.trust]
+const ACCOUNT_SECRETS: Entry = [({ ca, accountToken: sign }) => sign && accountSecrets({ ca, sign }), KINDS.secrets]
+const SIGNER: Entry = [({ ca }) => certificateSigner({ ca }), KINDS.requests]
+const DEVICE_CLAIMS: Entry = [() => deviceClaims, KINDS.deviceTemplates]
+
 /** The controllers that upstream runs inside kube-apiserver. */
 const SERVER: readonly Entry[] = [
-  [
-    ({ serviceIp, endpoint: { host, port } }) =>
-      // Endpoints can contain neither a host name nor a local address.
-      kubernetesServiceController({
-        clusterIP: serviceIp,
-        ...(isIP(host) !== 0 && mayBeEndpoint(host) && { address: host }),
-        port,
-      }),
-    KINDS.kubernetes,
-  ],
+  KUBERNETES_SERVICE,
   [() => flowSchemaStatusController, KINDS.flows],
   [() => legacyTokenTracking, KINDS.maps],
 ]
@@ -165,14 +171,14 @@ const SERVER: readonly Entry[] = [
 const COMMON: readonly Entry[] = [
   [() => namespaceController, KINDS.namespaces],
   [() => serviceAccountController, KINDS.accounts],
-  [({ ca }) => rootCaController({ ca }), KINDS.trust],
-  [({ ca, accountToken: sign }) => sign && accountSecrets({ ca, sign }), KINDS.secrets],
+  ROOT_CA,
+  ACCOUNT_SECRETS,
   [() => bootstrapTokenCleaner, KINDS.secrets],
   [({ bootstrapSigner: isRequested }) => (isRequested === true ? bootstrapSigner : undefined), KINDS.signed],
   [() => legacyTokenCleaner(), KINDS.secrets],
   ...SERVER,
   [() => clusterRoleAggregationController, KINDS.roles],
-  [({ ca }) => certificateSigner({ ca }), KINDS.requests],
+  SIGNER,
   [() => certificateApprover, KINDS.requests],
   [() => certificateCleaner, KINDS.requests],
   [() => deploymentController, KINDS.deployments],
@@ -187,7 +193,7 @@ const COMMON: readonly Entry[] = [
   [() => horizontalPodAutoscaling(), KINDS.autoscalers],
   [() => resourceQuotaController, KINDS.quotas],
   [() => ephemeralVolumes, KINDS.pods],
-  [() => deviceClaims, KINDS.deviceTemplates],
+  DEVICE_CLAIMS,
   [() => claimProtection, KINDS.claims],
   [() => volumeProtection, KINDS.volumes],
   [() => attributesClassProtection, KINDS.attributesClasses],
@@ -238,6 +244,12 @@ export function hostControllers(
   ]
 }
 
+const ON_SHARED_NODES: readonly Entry[] = [
+  [() => taintEvictionController, KINDS.pods],
+  [() => ownVolumeBinder, KINDS.volumes],
+  [() => scheduler({ sharesHostNodes: true }), KINDS.nodes, [`"${OWN_RESOURCES}"`]],
+]
+
 /**
  * The controllers of a virtual cluster. Its pods are scheduled, run and terminated on the host, so no controller here
  * may choose nodes or remove pods because of their nodes. The exceptions: the tenant's own taints evict pods, and pods
@@ -246,9 +258,7 @@ export function hostControllers(
 const VIRTUAL: readonly Entry[] = [
   ...COMMON.filter(([, kinds]) => kinds !== KINDS.roles),
   [() => lateClusterRoleAggregation, KINDS.roles],
-  [() => taintEvictionController, KINDS.pods],
-  [() => ownVolumeBinder, KINDS.volumes],
-  [() => scheduler({ sharesHostNodes: true }), KINDS.nodes, [`"${OWN_RESOURCES}"`]],
+  ...ON_SHARED_NODES,
 ]
 
 const asleep = ([of, kinds, words]: Entry): LazyController<ControllerFacts> =>
@@ -263,6 +273,14 @@ export const addedUserSigner = asleep([
 ])
 
 export const virtualControllers = VIRTUAL.map(asleep)
+
+/**
+ * The controllers of a virtual cluster that runs kube-controller-manager. They hold the cluster's keys, follow its
+ * renewed CA, or share their objects with the syncer.
+ */
+export const controllersBesideUpstream = [ROOT_CA, ACCOUNT_SECRETS, KUBERNETES_SERVICE, SIGNER, DEVICE_CLAIMS]
+  .concat(ON_SHARED_NODES)
+  .map(asleep)
 
 /** A substring of the label that joined nodes have. */
 const JOINS = [`"${NODES_LABEL}"`]

@@ -38,6 +38,8 @@ export interface AggregatorOptions {
   /** The client certificate that identifies this server to aggregated servers. */
   readonly client: ProxyClient
   readonly log: HttpLog
+  /** Whether a kube-apiserver writes the APIServices and their status. @default false */
+  readonly onlyReads?: boolean
   /** Milliseconds since the epoch. */
   now(): number
   uuid(): string
@@ -315,6 +317,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   }
 
   async #reconcile(remote: RemoteService, documents: boolean): Promise<void> {
+    if (this.#options.onlyReads === true) return documents ? this.#refresh(remote) : undefined
     const verdict = await checkAvailability(this.#options.range, this.#backends, remote)
     if (this.#byName(remote.name) === undefined) return
     await this.#writeAvailability(remote.name, verdict)

@@ -28,6 +28,11 @@ export interface AuthenticationConfigMapOptions {
   readonly proxyCa: string
   readonly frontProxy: FrontProxyOptions
   readonly log: HttpLog
+  /**
+   * Whether a kube-apiserver writes the ConfigMap too. Each would undo the other's writes, so after the start only missing
+   * CAs are restored. @default false
+   */
+  readonly isShared?: boolean
 }
 
 /** The data as kube-apiserver writes it. */
@@ -63,8 +68,9 @@ export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOpti
   let data = buildAuthenticationData(options)
   let stopped = false
   let working: Promise<void> | undefined
+  let isAcceptable = isRight
   const check = (): void => {
-    if (stopped || working !== undefined || isRight(range, data)) return
+    if (stopped || working !== undefined || isAcceptable(range, data)) return
     working = put(options, data)
       .catch((error: unknown) => {
         // A concurrent write won, and its event triggers another check.
@@ -81,6 +87,7 @@ export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOpti
   // The ConfigMap is not needed before the cluster serves requests.
   setImmediate(() => {
     check()
+    if (options.isShared === true) isAcceptable = hasAuthorities
     resolve(working)
   })
   return {
@@ -99,6 +106,14 @@ export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOpti
 function isRight(range: Range, data: object): boolean {
   const entry = range.latest(KEY)
   return entry !== undefined && equalJson(objectOf(entry)['data'], data)
+}
+
+function hasAuthorities(range: Range, data: object): boolean {
+  const entry = range.latest(KEY)
+  const stored = (entry && objectOf(entry)['data']) as Record<string, string> | undefined
+  return Object.entries(data as Record<string, string>).every(
+    ([key, pem]) => !key.endsWith('-ca-file') || stored?.[key]?.includes(pem.trim()) === true,
+  )
 }
 
 async function put({ range, api }: AuthenticationConfigMapOptions, data: object): Promise<void> {

@@ -26,6 +26,8 @@ export interface ApiServicesOptions {
   readonly range: Range
   readonly catalog: LiveCatalog
   readonly log: HttpLog
+  /** Whether a kube-apiserver registers the APIServices of custom resources. @default false */
+  readonly onlyReads?: boolean
   /** Milliseconds since the epoch. */
   now(): number
   uuid(): string
@@ -118,7 +120,7 @@ export class ApiServices {
 
   /** CRD changes come in bursts, so they are processed together after the burst. */
   #schedule(): void {
-    if (this.#pending || this.#closed) return
+    if (this.#pending || this.#closed || this.#options.onlyReads === true) return
     this.#pending = true
     setImmediate(() => {
       this.#pending = false

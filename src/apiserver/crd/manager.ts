@@ -46,6 +46,8 @@ export interface CustomResourcesOptions {
   readonly dialer?: Dialer
   /** @default conversions are not counted */
   readonly metrics?: Pick<ClusterMetrics, 'conversions'>
+  /** Whether a kube-apiserver writes the status of CRDs and finalizes them. @default false */
+  readonly onlyReads?: boolean
   /** Milliseconds since the epoch. */
   now(): number
 }
@@ -147,6 +149,7 @@ class Follower implements CustomResources {
   }
 
   #work(): void {
+    if (this.#options.onlyReads === true) this.#dirty.clear()
     if (this.#closed || this.#working !== undefined || this.#dirty.size === 0) return
     this.#working = this.#run().finally(() => {
       this.#working = undefined

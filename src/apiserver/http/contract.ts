@@ -2,7 +2,7 @@
 import type { Aggregation } from '../aggregation/contract.ts'
 import type { TokenObserver } from '../authn/bearer.ts'
 import type { Auditor } from '../audit/auditor.ts'
-import type { Api, Target, UserInfo } from '../contract.ts'
+import type { Api, Attributes, Target, UserInfo } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { FlowClassifier } from '../flowcontrol/classifier.ts'
@@ -12,6 +12,7 @@ import type { UsageApi } from '../usage/usage.ts'
 import type { ActivityMeter } from './activity.ts'
 import type { Query } from './query.ts'
 import type { Reply } from './reply.ts'
+import type { RequestInfo } from './request.ts'
 
 /** Structured log: one message with fields. */
 export interface HttpLog {
@@ -75,6 +76,13 @@ export interface Connection {
  */
 export type Connector = (connection: Connection) => Promise<void>
 
+/** Passes requests to a kube-apiserver on the same keyspace. */
+export interface UpstreamFront {
+  has(info: RequestInfo, user: UserInfo): boolean
+  /** Serves a request that is authenticated and not yet authorized. @throws StatusError */
+  serve(info: RequestInfo, attributes: Attributes, reply: Reply): Promise<void>
+}
+
 export interface HandlerOptions {
   readonly api: Api
   /** Authenticates the caller. Undefined results in 401. */
@@ -98,6 +106,8 @@ export interface HandlerOptions {
   readonly connectors?: Readonly<Record<string, Connector>>
   /** Group versions that other servers serve. @default none */
   readonly aggregation?: Aggregation
+  /** @default this server serves all requests */
+  readonly upstream?: UpstreamFront
   /** The endpoints at which nodes open their tunnels. @default none: 404 */
   readonly tunnels?: {
     has(path: string): boolean

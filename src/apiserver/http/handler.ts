@@ -203,7 +203,9 @@ async function respond(
     }
     try {
       const remote = options.aggregation?.find(info.path)
-      if (remote !== undefined) {
+      if (options.upstream?.has(info, user) === true) {
+        await options.upstream.serve(info, attributesOf(info, user), reply)
+      } else if (remote !== undefined) {
         authorizeRequest(options, attributesOf(info, user), reply)
         // An aggregated server runs its own admission, which must see the user of a controller too.
         const actor = user === PROCESS_USER ? reply.attribution?.actor : undefined

@@ -3,7 +3,7 @@ import { createConnectors } from '../../apiserver/connect/connectors.ts'
 import { NodeTunnels } from '../../apiserver/connect/node-tunnels.ts'
 import { rangeObjects } from '../../apiserver/connect/objects.ts'
 import { objectOf } from '../../apiserver/contract.ts'
-import type { Dialer } from '../../apiserver/dial/contract.ts'
+import type { Dialer, ServiceResolver } from '../../apiserver/dial/contract.ts'
 import { createEgressPolicy, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
 import { endpointResolver } from '../../apiserver/dial/services.ts'
 import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
@@ -15,6 +15,7 @@ import type { ClusterOptions } from '../contract.ts'
 export interface Egress {
   readonly objects: ReturnType<typeof rangeObjects>
   readonly tunnels: NodeTunnels | undefined
+  readonly services: ServiceResolver
   /** Dials webhooks, aggregated servers and kubelets. */
   readonly dialer: Dialer
   /** Dials OIDC issuers. */
@@ -29,7 +30,8 @@ export function createEgress(options: ClusterOptions, range: Range): Egress {
   const objects = rangeObjects(range)
   // The host's nodes do not open tunnels to virtual clusters.
   const tunnels = options.hostPods === undefined || mixed ? new NodeTunnels(objects) : undefined
-  const ownServices = () =>
+  const services =
+    options.services ??
     endpointResolver(
       objects,
       runtime.random,
@@ -38,13 +40,14 @@ export function createEgress(options: ClusterOptions, range: Range): Egress {
   const dials = (cluster: string, allowed: EgressOptions | undefined): Dialer =>
     runtime.dials.createDialer({
       cluster,
-      services: options.services ?? ownServices(),
+      services,
       vacant,
       ...(allowed === undefined ? {} : { policy: createEgressPolicy(allowed) }),
     })
   return {
     objects,
     tunnels,
+    services,
     dialer: dials(options.id, options.egress),
     // Issuers come from the cluster's configuration, whose author is allowed to name external hosts.
     issuerDialer: dials(`${options.id} issuers`, options.egress && { ...options.egress, outside: true }),

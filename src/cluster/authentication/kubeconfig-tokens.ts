@@ -78,7 +78,10 @@ export function renewTokens(text: string, secret: string, adminKey: string, now:
   return renewed
 }
 
-const formatGrantName = ({ secret }: TokenGrant): string => `tenantry:kubeconfig:${secret.replace('/', ':')}`
+/** The start of the group of each grant. */
+export const GRANT_PREFIX = 'tenantry:kubeconfig:'
+
+const formatGrantName = ({ secret }: TokenGrant): string => `${GRANT_PREFIX}${secret.replace('/', ':')}`
 
 function buildUser(grant: TokenGrant): UserInfo {
   const [own, account] = [formatGrantName(grant), grant.serviceAccount]

@@ -1,0 +1,144 @@
+/** The command lines of kube-apiserver and kube-controller-manager. Pure, because a pod gets them before its cluster starts. */
+import { FRONT_PROXY_NAME } from '../../apiserver/authn/front-proxy.ts'
+import { SERVICE_ACCOUNT_ISSUER, type KubernetesOptions } from '../contract.ts'
+
+export interface FlagOptions extends Pick<KubernetesOptions, 'version' | 'featureGates'> {
+  /** The folder with the keys and sockets, as the programs see it. */
+  readonly folder: string
+  /** As `ClusterOptions.serviceCidr`. */
+  readonly serviceCidr: string
+  readonly ports: Pick<Ports, 'apiServer'>
+}
+
+/** Ports on the loopback address. */
+export interface Ports {
+  readonly apiServer: number
+  /** The own API server's listener for kube-controller-manager. */
+  readonly controllers: number
+}
+
+/** The ports with `programs.shared`. They are fixed, because the programs outlive the cluster in their pod. */
+export const SHARED_PORTS: Ports = { apiServer: 10_994, controllers: 10_995 }
+export const LOOPBACK = '127.0.0.1'
+
+/** The cluster writes this file last, when the programs can start. */
+export const READY_FILE = 'ready'
+
+/** The other contents of the folder. */
+export const FILES = {
+  etcdSocket: 'etcd.sock',
+  serviceEgressSocket: 'services.sock',
+  urlEgressSocket: 'urls.sock',
+  egressConfig: 'egress.json',
+  authorizationConfig: 'authorization.json',
+  controllersConfig: 'controllers.json',
+  localCa: 'local-ca.json',
+  serving: 'serving.pem',
+  clusterCa: 'cluster-ca.crt',
+  frontProxyCa: 'front-proxy-ca.crt',
+  frontProxyClient: 'front-proxy-client.pem',
+  unusedSigningKey: 'unused-signing.key',
+  unusedVerificationKey: 'unused-verification.pub',
+} as const
+
+const DISABLED_CONTROLLERS = [
+  // The host decides about nodes, and about the pods and volumes on them.
+  'node-ipam-controller',
+  'node-lifecycle-controller',
+  'pod-garbage-collector-controller',
+  'ttl-controller',
+  'persistentvolume-attach-detach-controller',
+  'persistentvolume-binder-controller',
+  'persistentvolume-expander-controller',
+  // See `controllersBesideUpstream`.
+  'certificatesigningrequest-signing-controller',
+  'serviceaccount-token-controller',
+  'root-ca-certificate-publisher-controller',
+  'taint-eviction-controller',
+  'resourceclaim-controller',
+]
+
+const UNSUPPORTED_GATES: ReadonlyMap<string, string> = new Map([
+  ['AllAlpha', 'it would include unsupported gates; name each gate instead'],
+  ['AllBeta', 'it would include unsupported gates; name each gate instead'],
+  ['CBORServingAndStorage', 'the store holds only JSON; remove the gate'],
+])
+
+/** Returns why a feature gate cannot be set. Only the programs know whether their version has the gate. */
+export function findGateProblem(name: string): string | undefined {
+  if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(name))
+    return `${JSON.stringify(name)} is not the name of a feature gate, such as ImageVolume`
+  const reason = UNSUPPORTED_GATES.get(name)
+  return reason && `the feature gate ${name} is not supported: ${reason}`
+}
+
+export const parseMinorVersion = (version: string): number => Number(/^v1\.(\d+)\.\d+/.exec(version)?.[1])
+
+/** @throws Error for a gate that {@link findGateProblem} rejects */
+export function buildApiServerFlags(options: FlagOptions): string[] {
+  const at = (file: string): string => `${options.folder}/${file}`
+  return [
+    `--etcd-servers=unix://${at(FILES.etcdSocket)}`,
+    '--storage-media-type=application/json',
+    '--etcd-compaction-interval=0',
+    `--bind-address=${LOOPBACK}`,
+    `--advertise-address=${LOOPBACK}`,
+    `--secure-port=${options.ports.apiServer}`,
+    `--tls-cert-file=${at(FILES.serving)}`,
+    `--tls-private-key-file=${at(FILES.serving)}`,
+    // Without a client CA and the cluster's token key, the front proxy's certificate is the only valid credential.
+    '--anonymous-auth=false',
+    `--requestheader-client-ca-file=${at(FILES.frontProxyCa)}`,
+    `--requestheader-allowed-names=${FRONT_PROXY_NAME}`,
+    '--requestheader-username-headers=X-Remote-User',
+    '--requestheader-group-headers=X-Remote-Group',
+    '--requestheader-extra-headers-prefix=X-Remote-Extra-',
+    ...(parseMinorVersion(options.version) >= 33 ? ['--requestheader-uid-headers=X-Remote-Uid'] : []),
+    `--proxy-client-cert-file=${at(FILES.frontProxyClient)}`,
+    `--proxy-client-key-file=${at(FILES.frontProxyClient)}`,
+    `--service-account-issuer=${SERVICE_ACCOUNT_ISSUER}`,
+    `--service-account-signing-key-file=${at(FILES.unusedSigningKey)}`,
+    `--service-account-key-file=${at(FILES.unusedVerificationKey)}`,
+    // The webhook knows the roles of limited kubeconfigs, which have no stored binding.
+    '--authorization-mode=Node,RBAC,Webhook',
+    `--authorization-webhook-config-file=${at(FILES.authorizationConfig)}`,
+    '--authorization-webhook-version=v1',
+    '--authorization-webhook-cache-authorized-ttl=1ms',
+    '--authorization-webhook-cache-unauthorized-ttl=1ms',
+    '--enable-admission-plugins=NodeRestriction',
+    // The pod guard decides.
+    '--allow-privileged=true',
+    `--egress-selector-config-file=${at(FILES.egressConfig)}`,
+    '--endpoint-reconciler-type=none',
+    `--service-cluster-ip-range=${options.serviceCidr}`,
+    // The host assigns node ports from its own range.
+    '--service-node-port-range=1-65535',
+    // These would show a tenant the files in /var/log and the memory of the process.
+    '--enable-logs-handler=false',
+    '--profiling=false',
+    ...buildGateFlags(options),
+  ]
+}
+
+/** @throws Error for a gate that {@link findGateProblem} rejects */
+export function buildControllerManagerFlags(options: Omit<FlagOptions, 'serviceCidr' | 'ports'>): string[] {
+  return [
+    `--kubeconfig=${options.folder}/${FILES.controllersConfig}`,
+    `--root-ca-file=${options.folder}/${FILES.clusterCa}`,
+    `--controllers=${['*', 'token-cleaner-controller', ...DISABLED_CONTROLLERS.map((name) => `-${name}`)].join(',')}`,
+    '--use-service-account-credentials=true',
+    // The store already admits only one control plane.
+    '--leader-elect=false',
+    '--secure-port=0',
+    ...buildGateFlags(options),
+  ]
+}
+
+function buildGateFlags({ featureGates = {} }: Pick<FlagOptions, 'featureGates'>): string[] {
+  const gates = Object.entries(featureGates).map(([name, isOn]) => {
+    const problem = findGateProblem(name)
+    if (problem !== undefined) throw new Error(problem)
+    return `${name}=${String(isOn === true)}`
+  })
+  return gates.length === 0 ? [] : [`--feature-gates=${gates.toSorted().join(',')}`]
+}
