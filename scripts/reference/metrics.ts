@@ -10,6 +10,7 @@ import { Registry } from '../../src/apiserver/metrics/registry.ts'
 import { RequestMetrics } from '../../src/apiserver/metrics/requests.ts'
 import { waitMetrics } from '../../src/apiserver/metrics/waits.ts'
 import { WatchMetrics } from '../../src/apiserver/metrics/watches.ts'
+import { registerEtcdFailures } from '../../src/cluster/runtime/etcd-metrics.ts'
 import { registerProcessMetrics } from '../../src/cluster/runtime/process-metrics.ts'
 import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
 import { createCluster } from '../../src/index.ts'
@@ -62,6 +63,7 @@ export function ofProcess(): readonly Metric[] {
   registerHealthMetrics(registry, { host: check, hostVersion, store: check, dataDir: '', steady: () => 0 })
   waitMetrics(registry)
   registerQueueMetrics(registry, () => 0)
+  registerEtcdFailures(registry)
   registerProcessMetrics(registry)
   return sorted(registry.metrics)
 }

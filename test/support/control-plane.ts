@@ -32,6 +32,8 @@ export interface ControlPlaneOptions {
   readonly controllers?: boolean
   /** Front proxies and aggregated servers, which are called at their endpoints. @default false */
   readonly frontProxy?: boolean
+  /** The socket of Tenantry's etcd adapter. @default none: etcd is started */
+  readonly adapter?: string
   /** More arguments for kube-apiserver. */
   readonly apiserver?: readonly string[]
   /** More arguments for kube-scheduler. */
@@ -66,8 +68,10 @@ const LOCAL = [
   '--endpoint-reconciler-type=none',
 ]
 
+const ON_ADAPTER = ['--storage-media-type=application/json', '--etcd-compaction-interval=0']
+
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
-  const { site } = options
+  const { site, adapter } = options
   const dir = mkdtempSync(join(site?.dir ?? tmpdir(), 'tenantry-control-plane-'))
   const file = (name: string, text?: string): string => {
     if (text !== undefined) writeFileSync(join(dir, name), text, { mode: 0o600 })
@@ -130,6 +134,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
 
   const [client, peer, secure] = [await freePort(), await freePort(), await freePort()]
   const url = `https://127.0.0.1:${secure}`
+  const etcd = adapter === undefined ? `http://127.0.0.1:${client}` : `unix://${adapter}`
   const kubeconfig = kubeconfigText(url, ca.certificate, admin.certificate, admin.key)
   const kubeconfigFile = file('kubeconfig', kubeconfig)
   const processes = new Processes(site?.launcher)
@@ -145,18 +150,19 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   }
   const started = performance.now()
   try {
-    start('etcd', [
-      `--data-dir=${join(dir, 'etcd')}`,
-      `--listen-client-urls=http://127.0.0.1:${client}`,
-      `--advertise-client-urls=http://127.0.0.1:${client}`,
-      `--listen-peer-urls=http://127.0.0.1:${peer}`,
-      `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
-      `--initial-cluster=default=http://127.0.0.1:${peer}`,
-      '--log-level=error',
-    ])
+    if (adapter === undefined)
+      start('etcd', [
+        `--data-dir=${join(dir, 'etcd')}`,
+        `--listen-client-urls=http://127.0.0.1:${client}`,
+        `--advertise-client-urls=http://127.0.0.1:${client}`,
+        `--listen-peer-urls=http://127.0.0.1:${peer}`,
+        `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
+        `--initial-cluster=default=http://127.0.0.1:${peer}`,
+        '--log-level=error',
+      ])
     // prettier-ignore
     const apiserver = [
-      `--etcd-servers=http://127.0.0.1:${client}`, `--secure-port=${secure}`,
+      `--etcd-servers=${etcd}`, ...(adapter === undefined ? [] : ON_ADAPTER), `--secure-port=${secure}`,
       `--tls-cert-file=${server.crt}`, `--tls-private-key-file=${server.keyFile}`, `--client-ca-file=${caFile}`,
       `--service-account-key-file=${saPub}`, `--service-account-signing-key-file=${saKey}`, '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
       '--authorization-mode=Node,RBAC', '--allow-privileged=true', ...(site === undefined ? LOCAL : siteFlags(site)),
@@ -199,7 +205,6 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       ])
       control('kube-scheduler', [...common, ...(options.scheduler ?? [])])
     }
-    const etcd = `http://127.0.0.1:${client}`
     return { url, etcd, kubeconfig, readyAfter, dir, pids, restart, [Symbol.asyncDispose]: dispose }
   } catch (error) {
     await dispose()

@@ -57,7 +57,7 @@ export function createHandler(options: HandlerOptions): Handler {
 }
 
 /** Maps a store failure to a Status. The store logs the details for the administrator, and clients retry. */
-function unwritten({ code }: StoreError): StatusError {
+export function unwritten({ code }: StoreError): StatusError {
   // Clients repeat any request that has a Retry-After, so a write that may have taken effect must not have one.
   if (code === 'unknown')
     return errors.timeout('Timeout: the database has not confirmed the write, which may still take effect')

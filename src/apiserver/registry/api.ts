@@ -8,7 +8,7 @@ import type { ResourceInfo } from '../../machinery/types/table.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { Range } from '../../store/contract.ts'
 import { createChain } from '../admission/chain.ts'
-import type { AdmissionPlugin } from '../admission/contract.ts'
+import type { AdmissionPlugin, ClusterState } from '../admission/contract.ts'
 import { defaultPlugins } from '../admission/plugins.ts'
 import { ClusterMetrics } from '../metrics/cluster.ts'
 import { bindPod } from '../subresources/binding.ts'
@@ -19,6 +19,7 @@ import type { BookmarkTicker } from './read/bookmarks.ts'
 import { processBookmarks } from './read/bookmarks.ts'
 import type { LiveCatalog } from './catalog.ts'
 import { createCatalog } from './catalog.ts'
+import { stateOf } from './cluster-state.ts'
 import { admitConnection } from './connection.ts'
 import type { Core } from './core.ts'
 import { EventExpiry } from './delete/event-expiry.ts'
@@ -84,6 +85,9 @@ export interface Registry extends Api {
   readonly catalog: LiveCatalog
   readonly range: Range
   readonly events: EventExpiry
+  /** With `limiter`, for writes that reach the keyspace without these verbs. */
+  readonly state: ClusterState
+  readonly limiter: Core['limiter']
   /** Ends all watches, so that their clients can resume from the current revision on a server without history. */
   finishWatches(): void
 }
@@ -133,6 +137,10 @@ export function createApi(options: ApiOptions): Registry {
     authorizer,
     range,
     events: core.events,
+    get state() {
+      return stateOf(core)
+    },
+    limiter: core.limiter,
     finishWatches: () => Array.from(core.watches).forEach((finish) => finish()),
     async get(call, target, at) {
       enter(call, 'get', target)

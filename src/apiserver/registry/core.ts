@@ -113,7 +113,7 @@ const COMMIT_WAIT = 10_000
  * Resolves once `entry` is committed. A response must not expose state that a crash could roll back.
  * @throws StatusError 504 when the write does not commit
  */
-export async function waitForCommit(range: Range, entry: Entry): Promise<void> {
+export async function waitForCommit(range: Range, entry: Pick<Entry, 'key' | 'revision'>): Promise<void> {
   if (entry.revision <= range.revision) return
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const prefix = entry.key.slice(0, entry.key.indexOf('/', entry.key.indexOf('/') + 1) + 1)

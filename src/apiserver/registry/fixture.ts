@@ -57,6 +57,8 @@ export async function testCluster(options: Partial<ApiOptions> = {}): Promise<Te
     },
   }
   for (const name of ['default', 'kube-system']) {
+    // A keyspace with bootstrap objects has them already.
+    if (range.get(`core/namespaces//${name}`) !== undefined) continue
     await cluster.create('v1/namespaces', { metadata: { name } })
     await cluster.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: name } })
   }

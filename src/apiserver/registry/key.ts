@@ -41,11 +41,15 @@ const RENAMED: Readonly<Record<string, string>> = {
 }
 const GROUPED: ReadonlySet<string> = new Set(['apiextensions.k8s.io', 'apiregistration.k8s.io'])
 
-/** The object's key in upstream's etcd, which some of upstream's errors include. */
-export function upstreamKey({ resource: { info, custom, prefix }, namespace, name }: Target): string {
+/** The prefix of a resource's keys in upstream's etcd, below `--etcd-prefix`. */
+export function upstreamPrefix({ info, custom, prefix }: ServedResource): string {
   const grouped = custom !== undefined || GROUPED.has(info.group)
-  const place = RENAMED[prefix] ?? (grouped ? `${info.group}/${info.resource}` : info.resource)
-  return info.namespaced ? `/${place}/${namespace}/${name}` : `/${place}/${name}`
+  return `/${RENAMED[prefix] ?? (grouped ? `${info.group}/${info.resource}` : info.resource)}/`
+}
+
+/** The object's key in upstream's etcd, which some of upstream's errors include. */
+export function upstreamKey({ resource, namespace, name }: Target): string {
+  return upstreamPrefix(resource) + (resource.info.namespaced ? `${namespace}/${name}` : name)
 }
 
 /** The prefix of a list: one namespace, or everything. */

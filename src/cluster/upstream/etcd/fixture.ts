@@ -1,0 +1,73 @@
+/** Test fixture: the etcd adapter beside a registry, on one keyspace. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { defaultPlugins } from '../../../apiserver/admission/plugins.ts'
+import type { PodGuard } from '../../../apiserver/admission/pod-guard.ts'
+import { Registry } from '../../../apiserver/metrics/registry.ts'
+import { testCluster, type TestCluster } from '../../../apiserver/registry/fixture.ts'
+import type { StoreLimits } from '../../../apiserver/registry/store-limit.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { Range, Store } from '../../../store/contract.ts'
+import { memoryStore } from '../../../store/memory.ts'
+import { PodPolicy } from '../../apiserver/registry.ts'
+import { silentLog } from '../../log.ts'
+import { registerEtcdFailures } from '../../runtime/etcd-metrics.ts'
+import { openRange } from '../../storage/keyspace.ts'
+import { startEtcdAdapter } from './adapter.ts'
+
+export interface TestAdapterOptions {
+  readonly store?: Store
+  readonly podGuard?: PodGuard
+  readonly storeLimits?: StoreLimits
+  readonly webhookConfiguration?: KubeObject
+  readonly now?: () => number
+}
+
+export interface TestAdapter extends AsyncDisposable {
+  readonly socketPath: string
+  readonly range: Range
+  readonly own: TestCluster
+  readonly podPolicy: PodPolicy
+  /** The series of the failure metric: `method="Txn",reason="rejected"} 1`. */
+  listFailures(): string[]
+  /** Starts another adapter on the same socket and keyspace. */
+  restart(): Promise<void>
+}
+
+export async function startTestAdapter(options: TestAdapterOptions = {}): Promise<TestAdapter> {
+  const { store = memoryStore(), storeLimits, webhookConfiguration, now = Date.now } = options
+  const range = await openRange(store, 'test', undefined)
+  const podPolicy = new PodPolicy(options.podGuard, range, false)
+  const plugins = defaultPlugins(podPolicy.ledger === undefined ? {} : { ledger: podPolicy.ledger })
+  const own = await testCluster({ range, plugins, now, ...(storeLimits !== undefined && { storeLimits }) })
+  const folder = mkdtempSync(join(tmpdir(), 'tenantry-etcd-'))
+  const socketPath = join(folder, 'etcd.sock')
+  const metrics = new Registry()
+  const runtime = { log: silentLog, now, etcdFailures: registerEtcdFailures(metrics) }
+  const start = (): Promise<AsyncDisposable> =>
+    startEtcdAdapter({
+      socketPath,
+      registry: own.api,
+      podPolicy,
+      runtime,
+      ...(webhookConfiguration !== undefined && { webhookConfiguration }),
+    })
+  let adapter = await start()
+  return {
+    socketPath,
+    range,
+    own,
+    podPolicy,
+    listFailures: () => metrics.render().match(/method=.*/g) ?? [],
+    async restart() {
+      await adapter[Symbol.asyncDispose]()
+      adapter = await start()
+    },
+    async [Symbol.asyncDispose]() {
+      await adapter[Symbol.asyncDispose]()
+      await store.close()
+      rmSync(folder, { recursive: true })
+    },
+  }
+}

@@ -1,0 +1,102 @@
+/** Maps kube-apiserver's etcd keys to those of a keyspace. Only built-in resources and those of CRDs have a mapping. */
+import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
+import type { LiveCatalog } from '../../../apiserver/registry/catalog.ts'
+import { prefixOf, upstreamPrefix } from '../../../apiserver/registry/key.ts'
+import { ownsKeyPrefix } from '../../../machinery/kinds/crd/reserved.ts'
+import type { Entry, Range } from '../../../store/contract.ts'
+import { unsupported, type KeyRange } from './requests.ts'
+import type { KeyValue } from './responses.ts'
+
+/** The default of `--etcd-prefix`. */
+const ROOT = '/registry'
+const CRDS = prefixOf('apiextensions.k8s.io', 'customresourcedefinitions')
+/** State that kube-apiserver rebuilds when it is missing: its allocation bitmaps and the addresses of its replicas. */
+const PRIVATE = ['ranges', 'masterleases', 'peerserverleases']
+
+/** The keys of one resource on both sides. */
+export interface Location {
+  /** Ends with a slash. */
+  readonly etcdPrefix: string
+  /** For a cluster-scoped resource, this includes the empty namespace. */
+  readonly prefix: string
+  readonly range: Range
+  /** In its storage version. Undefined for kube-apiserver's private keys. */
+  readonly resource: ServedResource | undefined
+}
+
+export const toStoreKey = ({ etcdPrefix, prefix }: Location, key: string): string =>
+  prefix + key.slice(etcdPrefix.length)
+
+export const toKeyValue = ({ etcdPrefix, prefix }: Location, { key, bytes, revision, created }: Entry): KeyValue => ({
+  key: etcdPrefix + key.slice(prefix.length),
+  bytes,
+  revision,
+  created,
+})
+
+/** Returns the etcd prefix that a range lies in. Its end is that prefix with `0`, the character after the slash. */
+export function findRangePrefix({ key, end }: KeyRange): string {
+  const prefix = `${end.slice(0, -1)}/`
+  if (!end.endsWith('0') || !key.startsWith(prefix)) throw unsupported(`the key range from ${key} to ${end}`)
+  return prefix
+}
+
+export class KeyMap {
+  readonly #range: Range
+  readonly #known = new Map<string, Location>()
+
+  /** @param scratch holds the private keys, so that no backup or fork has them */
+  constructor(range: Range, catalog: LiveCatalog, scratch: Range) {
+    this.#range = range
+    for (const served of catalog.all()) {
+      if (served.custom !== undefined || !served.info.verbs.includes('watch')) continue
+      const resource = catalog.storage(served)
+      const etcdPrefix = ROOT + upstreamPrefix(resource)
+      this.#known.set(etcdPrefix, this.#locate(etcdPrefix, resource))
+    }
+    for (const name of PRIVATE) {
+      const etcdPrefix = `${ROOT}/${name}/`
+      this.#known.set(etcdPrefix, { etcdPrefix, prefix: `private/${name}/`, range: scratch, resource: undefined })
+    }
+  }
+
+  /** Returns undefined for a key that holds nothing and cannot be written. */
+  find(key: string): Location | undefined {
+    if (!key.startsWith(`${ROOT}/`)) return undefined
+    const [first, second, third] = key.slice(ROOT.length + 1).split('/', 3)
+    if (second === undefined) return undefined
+    const short = this.#known.get(`${ROOT}/${first}/`)
+    if (short !== undefined || third === undefined) return short
+    const etcdPrefix = `${ROOT}/${first}/${second}/`
+    return this.#known.get(etcdPrefix) ?? this.#findCustom(etcdPrefix, first!, second)
+  }
+
+  /** Reads the CRD itself, because the catalog has it only once it is established and while it serves a version. */
+  #findCustom(etcdPrefix: string, group: string, plural: string): Location | undefined {
+    const entry = this.#range.get(`${CRDS}/${plural}.${group}`)
+    const crd = entry && objectOf(entry)
+    if (crd === undefined || !ownsKeyPrefix(crd) || crd['spec'].group !== group) return undefined
+    const { names, scope } = crd['spec']
+    const info = {
+      group,
+      version: '',
+      resource: plural,
+      singular: names.singular,
+      kind: names.kind,
+      listKind: names.listKind,
+      namespaced: scope === 'Namespaced',
+      verbs: [],
+      shortNames: [],
+      categories: [],
+      subresources: [],
+      groupPriority: 0,
+      versionPriority: 0,
+    }
+    return this.#locate(etcdPrefix, { info, prefix: prefixOf(group, plural), subresources: new Map() })
+  }
+
+  #locate(etcdPrefix: string, resource: ServedResource): Location {
+    const prefix = resource.info.namespaced ? resource.prefix : `${resource.prefix}/`
+    return { etcdPrefix, prefix, range: this.#range, resource }
+  }
+}

@@ -1,0 +1,55 @@
+/** Converts a value that kube-apiserver writes into the object that the own API server would store. */
+import type { ServedResource } from '../../../apiserver/contract.ts'
+import { groupResource } from '../../../apiserver/registry/core.ts'
+import { orderedMeta, orderFields } from '../../../apiserver/registry/stored.ts'
+import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
+import { normalize } from '../../../machinery/codec/normalize.ts'
+import { isObject } from '../../../machinery/json-value.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { errors } from '../../../machinery/status.ts'
+import { typeTable } from '../../../machinery/types/index.ts'
+import { unsupported } from './requests.ts'
+
+const OPENING_BRACE = 0x7b
+
+/**
+ * The guards and the syncer know only the fields of the type table, so no other field is stored.
+ *
+ * @throws StatusError if the value is not the object of this key, or sets an unknown field
+ */
+export function decodeValue(resource: ServedResource, key: string, bytes: Buffer): KubeObject {
+  if (bytes[0] !== OPENING_BRACE) throw unsupported('this encoding: set --storage-media-type=application/json')
+  const { group, version, kind, type } = resource.info
+  const value = decodeJsonBytes(bytes).value as KubeObject
+  const { name = '', namespace = '' } = isObject(value.metadata) ? value.metadata : {}
+  const forbid = (why: string): Error => errors.forbidden(groupResource(resource), name, why)
+  const { apiVersion = '' } = value
+  const [, writtenGroup = ''] = apiVersion.split('/').reverse()
+  const isAtKey = key === `${resource.prefix}${namespace}/${name}` && name !== '' && key.split('/').length === 4
+  // The kind of a custom resource changes with its CRD.
+  if (!isAtKey || writtenGroup !== group || (type !== undefined && value.kind !== kind))
+    throw forbid(`its type, name or namespace does not match the key ${key}`)
+  if (type === undefined) return toStoredForm(value, value.kind ?? kind, apiVersion)
+
+  const { object, unknown } = normalize(value, typeTable.type(type))
+  // An older release may always write a field that was removed since. Its zero value says nothing.
+  const [field] = unknown.length === 0 ? [] : normalize(omitZeros(value), typeTable.type(type)).unknown
+  if (field !== undefined)
+    throw forbid(
+      `Tenantry does not know the field ${field} and cannot check it: remove it, or turn off its gate in spec.kubernetes.featureGates of the VirtualCluster`,
+    )
+  // kube-apiserver stores a newly stable resource in its last beta version, whose fields are the same.
+  return toStoredForm(object as KubeObject, kind, group === '' ? version : `${group}/${version}`)
+}
+
+function toStoredForm(object: KubeObject, kind: string, apiVersion: string): KubeObject {
+  // The encoder fills in the resourceVersion at this position.
+  const metadata = orderedMeta({ ...object.metadata, resourceVersion: '' })
+  return Object.assign(orderFields(object, kind, apiVersion), { metadata })
+}
+
+function omitZeros(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(omitZeros)
+  if (!isObject(value) || JSON.isRawJSON(value)) return value
+  return Object.fromEntries(Object.entries(value).flatMap(([name, inner]) => (inner ? [[name, omitZeros(inner)]] : [])))
+}

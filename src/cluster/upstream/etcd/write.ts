@@ -1,0 +1,141 @@
+/** etcd's Txn call: one compare-and-swap, guarded in the tick of the write and acknowledged after its commit. */
+import { CLUSTER_QUOTA_NAME, isMirroredFromHost } from '../../../apiserver/cluster-quota/contract.ts'
+import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
+import type { Registry } from '../../../apiserver/registry/api.ts'
+import { groupResource, waitForCommit } from '../../../apiserver/registry/core.ts'
+import { createReencoder } from '../../../apiserver/registry/stored.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import { isObject } from '../../../machinery/json-value.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { errors } from '../../../machinery/status.ts'
+import { copyBytes } from '../../../store/bytes.ts'
+import type { Entry, Range } from '../../../store/contract.ts'
+import { EVENTS_PREFIX } from '../../../store/usage.ts'
+import { GrpcCode, GrpcError } from './grpc.ts'
+import type { Change, WriteGuards } from './guards.ts'
+import { toKeyValue, toStoreKey } from './keys.ts'
+import type { ReadSource } from './read.ts'
+import type { TxnRequest } from './requests.ts'
+import { NO_VALUE, type TxnResponse } from './responses.ts'
+import { decodeValue } from './values.ts'
+
+export interface WriteTarget extends ReadSource {
+  readonly guards: WriteGuards
+  readonly events: Pick<Registry['events'], 'created'>
+}
+
+/** etcd's default limit. The own API server stores larger objects, which can be updated but not grow. */
+const MAX_VALUE_BYTES = 1.5 * (1 << 20)
+const QUOTA_VIEW_KEY = `core/resourcequotas/default/${CLUSTER_QUOTA_NAME}`
+/** These controllers of kube-apiserver report every Service, because the host has allocated its addresses. */
+const REPAIR_CONTROLLERS: ReadonlySet<unknown> = new Set([
+  'ipallocator-repair-controller',
+  'portallocator-repair-controller',
+])
+
+/** @throws StatusError, StoreError, GrpcError */
+export async function transact(target: WriteTarget, request: TxnRequest): Promise<TxnResponse> {
+  const { expect, value } = request
+  const location = target.keys.find(request.key)
+  if (location === undefined)
+    throw errors.badRequest(
+      `Tenantry does not store the key ${request.key}: its resource is not built in and has no CRD`,
+    )
+  const { range, resource } = location
+  const key = toStoreKey(location, request.key)
+  const { fixed } = target
+  for (;;) {
+    const previous = key === fixed?.key ? fixed : range.get(key)
+    if ((previous?.revision ?? 0) !== expect) {
+      const current = previous === undefined ? [] : [toKeyValue(location, previous)]
+      return { revision: range.revision, outcome: 'conflict', ...(request.getsOnFailure && { current }) }
+    }
+    if (key === fixed?.key)
+      throw errors.forbidden(
+        groupResource(resource!),
+        objectOf(fixed).metadata.name!,
+        "it applies the host administrator's settings and cannot be changed or deleted",
+      )
+    // A pending write may still fail, so it decides no comparison.
+    const isPending = (range.latest(key)?.revision ?? 0) !== expect
+    const wait = isPending
+      ? waitForCommit(range, { key, revision: range.revision + 1 })
+      : resource && target.guards.whenReady(resource)
+    if (wait !== undefined) {
+      await wait
+      continue
+    }
+    const outcome = value === undefined ? 'delete' : 'put'
+    if (value === undefined && previous === undefined) return { revision: range.revision, outcome }
+    const written =
+      resource === undefined ? writePrivate(range, key, value) : writeObject(target, resource, key, value, previous)
+    return { revision: await written, outcome }
+  }
+}
+
+async function writePrivate(range: Range, key: string, value: Buffer | undefined): Promise<number> {
+  const bytes = value === undefined ? NO_VALUE : copyBytes(value)
+  const [entry] = await range.write([{ type: value === undefined ? 'delete' : 'put', key, encode: () => ({ bytes }) }])
+  range.compact(range.revision)
+  return entry!.revision
+}
+
+/** Returns the revision that kube-apiserver reports as the object's resourceVersion. */
+async function writeObject(
+  { range, guards, events }: WriteTarget,
+  resource: ServedResource,
+  key: string,
+  value: Buffer | undefined,
+  previous: Entry | undefined,
+): Promise<number> {
+  const expect = previous?.revision ?? 0
+  if (value === undefined) {
+    guards.check({ resource, key, object: undefined, previous })
+    const [entry] = await range.write([{ type: 'delete', key, expect, encode: createReencoder(objectOf(previous!)) }])
+    return entry!.revision
+  }
+  if (value.length > Math.max(MAX_VALUE_BYTES, previous?.bytes.length ?? 0))
+    throw new GrpcError(GrpcCode.invalidArgument, 'etcdserver: request is too large')
+  const object = decodeValue(resource, key, value)
+  const isNewEvent = previous === undefined && resource.prefix === EVENTS_PREFIX
+  if (isNewEvent && REPAIR_CONTROLLERS.has(object['reportingComponent'])) return range.revision
+  const old = previous && objectOf(previous)
+  if (old !== undefined && isMirroredFromHost(old) && keepsStatus(key, object, old)) object['status'] = old['status']
+  const change: Change = { resource, key, object, previous }
+  guards.check(change)
+  // kube-apiserver detects an update without effect by comparing bytes, and the stored bytes differ from its own.
+  if (old !== undefined && isUnchanged(object, old)) return expect
+  const [entry] = await range.write([{ type: 'put', key, expect, encode: guards.reserve(change) }])
+  if (isNewEvent) events.created()
+  return entry!.revision
+}
+
+const isUnchanged = (object: KubeObject, old: KubeObject): boolean =>
+  equalJson(object, { ...old, metadata: { ...old.metadata, resourceVersion: '' } })
+
+/** Whether an update of a mirrored object changes its status only as a side effect. */
+function keepsStatus(key: string, object: KubeObject, old: KubeObject): boolean {
+  // The quota admission of kube-apiserver writes this status, and admits no pod if that fails.
+  if (key === QUOTA_VIEW_KEY) {
+    if (!equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)) return false
+    object.metadata = { ...old.metadata, resourceVersion: '' }
+    return true
+  }
+  // An older kube-apiserver drops the fields that it does not know when a tenant labels or cordons a node.
+  const isEdited = !equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)
+  return key.startsWith('core/nodes/') && isEdited && isPartOf(object['status'], old['status'])
+}
+
+const hasSameMetadata = (a: KubeObject, b: KubeObject): boolean =>
+  equalJson(
+    { ...a.metadata, resourceVersion: '', managedFields: [] },
+    { ...b.metadata, resourceVersion: '', managedFields: [] },
+  )
+
+/** Whether `part` is `whole` without some of its fields, at any depth. */
+function isPartOf(part: unknown, whole: unknown): boolean {
+  if (Array.isArray(part))
+    return Array.isArray(whole) && part.length === whole.length && part.every((item, i) => isPartOf(item, whole[i]))
+  if (!isObject(part) || !isObject(whole)) return equalJson(part, whole)
+  return Object.entries(part).every(([name, value]) => isPartOf(value, whole[name]))
+}
