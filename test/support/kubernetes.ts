@@ -53,6 +53,13 @@ export function olderControlPlane(version: (typeof OLDER_VERSIONS)[number]): str
   return findControlPlane(join(cacheDir(), 'kubernetes', version))
 }
 
+/** The oldest and the newest version of `spec.kubernetes`. */
+export const UPSTREAM_VERSIONS = [OLDER_VERSIONS[0], KUBERNETES_VERSION] as const
+
+/** The directory with kube-apiserver and kube-controller-manager of a version. */
+export const findUpstream = (version: string): string | undefined =>
+  findControlPlane(join(cacheDir(), 'kubernetes', version))
+
 /** Returns the version and directory of each other control plane in the cache. */
 export function otherControlPlanes(): readonly (readonly [version: string, dir: string])[] {
   const all = join(cacheDir(), 'kubernetes')

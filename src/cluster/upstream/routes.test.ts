@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Query } from '../../apiserver/http/query.ts'
+import { parseRequest } from '../../apiserver/http/request.ts'
+import { isOwnRequest } from './routes.ts'
+
+function isOwn(line: string): boolean {
+  const [method, path] = line.split(' ') as [string, string]
+  return isOwnRequest(parseRequest(method, path, new Query('')))
+}
+
+test('isOwnRequest keeps connections to pods and nodes, tokens, and writes of Services', () => {
+  for (const line of [
+    ...['log', 'exec', 'attach', 'portforward', 'proxy/x'].map((rest) => `GET /api/v1/namespaces/a/pods/b/${rest}`),
+    'OPTIONS /api/v1/nodes/a/proxy/pods',
+    'GET /api/v1/proxy/nodes/a',
+    'GET /api/v1/namespaces/a/services/b/proxy/',
+    'GET /api/v1/namespaces/proxy/../a/pods/b/exec',
+    'POST /api/v1/namespaces/a/serviceaccounts/b/token',
+    'POST /apis/authentication.k8s.io/v1/tokenreviews',
+    'GET /openid/v1/jwks',
+    'POST /api/v1/namespaces/a/services',
+    'DELETE /api/v1/namespaces/a/services',
+    'PATCH /api/v1/namespaces/a/services/b/status',
+  ])
+    assert.ok(isOwn(line), line)
+})
+
+test('isOwnRequest leaves all other requests to kube-apiserver', () => {
+  for (const line of [
+    'GET /version',
+    'GET /api/v1/services',
+    'POST /api/v1/namespaces/proxy/pods',
+    'GET /api/v1/namespaces/a/pods/exec',
+    'POST /apis/serving.knative.dev/v1/namespaces/a/services',
+    'POST /apis/authorization.k8s.io/v1/subjectaccessreviews',
+  ])
+    assert.ok(!isOwn(line), line)
+})
