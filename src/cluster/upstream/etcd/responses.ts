@@ -52,6 +52,8 @@ function writeMessage(field: number, write: () => void): void {
   out.message(field, before)
 }
 
+const writeHeader = (revision: number): void => writeMessage(1, () => writeNumber(3, revision))
+
 /** Writes a KeyValue up to the length of its value. The value is the last field on the wire. */
 function writeValueHead(field: number, { key, bytes, revision, created }: KeyValue): void {
   const before = out.size - bytes.length
@@ -79,7 +81,7 @@ function writeRange({ values, count, hasMore }: Omit<RangeResponse, 'revision'>)
 function encodeResponse(revision: number, write: () => void, laterBytes = 0): Buffer {
   out.clear()
   write()
-  writeMessage(1, () => writeNumber(3, revision))
+  writeHeader(revision)
   out.bytes(encodePrefix(out.size + laterBytes))
   return Buffer.from(out.view(0))
 }
@@ -105,7 +107,14 @@ export function* encodeRange(response: RangeResponse): Generator<Buffer> {
 }
 
 export function encodeTxn({ revision, outcome, current }: TxnResponse): Buffer {
-  const writeOperation = (field: number, write: () => void): void => writeMessage(3, () => writeMessage(field, write))
+  // Older releases of kube-apiserver read the revision from the header of the operation.
+  const writeOperation = (field: number, write: () => void): void =>
+    writeMessage(3, () =>
+      writeMessage(field, () => {
+        write()
+        writeHeader(revision)
+      }),
+    )
   return encodeResponse(revision, () => {
     if (outcome === 'put') writeOperation(2, () => undefined)
     else if (outcome === 'delete') writeOperation(3, () => writeNumber(2, 1))
