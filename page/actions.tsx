@@ -70,6 +70,12 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
           <option>dedicated</option>
         </select>
       </label>
+      <Field
+        label="Kubernetes version"
+        name="kubernetesVersion"
+        placeholder="such as v1.36"
+        hint="Runs kube-apiserver of this version. Empty: as the class sets it, or Tenantry's own API server."
+      />
       <TtlField />
     </Dialog>
   )

@@ -40,7 +40,9 @@ export function Cluster() {
               <code>{row.endpoint}</code>
             </Fact>
           )}
-          {row.version !== undefined && <Fact name="Kubernetes">{row.version}</Fact>}
+          {row.version !== undefined && (
+            <Fact name="Kubernetes">{row.isUpstream === true ? `${row.version} (kube-apiserver)` : row.version}</Fact>
+          )}
           <Fact name="Pods on the host">
             <Pods {...row} />
           </Fact>

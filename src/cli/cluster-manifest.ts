@@ -6,6 +6,7 @@ import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readInteger, readString, readStrings, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
+import { readKubernetesVersion } from './flags/kubernetes.ts'
 import { readLabels } from './flags/labels.ts'
 import { readTtl } from './flags/ttl.ts'
 import { addInitFiles } from './init-files.ts'
@@ -82,6 +83,7 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
     ...(nodeView && { nodeView }),
     ...(weight && { weight }),
     ...(ttl && { ttl }),
+    ...readKubernetesVersion(input, spec['kubernetes']),
     ...readSleepFlags(input, spec['sleep']),
   }
 }

@@ -7,7 +7,13 @@ import { isReason } from '../machinery/status.ts'
 import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
 import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
-import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readiness.ts'
+import {
+  findUnappliedInit,
+  findUnappliedVersion,
+  hasInitFailed,
+  hasVersionFailed,
+  isUsable,
+} from '../manager/api/readiness.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
 import { maySleep } from '../manager/lifecycle/sleep-timing.ts'
@@ -104,6 +110,9 @@ async function waitUntilUsable(client: Client, metadata: ObjectMeta, isUpgrade: 
       throw new Error(
         `virtual cluster "${metadata.name!}" failed: ${object.status?.conditions?.find((c) => c.type === 'Ready')?.message ?? ''}`,
       )
+    const version = findUnappliedVersion(object)
+    if (hasVersionFailed(version)) throw new Error(`virtual cluster "${metadata.name!}" failed: ${version!.message}`)
+    if (version !== undefined) return undefined
     const init = isUpgrade ? findUnappliedInit(object) : undefined
     if (init?.reason === 'Initializing') return undefined
     if (init?.reason === 'InitFailed') throw new Error(`virtual cluster "${metadata.name!}" failed: ${init.message}`)

@@ -14,6 +14,7 @@ import { openStore } from '../cluster/storage/store.ts'
 import type { Log } from '../controllers/contract.ts'
 import type { HostControllerSet } from '../controllers/controller-sets.ts'
 import type { Manager } from '../manager/manager.ts'
+import { choosePrograms } from '../operations/programs.ts'
 import { checkPatches } from '../syncer/policy/patches/compile.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { DefaultingClient } from './client.ts'
@@ -111,6 +112,7 @@ async function startEmbedded(options: CreateClusterOptions, log: Log): Promise<B
         host: client,
         embedded: cluster,
         keepsDedicated: true,
+        programs: choosePrograms(options.kubernetesDir),
       }),
     async stop() {
       await cluster.stop()

@@ -24,6 +24,11 @@ export interface HostSettings {
   readonly store?: 'sqlite' | 'memory'
   /** The directory for stored data. @default a temporary directory, removed on close */
   readonly dataDir?: string
+  /**
+   * Has kube-apiserver and kube-controller-manager in `DIR/VERSION/`, for virtual clusters with `kubernetes.version`.
+   * @default they are downloaded once to ~/.cache/tenantry/kubernetes
+   */
+  readonly kubernetesDir?: string
   /** The port of the API server. @default a free port */
   readonly port?: number
   /**

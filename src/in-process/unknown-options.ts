@@ -26,6 +26,7 @@ const EGRESS_OPTIONS = defineOptions<EgressOptions>({ denied: {}, allowed: {}, o
 export const HOST_OPTIONS = defineOptions<HostSettings, 'crds' | 'nodes' | 'controllers' | 'log' | 'name' | 'address'>({
   store: {},
   dataDir: {},
+  kubernetesDir: {},
   port: {},
   existing: defineOptions<NonNullable<HostSettings['existing']>>({ kubeconfig: {}, context: {} }),
   egress: EGRESS_OPTIONS,

@@ -1,10 +1,18 @@
 /** The template of the pods in which dedicated control planes run (`tenantry control-plane`). The manager creates them. */
-import { POD_PORTS, POD_TEMPLATE_NAME } from '../manager/engines/remote/protocol.ts'
+import {
+  POD_PORTS,
+  POD_TEMPLATE_NAME,
+  REGISTRY_ANNOTATION,
+  USER_ANNOTATION,
+} from '../manager/engines/remote/protocol.ts'
 import { OWN_LABELS } from './options.ts'
-import { each, given, ifGiven, item, merged, namespace, option, when, type Members } from './template.ts'
+import { each, given, ifGiven, item, merged, namespace, not, option, serves, when, type Members } from './template.ts'
 import { buildNetworkPolicy, CONTAINER_SECURITY_CONTEXT, fromField, image, metadata, NAME } from './workload.ts'
 
 const SELECTOR = { [OWN_LABELS.component]: 'control-plane' } as const
+
+/** The user of Tenantry's image. OpenShift assigns its own. */
+const IMAGE_USER = '65532'
 
 const container: Members = {
   name: 'control-plane',
@@ -25,7 +33,14 @@ const container: Members = {
 export const controlPlaneTemplate: Members = {
   apiVersion: 'v1',
   kind: 'PodTemplate',
-  metadata: metadata(POD_TEMPLATE_NAME, { namespace }),
+  metadata: metadata(
+    POD_TEMPLATE_NAME,
+    { namespace },
+    {
+      [REGISTRY_ANNOTATION]: option('dedicated.kubernetesRegistry'),
+      [USER_ANNOTATION]: when(not(serves('security.openshift.io/v1')), IMAGE_USER),
+    },
+  ),
   template: {
     metadata: {
       labels: merged({ [OWN_LABELS.name]: NAME, ...SELECTOR }, 'podLabels'),

@@ -199,6 +199,12 @@ export const OPTIONS = {
     default: '',
     about: "Priority class of those pods. It should be above the tenants' pods and below the manager.",
   },
+  'dedicated.kubernetesRegistry': {
+    type: 'text',
+    default: 'registry.k8s.io',
+    about:
+      'Registry, or a mirror with a path, of the images kube-apiserver and kube-controller-manager for spec.kubernetes.version.',
+  },
   'dedicated.extraEnv': { type: 'objects', default: [], about: 'Additional environment variables of those pods.' },
   fsGroup: {
     type: 'integer',

@@ -19,6 +19,7 @@ import { INCOMING_DIRECTORY } from './backup/pending-restores.ts'
 import { registerBackupMetrics } from './backup/scheduled/metrics.ts'
 import { PodLauncher } from './engines/launchers/pod/launcher.ts'
 import { ChildLauncher } from './engines/launchers/child/launcher.ts'
+import type { ProgramsOptions } from './engines/launchers/child/programs.ts'
 import { PackedEngine } from './engines/packed/engine.ts'
 import type { EngineOptions } from './engines/options.ts'
 import { RemoteEngine } from './engines/remote/engine.ts'
@@ -46,7 +47,8 @@ import { InstallationMonitor } from './state/monitor.ts'
 import { getKeyspaceId } from './state/keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
 
-export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
+export interface LocalHostOptions
+  extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes' | 'programs'> {
   readonly log: Log
   /** Port of the host's API server. @default a free port, which is reused after a restart */
   readonly port?: number
@@ -104,6 +106,8 @@ export interface ManagerSetup
   readonly keepsDedicated?: boolean
   /** The namespace of the installation, in which dedicated control planes get pods. @default they are child processes */
   readonly controlPlanePodsNamespace?: string | undefined
+  /** Where child processes get kube-apiserver. @default from `kubernetes` in the data directory, without a download */
+  readonly programs?: ProgramsOptions
   /** Called when another replica of the database has left. */
   readonly onPeerGone?: () => void
   readonly host: Client
@@ -153,6 +157,7 @@ export function createManager({
   dnsPortRange,
   dnsPodsNamespace,
   controlPlanePodsNamespace,
+  programs = { directory: join(dataDir, 'kubernetes') },
   leaseSeconds,
   onLost,
   onPeerGone,
@@ -228,10 +233,11 @@ export function createManager({
         }
   const launcher =
     controlPlanePodsNamespace === undefined
-      ? new ChildLauncher(runtime.clock, join(dataDir, DEDICATED_DIRECTORY, 'compile-cache'))
+      ? new ChildLauncher(runtime.clock, join(dataDir, DEDICATED_DIRECTORY, 'compile-cache'), programs)
       : new PodLauncher({
           namespace: controlPlanePodsNamespace,
           clock: runtime.clock,
+          getServiceRange: serviceRange,
           onChange: (cluster) => manager.enqueue(cluster),
         })
   const engines = {

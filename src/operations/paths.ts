@@ -9,6 +9,11 @@ export function defaultDataDir(): string {
   return join(process.env['XDG_DATA_HOME'] || join(homeDirectory(), '.local', 'share'), 'tenantry')
 }
 
+/** The directory of files that can be downloaded again. */
+export function defaultCacheDir(): string {
+  return join(process.env['XDG_CACHE_HOME'] || join(homeDirectory(), '.cache'), 'tenantry')
+}
+
 /** Creates the data directory if it is missing. @throws CliError if it is not writable */
 export function makeDataDir(dir: string): void {
   try {

@@ -1,6 +1,12 @@
 /** Waits until a new or upgraded virtual cluster is usable. */
 import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
-import { findUnappliedInit, hasInitFailed, isUsable } from '../manager/api/readiness.ts'
+import {
+  findUnappliedInit,
+  findUnappliedVersion,
+  hasInitFailed,
+  hasVersionFailed,
+  isUsable,
+} from '../manager/api/readiness.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from './errors.ts'
 import { waitFor, type Host } from './virtual-clusters.ts'
@@ -39,19 +45,22 @@ export function waitUntilSettled(host: Host, which: WaitTarget, isConfirmed = fa
       const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
       const init = findUnappliedInit(now)
       if (init?.reason === 'Initializing') return undefined
+      const version = findUnappliedVersion(now)
       // The manager retries every other failure.
       if (
         (now?.status?.phase === 'Failed' && ready?.reason === 'Invalid') ||
         hasInitFailed(now) ||
+        hasVersionFailed(version) ||
         init?.reason === 'InitFailed'
       )
         throw new CliError(
-          `virtual cluster "${name}" failed: ${(init ?? ready)!.message}`,
+          `virtual cluster "${name}" failed: ${(hasVersionFailed(version) ? version : (init ?? ready))!.message}`,
           exitCodes.failed,
           generation === undefined
             ? `To remove it, run "${host.again(`delete ${name}`)}".`
             : 'Correct the field and upgrade again.',
         )
+      if (version !== undefined) return undefined
       return isUsable(now) || (!isConfirmed && isSourceUnconfirmed(now)) ? now : undefined
     },
   })

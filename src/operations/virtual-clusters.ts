@@ -4,6 +4,7 @@ import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { DEFAULT_INSTALLATION_NAMESPACE } from '../manager/api/deletion.ts'
+import { findUnappliedVersion } from '../manager/api/readiness.ts'
 import { acceptsRequests } from '../manager/api/lifecycle.ts'
 import { readKubeconfigSecret, type AdminKubeconfigs } from '../manager/api/admin-kubeconfigs.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -151,6 +152,8 @@ function describeState(object: VirtualCluster | undefined): string {
   if (object.status === undefined) return 'no manager has reconciled it yet'
   const { phase, conditions = [] } = object.status
   const ready = conditions.find(({ type }) => type === 'Ready')
+  const version = findUnappliedVersion(object)
+  if (version !== undefined) return `it is ${phase}: ${version.message}`
   if (ready?.status === 'True') return `it is ${phase}, and the manager has not finished the request yet`
   return ready === undefined ? `it is ${phase}` : `it is ${phase}: ${ready.message}`
 }

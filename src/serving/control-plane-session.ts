@@ -127,7 +127,7 @@ export class ControlPlaneSession {
 
   async #startCluster(engineKey: string): Promise<Cluster> {
     const link = this.#link
-    const { port, incoming, local, settings, serviceRange } = this.#request
+    const { port, incoming, local, settings, serviceRange, programs } = this.#request
     await using files = new AsyncDisposableStack()
     const done = (): Promise<void> => link.call('finishRestore', undefined)
     const spec = {
@@ -140,7 +140,8 @@ export class ControlPlaneSession {
     const manager = connectToManager(link)
     const parts = { runtime: this.runtime, settings, host: { ...manager, serviceRange }, audit: this.#audit }
     const storeLimits = await this.#memory.admit(spec)
-    const cluster = await startCluster({ ...buildClusterOptions(spec, parts), storeLimits, engineKey })
+    const kubernetes = spec.kubernetes && { ...spec.kubernetes, programs: programs! }
+    const cluster = await startCluster({ ...buildClusterOptions(spec, parts), kubernetes, storeLimits, engineKey })
     this.#cluster = cluster
     manager.onSave((about) => cluster.backup(about))
     cluster.onRenewal(() => {

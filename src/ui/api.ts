@@ -43,7 +43,7 @@ const QUERY_FIELDS: Readonly<Record<keyof Queries, Fields>> = {
   explainPod: POD,
 }
 const CHANGE_FIELDS: Readonly<Record<keyof Changes, Fields>> = {
-  create: { namespace: NAME, name: NAME, className: TEXT, engine: TEXT, ttl: TTL },
+  create: { namespace: NAME, name: NAME, className: TEXT, engine: TEXT, kubernetesVersion: TEXT, ttl: TTL },
   fork: { ...CLUSTER, forkName: NAME, ttl: TTL, paused: FLAG, volumes: FLAG },
   pause: CLUSTER,
   resume: CLUSTER,

@@ -54,6 +54,8 @@ export interface ClusterRow {
   readonly phase: string
   readonly endpoint?: string
   readonly engine: string
+  /** Whether kube-apiserver serves the cluster. @default false */
+  readonly isUpstream?: boolean
   readonly placement: string
   readonly created: number
   readonly className?: string
@@ -202,6 +204,7 @@ export interface NewCluster {
   readonly name: string
   readonly className?: string
   readonly engine?: string
+  readonly kubernetesVersion?: string
   readonly ttl?: string
 }
 

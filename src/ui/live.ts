@@ -6,6 +6,7 @@ import type { Client, Informer } from '../client/contract.ts'
 import { getNamespacedName, type KubeObject } from '../machinery/object.ts'
 import { quantities } from '../machinery/pod-resources.ts'
 import { StatusError } from '../machinery/status.ts'
+import { getShownEngine } from '../manager/api/engine-name.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { annotations, identityOf, MANAGED_SELECTOR } from '../syncer/identity.ts'
 import type { ClusterRow, EventRow, HostRow, PodRow, Tables, Used } from './contract.ts'
@@ -197,7 +198,8 @@ export class LiveState {
       ...summarizeLifecycle(object),
       uid: metadata.uid!,
       phase: status?.phase ?? 'Pending',
-      engine: spec.engine,
+      engine: getShownEngine(object),
+      ...(status?.kubernetes !== undefined && { isUpstream: true }),
       placement: spec.placement,
       created: Date.parse(metadata.creationTimestamp ?? ''),
       running: count('Running'),

@@ -11,8 +11,9 @@ import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'clusters' }
 
+/** The manager has the programs of no Kubernetes version. */
 async function start(): Promise<readonly [HostCluster, ManagementCluster]> {
-  const host = await createCluster({ nodes: 1 })
+  const host = await createCluster({ nodes: 1, kubernetesDir: import.meta.dirname })
   await host.client.create(resources.namespaces, {
     apiVersion: 'v1',
     kind: 'Namespace',
@@ -115,7 +116,7 @@ suite('a provider of the Cluster API', () => {
     await gone('still')
   })
 
-  test('a newer version comes with a newer Tenantry', async () => {
+  test('an unavailable version is a minimum, and a newer one comes with a newer Tenantry', async () => {
     await management.create('old', { version: 'v1.36.4' })
     await management.condition('old', 'RollingOut', 'False', /newer than v1.36.4/)
     await management.change('controlPlanes', 'old', { spec: { version: 'v1.37.1' } })

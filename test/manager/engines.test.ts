@@ -36,7 +36,9 @@ testEngine('remote engine with child processes', async (options) => ({
   // This clock never starts a spare process.
   engine: new RemoteEngine(
     options,
-    new ChildLauncher({ after: () => () => undefined }, join(options.auditDir, 'cache')),
+    new ChildLauncher({ after: () => () => undefined }, join(options.auditDir, 'cache'), {
+      directory: options.auditDir,
+    }),
   ),
   spec: buildSpec('dedicated'),
   crash: () => process.kill(findChildByTitle('tenantry cluster teams/red'), 'SIGKILL'),

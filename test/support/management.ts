@@ -81,7 +81,8 @@ export class Management implements AsyncDisposable {
       join(plane.dir, 'cluster-api.log'),
     )
     const account = kubectl.file('tenantry', await asAccount(client, plane.kubeconfig, 'tenantry', 'tenantry'))
-    await start(`manager --kubeconfig ${account} --store memory`)
+    // This folder has the programs of no Kubernetes version, so every control plane gets the own API server.
+    await start(`manager --kubeconfig ${account} --store memory --kubernetes-dir ${import.meta.dirname}`)
     await eventually('the Cluster API accepts objects', async () => {
       processes.check()
       await kubectl.run('create --dry-run=server -f -', { stdin: PROBE })

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
 import { toStateId } from '../../manager/api/ids.ts'
 import { IDENTITY_DIRECTORY } from '../../manager/engines/remote/protocol.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
@@ -7,6 +9,7 @@ import { waitForSignal } from '../signals.ts'
 
 /** Ends before the default termination grace period of a pod. */
 const DEFAULT_SHUTDOWN_DELAY_SECONDS = 25
+const POLL_MS = 50
 
 export const command: Command = {
   name: 'control-plane',
@@ -21,6 +24,11 @@ export const command: Command = {
       default: IDENTITY_DIRECTORY,
     },
     address: { type: 'string', value: 'IP', description: 'address to listen on', default: 'all addresses' },
+    'wait-for': {
+      type: 'string',
+      value: 'FILE',
+      description: 'only wait until this file exists, as the init container before kube-apiserver',
+    },
     'shutdown-delay': {
       type: 'string',
       value: 'TIME',
@@ -33,6 +41,11 @@ export const command: Command = {
   examples: ['tenantry create team-c --engine dedicated'],
 
   async run(input) {
+    const awaited = readString(input, 'wait-for')
+    if (awaited !== undefined) {
+      while (!existsSync(awaited)) await setTimeout(POLL_MS)
+      return exitCodes.ok
+    }
     const ended = waitForSignal()
     const state = readString(input, 'state')
     const shutdownDelaySeconds = readSeconds(input, 'shutdown-delay') ?? DEFAULT_SHUTDOWN_DELAY_SECONDS

@@ -9,6 +9,7 @@ import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { ttlOption } from '../flags/ttl.ts'
 import { openHost } from '../host.ts'
+import { kubernetesVersionOption } from '../flags/kubernetes.ts'
 import { labelsOption } from '../flags/labels.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
@@ -39,6 +40,7 @@ export const command: Command = {
       default: 'packed',
       choices: ['packed', 'dedicated'],
     },
+    ...kubernetesVersionOption,
     placement: {
       type: 'string',
       value: 'MODE',
@@ -121,6 +123,7 @@ export const command: Command = {
   examples: [
     'tenantry create team-a',
     'tenantry create team-b --engine dedicated --weight 5',
+    'tenantry create team-f --kubernetes-version v1.36 --dry-run',
     'tenantry create team-e --class team --dry-run',
     'tenantry create preview --sleep-after 30m --dry-run',
     'tenantry create ci --placement single --namespace ci',

@@ -1,3 +1,4 @@
+import { getShownEngine } from '../../manager/api/engine-name.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -96,7 +97,7 @@ function formatClusterTable(items: readonly VirtualCluster[], wideCells: WideCel
     vc.metadata.namespace!,
     vc.status?.phase ?? 'Pending',
     vc.status?.endpoint ?? '<none>',
-    vc.spec.engine,
+    getShownEngine(vc),
     vc.spec.placement,
     age(vc),
     ...(expires ? [formatTimeLeft(vc)] : []),

@@ -8,6 +8,8 @@ import { createStderrLog } from '../output.ts'
 import { defaultDataDir } from '../../operations/paths.ts'
 import { databaseOptions, takeStoreSettings } from '../flags/database.ts'
 import { dnsOptions, readDnsPortRange } from '../flags/dns.ts'
+import { choosePrograms } from '../../operations/programs.ts'
+import { kubernetesDirOption } from '../flags/kubernetes.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
 import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../../serving/pod.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
@@ -70,6 +72,7 @@ export const command: Command = {
     ...egressOptions,
     ...rulesOptions,
     ...memoryOptions,
+    ...kubernetesDirOption,
     'no-escalation-policy': {
       type: 'boolean',
       description: 'let every user who may create a VirtualCluster exceed the defaults, without the verb "escalate"',
@@ -141,13 +144,16 @@ async function readSettings(input: Input, pod: Pod | undefined): Promise<Manager
   const auditDir = readString(input, 'audit-dir')
   const backupDir = readString(input, 'backup-dir')
   const leaseSeconds = readInteger(input, 'lease-duration', 2, 600)
+  const dataDir = resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
   return {
-    dataDir: resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR)),
+    dataDir,
     auditDir: auditDir && resolve(auditDir),
     backupDir: backupDir ? resolve(backupDir) : undefined,
     dnsPortRange: readDnsPortRange(input),
     ...(await readPolicyFlags(input)),
     ...readMemoryFlags(input),
+    // In a pod, only the data directory is writable and kept.
+    programs: choosePrograms(readString(input, 'kubernetes-dir'), pod && dataDir),
     ...(leaseSeconds !== undefined && { leaseSeconds }),
     store: takeStoreSettings(input),
     dnsPodsNamespace: readString(input, 'dns-pods-namespace'),

@@ -1,5 +1,7 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
+import { getShownEngine } from '../../manager/api/engine-name.ts'
+import { describeServer } from '../../manager/api/kubernetes.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { labels } from '../../syncer/identity.ts'
@@ -44,7 +46,8 @@ export const command: Command = {
           `Phase:      ${object.status?.phase ?? 'Pending'}`,
           `Endpoint:   ${object.status?.endpoint ?? '<none>'}`,
           ...(object.spec.className ? [`Class:      ${object.spec.className}`] : []),
-          `Engine:     ${object.spec.engine}`,
+          `Engine:     ${getShownEngine(object)}`,
+          ...(object.status?.kubernetes ? [`API server: ${describeServer(object.status.kubernetes)}`] : []),
           `Placement:  ${object.spec.placement}`,
           `Node view:  ${object.spec.nodeView}`,
           `Weight:     ${getEffectiveSpec(object).weight}`,

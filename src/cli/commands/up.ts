@@ -6,6 +6,8 @@ import { CliError, exitCodes } from '../../operations/errors.ts'
 import { ensureNamespace } from '../../operations/new-cluster.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../../operations/paths.ts'
+import { choosePrograms } from '../../operations/programs.ts'
+import { kubernetesDirOption } from '../flags/kubernetes.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
 import { optimizeEarly } from '../../serving/early-optimization.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
@@ -26,6 +28,7 @@ export const command: Command = {
     ...egressOptions,
     ...rulesOptions,
     ...memoryOptions,
+    ...kubernetesDirOption,
   },
   words: [0, 0],
   stays: true,
@@ -94,6 +97,7 @@ export async function startUp(input: Input, dataDir = resolveDataDir(input)): Pr
       egress: readEgressFlags(input),
       ...rules,
       ...readMemoryFlags(input),
+      programs: choosePrograms(readString(input, 'kubernetes-dir')),
       ...(port !== undefined && { port }),
       ...(nodes !== undefined && { nodes }),
     })

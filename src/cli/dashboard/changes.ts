@@ -35,11 +35,11 @@ export function createChanges(shared: OpenHost): Changes {
       return DONE
     })
   return {
-    create: ({ namespace, name, className, engine, ttl }) =>
+    create: ({ namespace, name, className, engine, kubernetesVersion, ttl }) =>
       runRequest(shared, `cannot create virtual cluster "${name}"`, async (host) => {
         const { manifest } = readManifest({
           words: [name],
-          options: { namespace, class: className, engine, ttl },
+          options: { namespace, class: className, engine, 'kubernetes-version': kubernetesVersion, ttl },
           rest: [],
         })
         await submit(host, recordKeys(markOwnFields(manifest)))

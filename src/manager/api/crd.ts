@@ -10,6 +10,7 @@ import { NEXT_SLEEP_SCHEMA, SLEEP_SCHEMA } from './sleep.ts'
 import { INIT_SCHEMA, INIT_STATUS_SCHEMA } from './init.ts'
 import { TEXT_SOURCE_PROPERTIES } from './key-reference.ts'
 import { KUBECONFIG_SECRETS_SCHEMA } from './kubeconfig-secrets.ts'
+import { KUBERNETES_SCHEMA, KUBERNETES_STATUS_SCHEMA } from './kubernetes.ts'
 import { EXPOSE_SCHEMA } from './expose-schema.ts'
 import { ISOLATION_SCHEMA, quantityMap } from './isolation-schema.ts'
 import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from './store-limit.ts'
@@ -57,6 +58,7 @@ const SPEC_SCHEMAS = {
     ['packed', 'dedicated'],
     "Where the control plane runs. packed: in the manager's process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant's pods.",
   ),
+  kubernetes: KUBERNETES_SCHEMA,
   controlPlaneResources: {
     type: 'object',
     description:
@@ -205,6 +207,7 @@ export const virtualClusterCrd: KubeObject = {
           { name: 'Endpoint', type: 'string', jsonPath: '.status.endpoint' },
           { name: 'Class', type: 'string', jsonPath: '.spec.className', priority: 1 },
           { name: 'Engine', type: 'string', jsonPath: '.spec.engine', priority: 1 },
+          { name: 'Version', type: 'string', jsonPath: '.status.version', priority: 1 },
           { name: 'Placement', type: 'string', jsonPath: '.spec.placement', priority: 1 },
           { name: 'Replica', type: 'string', jsonPath: '.status.replica', priority: 1 },
           { name: 'Expires', type: 'string', jsonPath: '.status.expiry.time', priority: 1 },
@@ -237,6 +240,7 @@ export const virtualClusterCrd: KubeObject = {
                   nextSleep: NEXT_SLEEP_SCHEMA,
                   lifecycle: LIFECYCLE_SCHEMA,
                   version: { type: 'string', description: 'The Kubernetes version of the API server.' },
+                  kubernetes: KUBERNETES_STATUS_SCHEMA,
                   isolation: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,

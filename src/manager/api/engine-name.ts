@@ -1,9 +1,16 @@
+import type { UpstreamServer } from './kubernetes.ts'
 import { getQuarantineLevel } from './quarantine.ts'
 import type { VirtualCluster, VirtualClusterSpec } from './virtual-cluster.ts'
 
 export type EngineName = VirtualClusterSpec['engine']
 
 /** Returns the engine that must run the control plane. A change of the result moves a running control plane. */
-export function getEngineName(object: VirtualCluster): EngineName {
-  return getQuarantineLevel(object.status?.quarantine) === 'none' ? object.spec.engine : 'dedicated'
+export function getEngineName(object: VirtualCluster, server: UpstreamServer | undefined): EngineName {
+  return server === undefined && getQuarantineLevel(object.status?.quarantine) === 'none'
+    ? object.spec.engine
+    : 'dedicated'
 }
+
+/** Returns the engine to show to a user. A quarantine has a condition of its own. */
+export const getShownEngine = ({ spec, status }: VirtualCluster): EngineName =>
+  status?.kubernetes === undefined ? spec.engine : 'dedicated'

@@ -20,3 +20,11 @@ export const findUnappliedInit = (object: VirtualCluster | undefined): Condition
   isReady(object)
     ? object!.status!.conditions!.find(({ type, status }) => type === 'Initialized' && status === 'False')
     : undefined
+
+/** Returns the condition VersionApplied while the API server that the current spec selects does not serve. */
+export const findUnappliedVersion = (object: VirtualCluster | undefined): Condition | undefined =>
+  object?.status?.conditions?.find(({ type, status }) => type === 'VersionApplied' && status === 'False')
+
+/** Whether the condition of {@link findUnappliedVersion} lasts until somebody acts. */
+export const hasVersionFailed = (condition: Condition | undefined): boolean =>
+  condition?.reason === 'VersionUnavailable' || condition?.reason === 'RolledBack'

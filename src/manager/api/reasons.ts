@@ -18,6 +18,9 @@ export const REASONS = {
     Suspected: 'The start is delayed for one lease duration, to find out which virtual cluster ended a manager.',
     Quarantined: 'The quarantine holds back the start, a restore or `spec.init`. See the condition Quarantined.',
     WaitingForPod: 'The pod of the dedicated control plane is not ready. See the condition ControlPlanePod.',
+    Downloading: 'The manager is downloading the programs for `spec.kubernetes.version`.',
+    VersionUnavailable:
+      'The manager cannot get the programs for `spec.kubernetes.version`. The message gives the cause.',
     Initializing: 'The API server is serving, and `spec.init` is being applied for the first time.',
     InitFailed: 'The API server is serving, but `spec.init` has never been applied. See the condition Initialized.',
     Restoring: 'The virtual cluster is being restored from a backup, or is waiting for one.',
@@ -119,6 +122,14 @@ export const REASONS = {
     Unsupported: 'The Service cannot be shared, or only in part. The message gives the cause.',
     Rejected: 'The host or the virtual cluster has not accepted the Service. The message gives the cause.',
   },
+  VersionApplied: {
+    Applied: 'kube-apiserver serves with the settings of `spec.kubernetes`.',
+    Downloading: 'The manager is downloading the programs. A previous API server keeps serving.',
+    VersionUnavailable:
+      'The programs are missing, cannot be downloaded, or do not exist for this platform. A previous API server keeps serving.',
+    WaitingForPod: 'The previous API server serves until the next pod is ready. See the condition ControlPlanePod.',
+    RolledBack: 'The next API server has not become ready, and the previous one serves. The message gives the cause.',
+  },
   Limited: {
     NamedNamespaces: 'The manager has RBAC permissions in some namespaces only. The message lists the restrictions.',
   },
@@ -144,6 +155,7 @@ export const EVENT_REASONS = {
   DecisionIgnored: 'The annotation `tenantry.dev/lost-state` was removed, because no incident had been reported.',
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
+  VersionNotApplied: 'The API server that `spec.kubernetes` selects cannot run. See the condition VersionApplied.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',
   KubeconfigNotWritten:
     'A Secret of `spec.kubeconfigSecrets` is missing or outdated. See the condition KubeconfigsWritten.',

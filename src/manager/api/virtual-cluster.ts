@@ -11,6 +11,7 @@ import type { InitSpec, InitStatus } from './init.ts'
 import type { TextSource } from './key-reference.ts'
 import type { ProxySpec } from './expose-proxy.ts'
 import type { KubeconfigSecretSpec } from './kubeconfig-secrets.ts'
+import type { KubernetesSpec, UpstreamServer } from './kubernetes.ts'
 import type { QuarantineStatus } from './quarantine.ts'
 import type { ExpiryStatus } from './ttl.ts'
 import type { NextSleep, SleepSpec } from './sleep.ts'
@@ -21,6 +22,8 @@ export interface VirtualClusterSpec {
   readonly className?: string
   /** `packed` runs the control plane in the manager's process, `dedicated` in its own pod or process. */
   readonly engine: 'packed' | 'dedicated'
+  /** Runs unmodified kube-apiserver and kube-controller-manager, always in a dedicated control plane. @default the own API server */
+  readonly kubernetes?: KubernetesSpec
   /** The resources of a dedicated control plane's pod. Each amount replaces that of the installation. */
   readonly controlPlaneResources?: {
     readonly requests?: Readonly<Record<string, string | number>>
@@ -159,6 +162,7 @@ export interface Condition {
     | 'Quarantined'
     | 'ControlPlanePod'
     | 'ServicesShared'
+    | 'VersionApplied'
   readonly status: 'True' | 'False' | 'Unknown'
   readonly reason: string
   readonly message: string
@@ -179,6 +183,8 @@ export interface VirtualClusterStatus {
   readonly replica?: string
   /** The Kubernetes version, such as `v1.37.1`. */
   readonly version?: string
+  /** The kube-apiserver that has last served the cluster. Absent with the own API server. */
+  readonly kubernetes?: UpstreamServer
   /** The Secret in the same namespace that holds the admin kubeconfig under the key `kubeconfig`. */
   readonly kubeconfigSecret?: string
   readonly state?: {

@@ -15,11 +15,10 @@ import type { Store } from '../../store/contract.ts'
 import { readPages, takeRange } from '../../store/copy.ts'
 import { GarbageLimit } from '../../store/garbage.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
-import type { EngineName } from '../api/engine-name.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import type { StateId } from '../api/ids.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
-import { computeCostBytes, type MemoryBudget } from '../memory/budget.ts'
+import { computeCostBytes, type Footprint, type MemoryBudget } from '../memory/budget.ts'
 import { getKeyspaceId } from '../state/keyspaces.ts'
 
 /** Added to the headroom and to the bound for events, because both have minimum sizes. */
@@ -37,7 +36,7 @@ export class NoRoomError extends CopyRejectedError {}
 export interface CopyTarget {
   readonly id: StateId
   /** From the effective spec. */
-  readonly spec: Pick<VirtualClusterSpec, 'engine' | 'storeLimit' | 'paused'>
+  readonly spec: Pick<VirtualClusterSpec, 'engine' | 'kubernetes' | 'storeLimit' | 'paused'>
   readonly rules: ContentRules
 }
 
@@ -222,8 +221,8 @@ export class CopyAdmission {
     return sum
   }
 
-  #getEngine({ engine }: CopyTarget['spec']): EngineName {
-    return this.#options.hasPods ? 'packed' : engine
+  #getEngine({ engine, kubernetes }: CopyTarget['spec']): Footprint {
+    return this.#options.hasPods ? 'packed' : kubernetes?.version ? 'upstream' : engine
   }
 }
 

@@ -4,6 +4,7 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { isReason } from '../../machinery/status.ts'
+import { MINIMUM_VERSION_ANNOTATION, normalizeVersion } from '../api/kubernetes.ts'
 import {
   CLUSTER_NAME_LABEL,
   KUBECONFIG_KEY,
@@ -100,7 +101,7 @@ export class ControlPlaneReconciler {
     }
     await this.#updateStatus(current, known ? buildStatus(current.status, virtualCluster) : {}, [
       known || !available[1] ? available : ['Available', false, 'Pending', 'the kubeconfig Secret is being created'],
-      describeRollout(current.spec.version, virtualCluster.status?.version),
+      describeRollout(current.spec.version, virtualCluster),
       ['Deleting', false, 'NotDeleting'],
       ['Paused', false, 'NotPaused'],
     ])
@@ -164,6 +165,7 @@ export class ControlPlaneReconciler {
       )
     if (existing?.metadata.deletionTimestamp !== undefined) return existing
     const checked = excludeDefaultClass(spec.virtualCluster ?? {}, existing)
+    const minimum = chooseMinimumVersion(spec.version, existing)
     const apply = (dryRun: boolean, resourceVersion?: string): Promise<VirtualCluster> => {
       const body = {
         apiVersion: 'tenantry.dev/v1alpha1',
@@ -173,7 +175,7 @@ export class ControlPlaneReconciler {
           ...where,
           ...(resourceVersion !== undefined && { resourceVersion }),
           labels: { [CLUSTER_NAME_LABEL]: cluster },
-          annotations: { [CONTROL_PLANE_ANNOTATION]: id },
+          annotations: { [CONTROL_PLANE_ANNOTATION]: id, ...(minimum && { [MINIMUM_VERSION_ANNOTATION]: minimum }) },
         },
         spec: checked,
       }
@@ -263,6 +265,13 @@ export class ControlPlaneReconciler {
       ),
     )
   }
+}
+
+/** A virtual cluster that was adopted, or created by an earlier release, gets no version and so keeps its API server. */
+function chooseMinimumVersion(version: string, existing: VirtualCluster | undefined): string | undefined {
+  if (existing === undefined) return normalizeVersion(version)
+  const before = existing.metadata.annotations?.[MINIMUM_VERSION_ANNOTATION]
+  return before && (normalizeVersion(version) ?? before)
 }
 
 async function found<T>(request: Promise<T>): Promise<T | undefined> {

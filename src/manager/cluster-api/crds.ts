@@ -64,7 +64,7 @@ const controlPlane = {
     required: ['version'],
     properties: {
       version: text(
-        'The minimum Kubernetes version, such as v1.37.1. The version that is served depends on the Tenantry version.',
+        'The minimum Kubernetes version, such as v1.37.1. With an older minor version than that of Tenantry, a new control plane runs kube-apiserver of this version where it is available.',
         { pattern: '^v?(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)([-+][-+.0-9A-Za-z]*)?$', maxLength: 256 },
       ),
       controlPlaneEndpoint: endpoint,

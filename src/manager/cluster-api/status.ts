@@ -1,5 +1,6 @@
 /** Derives the status of a TenantryControlPlane from its VirtualCluster. */
 import { parseEndpoint } from '../networking/address.ts'
+import { normalizeVersion } from '../api/kubernetes.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ConditionUpdate } from './conditions.ts'
 import type { ControlPlaneSpec, ControlPlaneStatus } from './contract.ts'
@@ -27,9 +28,17 @@ export function describeAvailability({ status }: VirtualCluster): ConditionUpdat
   return ['Available', false, status?.phase ?? 'Pending', ready?.message ?? 'the virtual cluster is being created']
 }
 
-/** Each Tenantry version serves one Kubernetes version, so a newer one needs an upgrade of Tenantry. */
-export function describeRollout(requested: string, served: string | undefined): ConditionUpdate {
+/** The own API server has one version, so a newer one needs an upgrade of Tenantry. */
+export function describeRollout(requested: string, { status }: VirtualCluster): ConditionUpdate {
+  const served = status?.version
   if (served === undefined) return ['RollingOut', false, 'NotRollingOut']
+  if (isOlder(served, requested) && status!.kubernetes !== undefined && normalizeVersion(requested) !== undefined) {
+    const cause = status!.conditions?.find(
+      ({ type, status: value }) => (type === 'VersionApplied' || type === 'SpecValid') && value === 'False',
+    )
+    const detail = cause?.message ?? `it moves to ${requested} unless spec.virtualCluster or a class sets a version`
+    return ['RollingOut', true, 'RollingOut', `the control plane serves ${served}; ${detail}`]
+  }
   if (isOlder(served, requested))
     return [
       'RollingOut',

@@ -7,6 +7,7 @@
 import { collectClassDefaults } from '../api/class.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { InvalidSpecError } from '../api/errors.ts'
+import { applyMinimumVersion } from '../api/kubernetes.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { Desired } from '../lifecycle/plan.ts'
 import type { ClassProblem, ResolvedSettings, Subject } from '../runtime/context.ts'
@@ -49,7 +50,8 @@ export async function chooseSettings(context: ControllerContext, subject: Subjec
 async function resolveCurrent(subject: Subject, resolve: Resolve): Promise<SettingsChoice | string> {
   const { object, wantedClass } = subject
   const attempt = async (classReport?: ClassReport): Promise<SettingsChoice | string> => {
-    const settings = await resolve(classReport ? getEffectiveSpec(object, classReport.applied.defaults) : object.spec)
+    const spec = classReport ? getEffectiveSpec(object, classReport.applied.defaults) : object.spec
+    const settings = await resolve(applyMinimumVersion(object, spec))
     if (settings instanceof Error) return settings.message
     const valid = toValidSpec(subject, settings, classReport)
     return { spec: 'current', problem: undefined, settings, valid, ...(classReport && { classReport }) }
@@ -103,6 +105,8 @@ async function resolvePrevious(
   const { authenticationFrom, ...spec } = {
     ...valid.spec,
     ...(credentialsVersion !== undefined && { credentialsVersion }),
+    // The last valid spec may name an API server that has never become ready.
+    ...(object.status?.version !== undefined && { kubernetes: object.status.kubernetes ?? {} }),
   }
   let settings = await resolve({ ...spec, ...(authenticationFrom && { authenticationFrom }) })
   if (settings instanceof Error && authenticationFrom !== undefined) {

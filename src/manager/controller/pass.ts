@@ -2,6 +2,7 @@
 import { isTerminating, messageOf } from '../../controllers/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isStoreFull } from '../../store/error.ts'
+import { ACCEPT_VERSION_ANNOTATION, isVersionAccepted } from '../api/kubernetes.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
@@ -160,7 +161,10 @@ export class Pass {
     this.#unreported = undefined
     if (!isServing) return
     runtime.isWakeRequested = runtime.isDataReplaced = false
-    await this.#context.statusWriter.removeAnnotations(object, [WAKE_ANNOTATION])
+    // Not before the status has the new version, or the spec would be a downgrade again.
+    const hasMoved = isVersionAccepted(object, outcome.fields?.kubernetes?.version)
+    const fulfilled = [WAKE_ANNOTATION, ...(hasMoved ? [ACCEPT_VERSION_ANNOTATION] : [])]
+    await this.#context.statusWriter.removeAnnotations(object, fulfilled)
   }
 
   /** Expiry, backups and transfers write the object too, which does not outdate the outcome. */

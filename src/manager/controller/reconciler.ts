@@ -113,7 +113,7 @@ export class Reconciler {
     const context = this.#context
     const { runtime } = pass.subject
     // Not before the default class is assigned: a strike creates the status, after which the cluster would get none.
-    runtime.trial.observe(assigned.object, getEngineName(assigned.object) === 'packed')
+    runtime.trial.observe(assigned.object, isPacked(assigned.object))
     const step = attributeSteps(context, runtime)
     try {
       pass.subject = await step(this.#claim(pass.subject, assigned))
@@ -157,7 +157,7 @@ export class Reconciler {
     const { statusWriter, now } = this.#context
     const object = statusWriter.getLatest(cached)
     runtime.checkHeld()
-    const trial = runtime.trial.observe(object, getEngineName(object) === 'packed')
+    const trial = runtime.trial.observe(object, isPacked(object))
     const { quarantine } = object.status ?? {}
     if (quarantine !== undefined) {
       const strikes = dropExpiredStrikes(quarantine, now())
@@ -183,3 +183,5 @@ export class Reconciler {
     return isPaused ? choice.catch(() => UNREAD) : choice
   }
 }
+
+const isPacked = (object: VirtualCluster): boolean => getEngineName(object, object.status?.kubernetes) === 'packed'

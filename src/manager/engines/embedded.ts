@@ -4,6 +4,7 @@ import type { Cluster, ClusterFacts, ClusterOptions } from '../../cluster/contra
 import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import { simulatedNodes } from '../../cluster/simulated.ts'
 import { hostControllers, mixedControllers, virtualControllers } from '../../controllers/controller-sets.ts'
+import { equalJson } from '../../machinery/equality.ts'
 import { createPodGuard } from '../../syncer/resources/pod/guard.ts'
 import { getKeyspaceId } from '../state/keyspaces.ts'
 import type { ControlPlaneSpec, StartSpec } from './engine.ts'
@@ -52,12 +53,13 @@ export async function applySettings(cluster: Cluster, spec: ControlPlaneSpec, au
   cluster.setAudit(spec.audit && { policy: spec.audit, output: audit })
 }
 
-type StartSettings = Pick<ControlPlaneSpec, 'engine' | 'pod' | 'ownNodes' | 'credentialsVersion'>
+type StartSettings = Pick<ControlPlaneSpec, 'engine' | 'kubernetes' | 'pod' | 'ownNodes' | 'credentialsVersion'>
 
 /** Whether the settings differ in a field that applies only at a start. */
 export function needsRestart(started: StartSettings, next: StartSettings): boolean {
   return (
     started.engine !== next.engine ||
+    !equalJson(started.kubernetes, next.kubernetes) ||
     started.pod !== next.pod ||
     JSON.stringify(started.ownNodes) !== JSON.stringify(next.ownNodes) ||
     (next.credentialsVersion !== undefined && next.credentialsVersion !== started.credentialsVersion)

@@ -12,6 +12,7 @@ import type { WorkReport } from '../../apiserver/http/activity.ts'
 import type { ObservedRevision } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
 import type { EngineName } from '../api/engine-name.ts'
+import type { UpstreamServer } from '../api/kubernetes.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { StateId } from '../api/ids.ts'
@@ -25,6 +26,8 @@ export interface ControlPlaneSpec {
   readonly namespace: string
   readonly name: string
   readonly engine: EngineName
+  /** Needs the engine `dedicated`, and applies only at a start. @default the own API server */
+  readonly kubernetes?: UpstreamServer | undefined
   /** The pod that `Engine.place` has chosen. @default the control plane runs in the manager's pod */
   readonly pod?: string
   /** `spec.controlPlaneResources` */
@@ -145,6 +148,14 @@ export interface PodChoice {
   readonly condition: ConditionUpdate
 }
 
+/** Why the programs of a Kubernetes version cannot run now. */
+export interface MissingPrograms {
+  readonly reason: 'Downloading' | 'VersionUnavailable'
+  readonly message: string
+  /** When the answer may differ. */
+  readonly recheckMs: number
+}
+
 export interface EngineTraits {
   /** Whether the API server starts with the first request: see `ControlPlane.beforeUse`. */
   readonly startsLazily: boolean
@@ -173,6 +184,8 @@ export interface Engine {
    * @param current the cluster's control plane in any engine, whose pod is kept
    */
   place(spec: ControlPlaneSpec, current: ControlPlane | undefined): Promise<PodChoice | undefined> | undefined
+  /** Begins to get the programs for `ControlPlaneSpec.kubernetes`, and never waits. Yields undefined if a start needs no more. */
+  prepare?(version: string): Promise<MissingPrograms | undefined> | undefined
   /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory; the reason of `signal` */
   start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane>
   /** Deletes the pods of a state that does not run in this engine. It keeps the data, and accepts an unknown id. */

@@ -46,6 +46,9 @@ export function* listEvents(
 
   const [pod, applied] = [findChanged('ControlPlanePod'), findChanged('ClassApplied')]
   if (pod?.reason === 'Blocked') yield ['Warning', 'PodBlocked', pod.message]
+  const version = findChanged('VersionApplied')
+  if (version?.reason === 'RolledBack' || version?.reason === 'VersionUnavailable')
+    yield ['Warning', 'VersionNotApplied', version.message]
   if (applied?.status === 'False') yield ['Warning', 'ClassNotApplied', applied.message]
   if (credentialsVersion !== before?.credentialsVersion)
     yield ['Normal', 'CredentialsRotated', `only the admin kubeconfig in the Secret ${kubeconfigSecret!} is valid`]

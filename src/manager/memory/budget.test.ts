@@ -28,6 +28,23 @@ function createBudget() {
   return { budget, state, timers, review }
 }
 
+test('MemoryBudget counts kube-apiserver and its controller manager until their cluster is released', () => {
+  const { budget, review } = createBudget()
+  const before = budget.usableBytes
+  budget.admit(cluster('first'), 'upstream', usage(MIB))
+  assert.deepEqual([before - budget.usableBytes, budget.totalBytes], [528 * MIB, 4 * MIB])
+  budget.admit(cluster('second'), 'dedicated', usage(0))
+  assert.throws(
+    () => budget.admit(cluster('second'), 'upstream', usage(0)),
+    /no memory left for another kube-apiserver/,
+  )
+  budget.release('first')
+  assert.deepEqual(review(), ['second'])
+  budget.admit(cluster('second'), 'upstream', usage(0))
+  budget.release('second')
+  assert.deepEqual([budget.usableBytes, budget.processes, budget.dedicatedBytes], [before, 0, 0])
+})
+
 test('MemoryBudget leaves room for a small cluster and loads everything again, whatever others have written', () => {
   const engines = fc.array(fc.constantFrom('packed', 'packed', 'dedicated' as const), { minLength: 1, maxLength: 8 })
   fc.assert(

@@ -50,11 +50,15 @@ export interface Applicant {
   readonly storeLimit?: string | undefined
 }
 
-type EngineName = VirtualClusterSpec['engine']
+/** How a cluster uses this manager's memory. `upstream`: a dedicated control plane with kube-apiserver. */
+export type Footprint = VirtualClusterSpec['engine'] | 'upstream'
 
-/** The data of a dedicated control plane is in its own process, and again in the caches of the manager's syncer. */
-const COPIES: Readonly<Record<EngineName, number>> = { packed: 1, dedicated: 2 }
-export const computeCostBytes = (engine: EngineName, usage: Usage): number => usage.memoryBytes * COPIES[engine]
+/**
+ * The data of a dedicated control plane is in its own process, and again in the caches of the manager's syncer. kube-apiserver
+ * and kube-controller-manager each cache it too.
+ */
+const COPIES: Readonly<Record<Footprint, number>> = { packed: 1, dedicated: 2, upstream: 4 }
+export const computeCostBytes = (engine: Footprint, usage: Usage): number => usage.memoryBytes * COPIES[engine]
 /** How long a status may lag behind. Changes within this time cost one write to the host. */
 const REVIEW_DELAY_MS = 2000
 /** An account that has changed by this much since the last review causes the next, or by a 64th of a smaller limit. */
@@ -65,7 +69,7 @@ export class MemoryBudget implements Totals {
   readonly #accounts = new Map<string, Account>()
   readonly #waiting = new Map<
     string,
-    { readonly cluster: Applicant; readonly engine: EngineName; readonly usage: Usage }
+    { readonly cluster: Applicant; readonly engine: Footprint; readonly usage: Usage }
   >()
   readonly #listeners = new Set<() => void>()
   #cancelReview: (() => void) | undefined
@@ -77,6 +81,8 @@ export class MemoryBudget implements Totals {
   totalBytes = 0
   dedicatedBytes = 0
   processes = 0
+  /** The dedicated control planes with kube-apiserver. */
+  #upstreams = 0
 
   constructor(options: BudgetOptions) {
     this.#options = options
@@ -87,7 +93,7 @@ export class MemoryBudget implements Totals {
   }
 
   get usableBytes(): number {
-    return computeUsableBytes(this.#options.memoryLimitBytes, this.processes)
+    return computeUsableBytes(this.#options.memoryLimitBytes, this.processes, this.#upstreams)
   }
 
   get budgetBytes(): number {
@@ -126,26 +132,24 @@ export class MemoryBudget implements Totals {
   }
 
   /** Returns why data of this size cannot be loaded in place of what the state `stateId` has in memory, if it cannot. */
-  explainShortage(stateId: string, engine: EngineName, usage: Usage): string | undefined {
+  explainShortage(stateId: string, engine: Footprint, usage: Usage): string | undefined {
     const account = this.#accounts.get(stateId)
     const { memoryLimitBytes } = this.#options
-    const newProcess = engine === 'dedicated' && account?.engine !== 'dedicated'
-    const usableBytes = computeUsableBytes(memoryLimitBytes, this.processes + Number(newProcess))
+    const usableBytes = this.#computeUsableBytes(account, engine)
     const othersBytes = this.totalBytes - (account?.costBytes ?? 0)
     const costBytes = usage.memoryBytes * COPIES[engine]
     const remedy = `Raise the manager's memory limit, which is ${formatBytes(memoryLimitBytes)}, or pause or delete other virtual clusters`
-    if (newProcess && !hasRoomForProcess(usableBytes, othersBytes))
-      return `the manager has no memory left for another dedicated control plane. ${remedy}`
+    if (usableBytes < this.usableBytes && !hasRoomForProcess(usableBytes, othersBytes))
+      return `the manager has no memory left for another ${engine === 'upstream' ? 'kube-apiserver' : 'dedicated control plane'}. ${remedy}`
     const freeBytes = computeLoadableBytes(usableBytes, othersBytes)
     if (costBytes <= Math.max(freeBytes, account?.costBytes ?? 0)) return undefined
     return `the data of the virtual cluster needs ${formatBytes(costBytes)} of memory, and the manager has ${formatBytes(freeBytes)} left for it. ${remedy}`
   }
 
   /** Returns the cost up to which writes could grow a state, if other clusters held `reservedBytes` more. */
-  computeRoomBytes(stateId: string, engine: EngineName, reservedBytes: number): number {
+  computeRoomBytes(stateId: string, engine: Footprint, reservedBytes: number): number {
     const account = this.#accounts.get(stateId)
-    const newProcess = engine === 'dedicated' && account?.engine !== 'dedicated'
-    const usableBytes = computeUsableBytes(this.#options.memoryLimitBytes, this.processes + Number(newProcess))
+    const usableBytes = this.#computeUsableBytes(account, engine)
     const compute = this.isShort ? computeSmallBytes : computeWritableBytes
     return compute(usableBytes, this.totalBytes + reservedBytes - (account?.costBytes ?? 0))
   }
@@ -155,7 +159,7 @@ export class MemoryBudget implements Totals {
    * called as soon as it does.
    * @throws RecoveryRequiredError with the reason InsufficientMemory
    */
-  admit(cluster: Applicant, engine: EngineName, usage: Usage): Account {
+  admit(cluster: Applicant, engine: Footprint, usage: Usage): Account {
     const { stateId, namespace, name } = cluster
     const shortage = this.explainShortage(stateId, engine, usage)
     if (shortage !== undefined) {
@@ -170,7 +174,7 @@ export class MemoryBudget implements Totals {
     let account = this.#accounts.get(stateId)
     if (account === undefined) {
       this.#accounts.set(stateId, (account = new Account(this, cluster, engine)))
-      if (engine === 'dedicated') this.processes++
+      this.#count(engine, 1)
     }
     account.limitBytes = this.resolveLimitBytes(cluster)
     account.report(usage)
@@ -200,7 +204,7 @@ export class MemoryBudget implements Totals {
     if (account === undefined) return
     account.report(NO_USAGE)
     this.#accounts.delete(stateId)
-    if (account.engine === 'dedicated') this.processes--
+    this.#count(account.engine, -1)
     if (this.#waiting.size > 0) this.noteChange()
   }
 
@@ -221,6 +225,21 @@ export class MemoryBudget implements Totals {
     this.#cancelReview?.()
   }
 
+  #count(engine: Footprint, change: number): void {
+    if (engine !== 'packed') this.processes += change
+    if (engine === 'upstream') this.#upstreams += change
+  }
+
+  /** Returns the usable memory after a cluster has got the processes that it lacks. */
+  #computeUsableBytes(account: Account | undefined, engine: Footprint): number {
+    const before = account?.engine ?? 'packed'
+    return computeUsableBytes(
+      this.#options.memoryLimitBytes,
+      this.processes + Number(engine !== 'packed' && before === 'packed'),
+      this.#upstreams + Number(engine === 'upstream' && before !== 'upstream'),
+    )
+  }
+
   #review(): void {
     this.#cancelReview = undefined
     for (const account of this.#accounts.values()) if (account.isStatusStale) this.#options.onChange(account)
@@ -238,7 +257,7 @@ export class Account implements StoreLimits, Applicant {
   readonly stateId: string
   readonly namespace: string
   readonly name: string
-  readonly engine: EngineName
+  readonly engine: Footprint
   limitBytes = 0
   storedBytes = 0
   /** What the cluster's data costs in all processes. */
@@ -251,7 +270,7 @@ export class Account implements StoreLimits, Applicant {
   /** The digest of the status that was last handed out, if the cluster runs. */
   #published: string | undefined
 
-  constructor(budget: MemoryBudget, { stateId, namespace, name }: Applicant, engine: EngineName) {
+  constructor(budget: MemoryBudget, { stateId, namespace, name }: Applicant, engine: Footprint) {
     this.#budget = budget
     this.stateId = stateId
     this.namespace = namespace
@@ -281,7 +300,8 @@ export class Account implements StoreLimits, Applicant {
     if (budget.accounts.get(this.stateId) !== this) return
     const costBytes = memoryBytes * COPIES[this.engine]
     budget.totalBytes += costBytes - this.costBytes
-    if (this.engine === 'dedicated') budget.dedicatedBytes += (costBytes - this.costBytes) / COPIES.dedicated
+    // One copy is in the manager's process.
+    budget.dedicatedBytes += (costBytes - this.costBytes) * (1 - 1 / COPIES[this.engine])
     this.costBytes = costBytes
     this.storedBytes = storedBytes
     if (Math.abs(costBytes - this.#reviewedBytes) < Math.min(REVIEW_BYTES, this.limitBytes / 64)) return

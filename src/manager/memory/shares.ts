@@ -17,6 +17,8 @@ const MIN_WORKING_BYTES = 24 * MIB
 const WARM_BYTES = 24 * MIB
 /** The size that a dedicated control plane may reach without data. */
 export const PROCESS_BYTES = IDLE_PROCESS_BYTES + MIN_WORKING_BYTES + WARM_BYTES
+/** What kube-apiserver and kube-controller-manager add to that. */
+export const UPSTREAM_BYTES = 448 * MIB
 /** Any virtual cluster may hold this much. A new one holds less. */
 const MIN_CLUSTER_BYTES = 256 << 10
 
@@ -25,9 +27,9 @@ export const BUDGET_SHARE = 0.4
 const LOAD_SHARE = 0.65
 const RESERVE_SHARE = 0.75
 
-/** Returns the memory that is left for tenants under a limit, with a number of dedicated control planes. */
-export function computeUsableBytes(limitBytes: number, processes: number): number {
-  return Math.max(limitBytes - MANAGER_BYTES, limitBytes / 4) - processes * PROCESS_BYTES
+/** Returns the memory that is left for tenants under a limit, with dedicated control planes of which `upstreams` run kube-apiserver. */
+export function computeUsableBytes(limitBytes: number, processes: number, upstreams = 0): number {
+  return Math.max(limitBytes - MANAGER_BYTES, limitBytes / 4) - processes * PROCESS_BYTES - upstreams * UPSTREAM_BYTES
 }
 
 /** Returns the size up to which a cluster counts as small, when all other clusters hold `othersBytes`. */

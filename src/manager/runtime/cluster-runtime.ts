@@ -10,6 +10,7 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 import type { ProxySpec } from '../api/expose-proxy.ts'
 import type { ObjectUid, StateId } from '../api/ids.ts'
+import type { UpstreamServer } from '../api/kubernetes.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
 import { STATES, type State, type StateTraits } from '../lifecycle/states.ts'
@@ -38,6 +39,8 @@ export interface Running {
   readonly scope: AsyncDisposableStack
   readonly plane: ControlPlane
   readonly engine: ControlPlaneSpec['engine']
+  /** Undefined for the own API server. */
+  readonly server: UpstreamServer | undefined
   readonly exposure: ExposureMonitor
   readonly immutableFingerprint: string
   fingerprint: string
@@ -79,6 +82,9 @@ export class ClusterRuntime {
   checkedGrants: string | undefined
   /** Whether a step waits for a dormant control plane to start. */
   reconcilesOnUse = false
+
+  /** The API server that has not become ready. Each attempt interrupts the previous one, so this runtime makes no other. */
+  failedMove: { readonly server: UpstreamServer | undefined; readonly message: string } | undefined
 
   /** See `Observed`. */
   isWakeRequested = false
@@ -200,7 +206,7 @@ export class ClusterRuntime {
   /** Opens the scope `running`, after the previous one has closed. A failure leaves nothing behind. */
   async start(
     startPlane: () => Promise<ControlPlane>,
-    applied: Pick<Running, 'engine' | 'fingerprint' | 'immutableFingerprint'>,
+    applied: Pick<Running, 'engine' | 'server' | 'fingerprint' | 'immutableFingerprint'>,
   ): Promise<Running> {
     const { dns } = this.#services
     await this.stop()

@@ -5,6 +5,7 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 import type { WithdrawnRules } from '../../syncer/policy/withdrawn-rules.ts'
+import type { UpstreamServer } from '../api/kubernetes.ts'
 import type { Reason } from '../api/reasons.ts'
 import type { AppliedClass, VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { CopyAdmission } from '../backup/copy-admission.ts'
@@ -66,6 +67,8 @@ export interface ResolvedSettings {
   /** Whether it is the last valid spec in place of an invalid one. @default false */
   readonly isPrevious?: boolean
   readonly access: Pick<ControlPlaneSpec, 'authentication' | 'audit' | 'serviceAccountIssuer' | 'tokenGrants'>
+  /** Undefined for the own API server. */
+  readonly server: UpstreamServer | undefined
   readonly isolation: IsolationPolicy
   /** The manager's host rules, replaced key by key by `spec.rules`. */
   readonly rules: HostRules

@@ -254,6 +254,17 @@ test('convertValues maps the service accounts of exportKubeConfig', () => {
   })
 })
 
+test('convertValues maps a version that the own API server does not have', () => {
+  const distro = (keys) => `controlPlane: {distro: ${keys}}`
+  assertSpec(distro('{k8s: {image: {tag: v1.33.2}}}'), { kubernetes: { version: 'v1.33.2' } })
+  assertSpec(distro('{k3s: {image: {tag: v1.32.1-k3s1}}}'), { kubernetes: { version: 'v1.32.1' } })
+  assertSpec(distro("{k8s: {version: '1.35', image: {tag: v1.20.0}}}"), { kubernetes: { version: 'v1.35' } })
+  assertSpec(distro('{k8s: {version: v1.37.0, image: {tag: v1.33.2}}}'), {})
+  const { spec, rejected } = convert(`{privateNodes: {enabled: true}, ${distro('{k8s: {version: v1.35.0}}')}}`)
+  assert.deepEqual(spec, { nodes: 'own' })
+  assert.match(rejected['controlPlane.distro.k8s.version'], /cannot be used with spec.nodes: own/)
+})
+
 test('convertValues maps the arguments of k3s', () => {
   const url = 'https://id.example'
   const flags = `['--kube-apiserver-arg=oidc-issuer-url=${url}', --kube-apiserver-arg, oidc-client-id=k8s, '--tls-san=b.example,c.example', --disable=traefik]`

@@ -5,6 +5,7 @@ import type { Data, SchemaProps } from '../../machinery/schema/props.ts'
 import { finish } from '../../machinery/schema/steps.ts'
 import { virtualClusterCrd } from '../../manager/api/crd.ts'
 import { EXPOSE_METHODS } from '../../manager/api/effective-spec.ts'
+import { resolveServer } from '../../manager/api/kubernetes.ts'
 import type { VirtualClusterSpec } from '../../manager/api/virtual-cluster.ts'
 import { checkInit } from '../../manager/init/content.ts'
 import { resolveIsolation } from '../../manager/isolation/profiles.ts'
@@ -49,6 +50,7 @@ export function findSpecProblem(spec: Partial<VirtualClusterSpec>): string | und
     validateSleep({ sleep, ...(nodes && { nodes }) }, Date.now())
     resolveIsolation(isolation, EXAMPLE_OWNER)
     checkSchema(spec)
+    resolveServer(spec)
     checkInit(spec.init)
     resolveKubeconfigSecrets(spec.kubeconfigSecrets, EXAMPLE_OWNER)
     const whole = spec as VirtualClusterSpec

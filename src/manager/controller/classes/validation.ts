@@ -5,6 +5,7 @@ import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
 import type { VirtualClusterClass, VirtualClusterClassSpec } from '../../api/class.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { validateProxy } from '../../api/expose-proxy.ts'
+import { validateKubernetes } from '../../api/kubernetes.ts'
 import type { VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { checkClassInit } from '../../init/content.ts'
 import { validateBackup } from '../../backup/scheduled/settings.ts'
@@ -43,6 +44,7 @@ export function findClassProblem(
     ) ??
     getProblem(() => checkTenantRules(rules, { ...inherited, ...defaults.rules }), String) ??
     getProblem(() => checkTenantRules(defaults.rules ?? {}, { ...inherited, ...rules }), inDefaults) ??
+    getProblem(() => validateKubernetes(defaults.kubernetes, defaults.nodes), inDefaults) ??
     getProblem(() => validateSleep(spec, Date.now()), inDefaults) ??
     getProblem(() => checkClassInit(defaults.init), inDefaults) ??
     getProblem(() => resolveKubeconfigSecrets(defaults.kubeconfigSecrets, EXAMPLE_OWNER), inDefaults) ??

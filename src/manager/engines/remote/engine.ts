@@ -1,11 +1,11 @@
 /** The dedicated engine runs each control plane in another process, to which it lends the cluster's keyspace. */
 import { addAbortListener } from 'node:events'
 import type { Client } from '../../../client/contract.ts'
-import { KUBERNETES_VERSION } from '../../../cluster/version.ts'
 import { Semaphore } from '../../../machinery/semaphore.ts'
 import type { StateId } from '../../api/ids.ts'
+import { KNOWN_VERSIONS } from '../../api/kubernetes.ts'
 import type { Account } from '../../memory/budget.ts'
-import type { ControlPlane, ControlPlaneSpec, Engine, EngineTraits, StartSpec } from '../engine.ts'
+import type { ControlPlane, ControlPlaneSpec, Engine, EngineTraits, MissingPrograms, StartSpec } from '../engine.ts'
 import type { EngineOptions } from '../options.ts'
 import type { Launcher } from './launcher.ts'
 import { RemotePlane } from './plane.ts'
@@ -16,7 +16,7 @@ export class RemoteEngine implements Engine {
     startsLazily: false,
     unloadsInPlace: false,
     leadMs: 90_000,
-    versions: [KUBERNETES_VERSION],
+    versions: KNOWN_VERSIONS,
   }
   readonly #options: EngineOptions
   readonly #launcher: Launcher
@@ -32,6 +32,10 @@ export class RemoteEngine implements Engine {
     return this.#launcher.open(host)
   }
 
+  prepare(version: string): Promise<MissingPrograms | undefined> | undefined {
+    return this.#launcher.prepare?.(version)
+  }
+
   place(spec: ControlPlaneSpec, current: ControlPlane | undefined): ReturnType<Engine['place']> {
     return this.#launcher.place(spec, current)
   }
@@ -42,7 +46,8 @@ export class RemoteEngine implements Engine {
       const usage = await states.measure(spec.stateId, spec.incoming)
       signal.throwIfAborted()
       // For a pod, this process has only the syncer's caches, and they cost what the data of a packed cluster costs.
-      const account = budget.admit(spec, this.#launcher.isLocal ? 'dedicated' : 'packed', usage)
+      const local = spec.kubernetes === undefined ? 'dedicated' : 'upstream'
+      const account = budget.admit(spec, this.#launcher.isLocal ? local : 'packed', usage)
       account.isInUse = true
       return (account.borrower = this.#launch(spec, account, signal))
     }, signal)

@@ -1,5 +1,6 @@
 /** The interface of a launcher, which provides the processes in which the remote engine runs control planes. */
 import type { Socket } from 'node:net'
+import type { KubernetesOptions } from '../../../cluster/contract.ts'
 import type { ControlPlaneSpec, Engine } from '../engine.ts'
 import type { Link } from './link.ts'
 import type { PodCalls } from './protocol.ts'
@@ -13,13 +14,15 @@ export interface RemoteProcess extends AsyncDisposable {
   readonly ended: Promise<string>
   /** The process's own memory limit, if it has one. */
   readonly memoryLimitBytes?: number | undefined
+  /** Where the process finds the programs for `ControlPlaneSpec.kubernetes`. */
+  readonly programs: KubernetesOptions['programs'] | undefined
   /** See `ControlPlane.adopt`. */
   readonly adopt?: (socket: Socket) => void
   /** Called when the control plane runs. */
   onStarted(): void
 }
 
-export interface Launcher extends Pick<Engine, 'open' | 'place' | 'vacate' | 'close'> {
+export interface Launcher extends Pick<Engine, 'open' | 'prepare' | 'place' | 'vacate' | 'close'> {
   /** Whether the processes share the manager's memory limit, files, loopback address and privileges. */
   readonly isLocal: boolean
   readonly maxConcurrentStarts: number

@@ -6,6 +6,7 @@
  */
 import type { Http2Implementation } from '../../../apiserver/transport/http2-implementation.ts'
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
+import type { KubernetesOptions } from '../../../cluster/contract.ts'
 import type { Usage } from '../../../store/usage.ts'
 import type { ControlPlaneSpec } from '../engine.ts'
 import type { Grant } from '../../memory/grant.ts'
@@ -13,6 +14,11 @@ import type { SharedSettings } from '../options.ts'
 
 /** The name of the installation's PodTemplate. */
 export const POD_TEMPLATE_NAME = 'tenantry-control-plane'
+/** On the PodTemplate: where the images of kube-apiserver and kube-controller-manager come from. */
+export const REGISTRY_ANNOTATION = 'tenantry.dev/kubernetes-registry'
+export const DEFAULT_REGISTRY = 'registry.k8s.io'
+/** On the PodTemplate: the user ID of a pod with those images, unless the host assigns one. */
+export const USER_ANNOTATION = 'tenantry.dev/kubernetes-user'
 /**
  * `link` is for this protocol, `clients` for the connections that the manager forwards, and `api` for those of its syncer. They
  * adjoin the ports of the DNS pods, so that one firewall rule covers all.
@@ -20,6 +26,8 @@ export const POD_TEMPLATE_NAME = 'tenantry-control-plane'
 export const POD_PORTS = { link: 10_996, clients: 10_997, api: 10_998 } as const
 /** Holds `ca.crt`, `tls.crt` and `tls.key`. */
 export const IDENTITY_DIRECTORY = '/var/run/tenantry'
+/** The volume that the containers of a pod with kube-apiserver share. */
+export const SHARED_DIRECTORY = '/var/run/kubernetes'
 /** The file descriptor of the link in a child process. */
 export const CHILD_LINK_FD = 4
 
@@ -52,6 +60,8 @@ export interface StartRequest {
   readonly maxMemoryBytes: number
   /** @default the limit of the pod's cgroup */
   readonly memoryLimitBytes: number | undefined
+  /** Present with `spec.kubernetes`. */
+  readonly programs?: KubernetesOptions['programs'] | undefined
   /** The pod fetches the backup with `ManagerCalls.readBackup`. */
   readonly incoming: Omit<RestoreSource, 'file' | 'done'> | undefined
   /** For a child process, which shares the manager's memory limit and files. */

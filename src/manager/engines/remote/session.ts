@@ -73,6 +73,7 @@ export async function startSession(options: EngineOptions, parts: SessionParts):
     storeLimitBytes: budget.resolveLimitBytes({}),
     maxMemoryBytes: grant.maxMemoryBytes,
     memoryLimitBytes: remote.memoryLimitBytes,
+    programs: remote.programs,
     incoming: spec.incoming && (incoming as NonNullable<typeof spec.incoming>),
     ...(isLocal && { local: { grant, auditDir, backupFile } }),
   }

@@ -4,8 +4,8 @@ import type { ApiProxy } from '../../../cluster/contract.ts'
 import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
 import { getEngineName } from '../../api/engine-name.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, listFields } from '../../api/fields.ts'
+import type { UpstreamServer } from '../../api/kubernetes.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
-import type { ConditionUpdate } from '../../api/reasons.ts'
 import { readSavedPort } from '../../backup/saved-port.ts'
 import type { ControlPlaneSpec } from '../../engines/engine.ts'
 import { encodeSpec } from '../../engines/remote/protocol.ts'
@@ -20,6 +20,7 @@ import { listServerNames } from '../kubeconfigs/formats.ts'
 import { listIssuerNames } from '../settings/issuer.ts'
 import { findPublishedPort, listHostNames, type ApiAddresses } from './expose.ts'
 import { deleteControlPlanePods } from './release.ts'
+import { ensureServer, type Placed } from './server.ts'
 
 const EFFECTIVE_FIELDS = listFields('effect', 'configure', 'restart', 'resync')
 
@@ -30,16 +31,12 @@ interface StartInputs {
   readonly backup?: RestoreSource | undefined
 }
 
-/** Without `running`, the control plane has no pod yet, and the engine requests the next reconciliation. */
-type Placed =
-  | { readonly running: Running; readonly podCondition: ConditionUpdate | undefined }
-  | { readonly running: undefined; readonly podCondition: ConditionUpdate }
-
 /** Creates the keyspace of a new cluster while the host Service is being created. */
 export function prewarmControlPlane({ storage, engines }: ReconcileContext, { object, state }: Reconciliation): void {
-  const { from, nodes, serviceCIDR } = object.spec
+  const { from, nodes, serviceCIDR, kubernetes } = object.spec
   const isPlain = state.state === 'new' && from === undefined && nodes !== 'own' && serviceCIDR === undefined
-  if (isPlain && engines[getEngineName(object)].traits.startsLazily) storage.prewarm(state.id)
+  if (isPlain && !kubernetes?.version && engines[getEngineName(object, undefined)].traits.startsLazily)
+    storage.prewarm(state.id)
 }
 
 /** A cluster without a claim keeps the port that its clients know, from the host or else from its data. */
@@ -57,24 +54,37 @@ export function openPort(
   })
 }
 
-/** What runs now keeps running until the pod of a dedicated control plane is ready. @throws RecoveryRequiredError */
-export async function ensureControlPlane(
+/** @throws RecoveryRequiredError */
+export function ensureControlPlane(
   context: ReconcileContext,
   current: Reconciliation,
   inputs: StartInputs,
 ): Promise<Placed> {
+  return ensureServer(context, current, inputs.settings.server, (server) => runWith(context, current, inputs, server))
+}
+
+/** What runs now keeps running until the pod of a dedicated control plane is ready. */
+async function runWith(
+  context: ReconcileContext,
+  current: Reconciliation,
+  inputs: StartInputs,
+  server: UpstreamServer | undefined,
+): Promise<Placed> {
   const { object, runtime } = current
-  let spec = buildSpec(context, current, inputs)
+  let spec = buildSpec(context, current, inputs, server)
   const { pod, condition: podCondition } = (await context.engines.dedicated.place(spec, runtime.running?.plane)) ?? {}
-  if (pod !== undefined) spec = { ...spec, pod }
+  const conditions = podCondition === undefined ? [] : [podCondition]
+  // A pod has the containers of one API server.
+  if (pod !== undefined)
+    spec = { ...spec, pod, kubernetes: pod === runtime.running?.plane.pod ? runtime.running.server : server }
   else if (podCondition !== undefined && podCondition[2] !== 'NotInstalled') {
     // A quarantined cluster must leave the manager's process at once.
     if (runtime.running?.engine !== 'packed' || isQuarantined(object)) {
       if (runtime.state === 'Serving') runtime.enter('Starting')
       await runtime.stop()
-      return { running: undefined, podCondition }
+      return { running: undefined, blocker: { reason: 'WaitingForPod', message: podCondition[3] }, conditions }
     }
-    spec = { ...spec, engine: 'packed' }
+    spec = { ...spec, engine: 'packed', kubernetes: undefined }
   }
   const fingerprint = computeDigest(
     JSON.stringify([encodeSpec(spec), fingerprintFields(object.spec, EFFECTIVE_FIELDS)]),
@@ -85,25 +95,27 @@ export async function ensureControlPlane(
     (running.fingerprint === fingerprint || (await running.plane.configure(spec)) === 'applied')
   ) {
     running.fingerprint = fingerprint
-    return { running, podCondition }
+    return { running, conditions }
   }
   if (runtime.state === 'Serving') runtime.enter('Starting')
   await runtime.stop()
   if (running?.plane.pod !== undefined && pod === undefined) await deleteControlPlanePods(context, runtime.id)
-  return { running: await start(context, current, inputs, spec, fingerprint), podCondition }
+  return { running: await start(context, current, inputs, spec, fingerprint), conditions }
 }
 
 function buildSpec(
   context: ReconcileContext,
   { object, owner, runtime }: Reconciliation,
   { settings: { access, isolation, rules, dns }, addresses }: StartInputs,
+  server: UpstreamServer | undefined,
 ): ControlPlaneSpec {
   const { nodes, storeLimit, credentialsVersion } = object.spec
   const mixed = nodes === 'mixed'
   return {
     stateId: runtime.id,
     ...owner,
-    engine: getEngineName(object),
+    engine: getEngineName(object, server),
+    kubernetes: server,
     names: [
       ...listHostNames(context, addresses),
       ...(runtime.running?.exposure.listAddresses() ?? []),
@@ -142,7 +154,12 @@ async function start(
     ...(backup && { incoming: backup }),
     ...(stop && { pausedAt: Date.parse(stop.since) }),
   }
-  const applied = { engine, fingerprint, immutableFingerprint: fingerprintFields(object.spec, IMMUTABLE_FIELDS) }
+  const applied = {
+    engine,
+    server: spec.kubernetes,
+    fingerprint,
+    immutableFingerprint: fingerprintFields(object.spec, IMMUTABLE_FIELDS),
+  }
   const running = await runtime
     .start(() => engines[engine].start(complete, signal), applied)
     .catch((error: unknown) => {

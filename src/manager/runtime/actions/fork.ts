@@ -10,6 +10,7 @@ import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { MAX_FORKED_VOLUMES, type ForkedVolume, type ForkSource } from '../../api/fork.ts'
 import type { StateId } from '../../api/ids.ts'
+import { resolveServer, validateMove } from '../../api/kubernetes.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { CopyRejectedError, NoRoomError } from '../../backup/copy-admission.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
@@ -108,6 +109,7 @@ async function copySource(
   if (isQuarantined(source.object)) return wait('is quarantined; see its condition Quarantined')
   if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
   checkServiceRange(object.spec, getEffectiveSpec(source.object))
+  validateMove(object, source.object.status?.version, resolveServer(object.spec))
   const rules = resolveRules(context, object.spec)
   const claims = await listBoundClaims(host, source.id, getPlacement(source.object, source.id))
   const clones = from.volumes === true

@@ -32,15 +32,9 @@ export async function serve(
   const backup = await step(prepareData(context, current))
   // Each pair of a commit and a write to the host overlaps, which shortens the creation of a cluster.
   const [proxy, addresses] = await step(settle(openPort(context, current, backup), exposeApiServer(context, current)))
-  const { running, podCondition } = await step(
-    ensureControlPlane(context, current, { settings, addresses, proxy, backup }),
-  )
-  if (running === undefined)
-    return {
-      state: 'Starting',
-      blocker: { reason: 'WaitingForPod', message: podCondition[3] },
-      conditions: [podCondition],
-    }
+  const placed = await step(ensureControlPlane(context, current, { settings, addresses, proxy, backup }))
+  if (placed.running === undefined) return { state: 'Starting', blocker: placed.blocker, conditions: placed.conditions }
+  const { running } = placed
   const { plane } = running
   const publication = publishEndpoint(context, current, addresses, plane)
   await step(ensureSync(context, current, settings, addresses, running))
@@ -61,7 +55,7 @@ export async function serve(
   return {
     state: 'Serving',
     fields: { ...fields, init: init.status },
-    conditions: [...conditions, ...init.conditions, exported, podCondition].filter((one) => one !== undefined),
+    conditions: [...conditions, ...init.conditions, exported, ...placed.conditions].filter((one) => one !== undefined),
   }
 }
 

@@ -4,7 +4,9 @@ import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { checkTenantRules, mergeRules } from '../../../syncer/policy/tenant-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
-import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { resolveServer, validateMove } from '../../api/kubernetes.ts'
+import { MAX_NAME_LENGTH, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { checkInit } from '../../init/content.ts'
 import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
 import { ConfigReferenceError } from './config-references.ts'
@@ -49,6 +51,8 @@ export async function resolveSettings(
   const { object } = subject
   const { spec, status } = object
   validateSpec(context, subject)
+  const server = resolveServer(spec)
+  validateMove(object, status?.version, server)
   const text = await readAuthenticationText(context, subject, references)
   const rules = resolveRules(context, spec)
   const isolation = resolveClusterIsolation(context, object)
@@ -66,7 +70,7 @@ export async function resolveSettings(
     tokenGrants,
     ...resolveAuthenticationAndAudit(spec, text, serviceAccountIssuer),
   }
-  return { spec, access, rules, withdrawnRules: resolveWithdrawnRules(object, rules), isolation, dns }
+  return { spec, server, access, rules, withdrawnRules: resolveWithdrawnRules(object, rules), isolation, dns }
 }
 
 /** @throws InvalidSpecError */

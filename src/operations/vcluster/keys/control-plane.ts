@@ -1,11 +1,10 @@
 /** The keys below `controlPlane`. */
-import { versionInfo } from '../../../cluster/version.ts'
+import { ACCEPTED_VERSIONS, isOwnMinor, normalizeVersion } from '../../../manager/api/kubernetes.ts'
 import { isLeftOn, isNotEnabled, mapped, unnecessary, unsupported, type Row } from '../row.ts'
 import type { Setting } from '../setting.ts'
 import type { Target } from '../target.ts'
 import { EXPOSE_ROWS } from './expose.ts'
 
-const SERVED_MINOR = `${versionInfo.major}.${versionInfo.minor}`
 const OIDC_FLAGS = ['issuer-url', 'client-id', 'username-claim', 'username-prefix', 'groups-claim', 'groups-prefix']
 const MAPPED_FLAGS = ['service-account-issuer', ...OIDC_FLAGS.map((flag) => `oidc-${flag}`)]
 
@@ -48,7 +47,7 @@ function convertServerFlags(list: Setting, given: readonly Flag[], target: Targe
     if (MAPPED_FLAGS.includes(name) && !flags.has(name)) flags.set(name, value)
     else
       item.reject(
-        'the API server is not kube-apiserver and takes no flags; use `authentication` and `audit`, or remove the flag',
+        'the API server takes no flags; use `authentication`, `audit` and `kubernetes.featureGates`, or remove the flag',
       )
   }
   if (flags.has('service-account-issuer'))
@@ -66,14 +65,26 @@ function convertServerFlags(list: Setting, given: readonly Flag[], target: Targe
   target.set(list, { authentication: { jwt: [{ issuer: { url, audiences: [audience] }, claimMappings }] } })
 }
 
-const isServedVersion = ({ value }: Setting): boolean =>
-  !value || (typeof value === 'string' && `${value.replace(/^v/, '')}.`.startsWith(`${SERVED_MINOR}.`))
+/** In the order of their precedence. */
+const VERSION_KEYS = ['k8s.version', 'k8s.image.tag', 'k3s.image.tag'].map((key) => `controlPlane.distro.${key}`)
+
+function convertVersion(setting: Setting, target: Target): void {
+  const text = setting.text()
+  if (text === undefined) return
+  const first = VERSION_KEYS.find((key) => setting.root.at(key).value)!
+  if (first !== setting.path.join('.')) return setting.ignore(`${first} sets the version`)
+  const version = normalizeVersion(text)
+  if (version === undefined)
+    setting.reject(`only Kubernetes ${ACCEPTED_VERSIONS} is served; choose one of these versions, or remove the key`)
+  else if (isOwnMinor(version)) setting.ignore("Tenantry's own API server has this minor version")
+  else target.set(setting, { kubernetes: { version } })
+}
 
 // prettier-ignore
 export const CONTROL_PLANE_ROWS: readonly Row[] = [
   ...EXPOSE_ROWS,
   unnecessary('controlPlane.distro', 'Tenantry has its own API server and controllers'),
-  unsupported('controlPlane.distro.{k8s.version,k8s.image.tag,k3s.image.tag}', `only Kubernetes ${SERVED_MINOR} is served; remove the key if your workloads run on it`, isServedVersion),
+  mapped(VERSION_KEYS.join(' '), "`kubernetes.version`, unless Tenantry's own API server has that minor version", convertVersion),
   mapped('controlPlane.distro.k8s.apiServer.extraArgs', '`authentication` for the `--oidc-` flags without files, and `serviceAccountIssuer`; other flags are rejected', (list, target) => convertServerFlags(list, readFlags(list), target)),
   mapped('controlPlane.distro.k3s.extraArgs', '`expose.names` for `--tls-san`, and `authentication` and `serviceAccountIssuer` for `--kube-apiserver-arg`; other flags are rejected', convertK3sFlags),
   unsupported('controlPlane.distro.k8s.{apiServer,controllerManager}.enabled', 'the API server and the controllers always run; remove the key', isLeftOn),

@@ -1,11 +1,12 @@
 /** Gives each dedicated control plane a child process, which exits with its link. */
 import { once } from 'node:events'
 import { systemClock, type Clock } from '../../../../client/clock.ts'
-import type { ControlPlaneSpec, PodChoice } from '../../engine.ts'
+import type { ControlPlaneSpec, MissingPrograms, PodChoice } from '../../engine.ts'
 import type { Launcher, RemoteProcess } from '../../remote/launcher.ts'
 import { Link } from '../../remote/link.ts'
 import type { PodCalls } from '../../remote/protocol.ts'
 import { getLinkSocket, ProcessPool, startProcess } from './processes.ts'
+import { Programs, type ProgramsOptions } from './programs.ts'
 
 const EXIT_TIMEOUT_MS = 5000
 
@@ -14,12 +15,18 @@ export class ChildLauncher implements Launcher {
   /** Each starting process keeps a core busy until it is ready. */
   readonly maxConcurrentStarts = 16
   readonly #pool: ProcessPool
+  readonly #programs: Programs
 
-  constructor(clock: Clock, compileCacheDir: string) {
+  constructor(clock: Clock, compileCacheDir: string, programs: ProgramsOptions) {
+    this.#programs = new Programs(clock, programs)
     this.#pool = new ProcessPool({ clock, start: (ahead) => startProcess(compileCacheDir, ahead) })
   }
 
   async open(): Promise<void> {}
+
+  prepare(version: string): Promise<MissingPrograms | undefined> {
+    return this.#programs.prepare(version)
+  }
 
   place({ engine, resources }: ControlPlaneSpec): Promise<PodChoice> | undefined {
     if (engine !== 'dedicated' || resources === undefined) return undefined
@@ -28,7 +35,7 @@ export class ChildLauncher implements Launcher {
     return Promise.resolve({ pod: undefined, condition: ['ControlPlanePod', 'False', 'NotInstalled', message] })
   }
 
-  async connect(): Promise<RemoteProcess> {
+  async connect({ kubernetes }: ControlPlaneSpec): Promise<RemoteProcess> {
     const child = this.#pool.take().on('error', () => undefined)
     // This rejects with the cause.
     if (child.pid === undefined) await once(child, 'spawn')
@@ -41,6 +48,7 @@ export class ChildLauncher implements Launcher {
     return {
       link,
       host: '127.0.0.1',
+      programs: kubernetes && { directory: this.#programs.getDirectory(kubernetes.version) },
       ended: link.closed.then(async (reason) => `its process exited with ${await waitForExit()} (${reason})`),
       adopt: (socket) => void child.send('connection', socket, { keepOpen: true }, () => socket.destroy()),
       onStarted: () => this.#pool.prepare(),
@@ -52,5 +60,6 @@ export class ChildLauncher implements Launcher {
 
   async close(): Promise<void> {
     this.#pool.close()
+    await this.#programs.close()
   }
 }

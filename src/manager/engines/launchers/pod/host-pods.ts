@@ -19,6 +19,7 @@ import {
   buildSecret,
   explainBlockedPod,
   hasSameSettings,
+  hasServer,
   isLost,
   isReady,
   STATE_LABEL,
@@ -30,6 +31,8 @@ export interface HostPodsOptions {
   /** The namespace of the installation. */
   readonly namespace: string
   readonly clock: Clock
+  /** The host's ranges of cluster IPs, for kube-apiserver. @default see ClusterOptions */
+  readonly getServiceRange?: () => string | undefined
   /** Called when a virtual cluster must be reconciled again. */
   onChange(cluster: Owner): void
 }
@@ -125,7 +128,7 @@ export class HostPods {
     }
     const name = wanted?.metadata.name
     const isRunning = wanted !== undefined && (name === serving || (isReady(wanted) && problem === undefined))
-    const pod = isRunning ? name : (serving ?? (await this.#findAdoptable(stateId, name)))
+    const pod = isRunning ? name : (serving ?? (await this.#findAdoptable(settings, name)))
     await this.remove(stateId, [name, serving, pod])
     const subject = `the pod ${name === undefined ? 'of the control plane' : `${this.#options.namespace}/${name}`}`
     if (isRunning)
@@ -190,8 +193,10 @@ export class HostPods {
     return pod
   }
 
-  async #findAdoptable(stateId: StateId, except: string | undefined): Promise<string | undefined> {
-    const pod = this.list(stateId).find((one) => one.metadata.name !== except && isReady(one) && !isLost(one))
+  async #findAdoptable({ stateId, kubernetes }: PodSettings, except: string | undefined): Promise<string | undefined> {
+    const pod = this.list(stateId).find(
+      (one) => one.metadata.name !== except && isReady(one) && !isLost(one) && hasServer(one, kubernetes),
+    )
     return pod !== undefined && (await this.#probe(pod)) === undefined ? pod.metadata.name : undefined
   }
 

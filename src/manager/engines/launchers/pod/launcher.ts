@@ -5,8 +5,9 @@ import { parseBytes } from '../../../api/store-limit.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../../engine.ts'
 import type { Launcher, RemoteProcess } from '../../remote/launcher.ts'
 import { Link } from '../../remote/link.ts'
-import type { PodCalls } from '../../remote/protocol.ts'
+import { SHARED_DIRECTORY, type PodCalls } from '../../remote/protocol.ts'
 import { HostPods, type HostPodsOptions } from './host-pods.ts'
+import { getOwnContainer } from './pod-objects.ts'
 
 /** The time in which the watches of a stopped control plane get their last bookmark. */
 const CLOSE_TIMEOUT_MS = 5000
@@ -28,7 +29,8 @@ export class PodLauncher implements Launcher {
 
   place(spec: ControlPlaneSpec, current: ControlPlane | undefined): ReturnType<Launcher['place']> {
     const pods = this.#pods!
-    if (spec.engine === 'dedicated') return pods.choose(spec, current?.pod)
+    if (spec.engine === 'dedicated')
+      return pods.choose({ ...spec, serviceCidr: spec.serviceCidr ?? this.#options.getServiceRange?.() }, current?.pod)
     if (pods.list(spec.stateId).length === 0) return undefined
     return pods.remove(spec.stateId, [current?.pod]).then(() => undefined)
   }
@@ -42,10 +44,11 @@ export class PodLauncher implements Launcher {
     if (pod === undefined) throw new Error(`${subject} of the control plane was deleted`)
     const link = new Link<PodCalls>(await pods.connect(pod), clock)
     void link.closed.then(pods.onGone(pod, () => link.destroy('the pod no longer exists')))
-    const memoryLimit = pod.spec.containers[0]!.resources?.limits?.['memory']
+    const memoryLimit = getOwnContainer(pod).resources?.limits?.['memory']
     return {
       link,
       host: pod.status!.podIP!,
+      programs: spec.kubernetes && { shared: SHARED_DIRECTORY },
       ended: link.closed.then((reason) => `the link to ${subject} has ended: ${reason}`),
       memoryLimitBytes: memoryLimit === undefined ? undefined : parseBytes(String(memoryLimit)),
       onStarted: () => {

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { KUBERNETES_VERSION } from '../../cluster/version.ts'
+import { applyMinimumVersion, KNOWN_VERSIONS, resolveServer, validateMove } from './kubernetes.ts'
+
+const resolve = (kubernetes, nodes?) => resolveServer({ kubernetes, nodes })
+const annotate = (key, value) => ({ metadata: { annotations: { [`tenantry.dev/${key}`]: value } } })
+
+test('KNOWN_VERSIONS has one release of each minor version up to the own one', () => {
+  const minors = KNOWN_VERSIONS.map((version) => Number(version.split('.')[1]))
+  assert.deepEqual(
+    minors,
+    minors.map((_, index) => minors[0] + index),
+  )
+  assert.equal(KNOWN_VERSIONS.at(-1), KUBERNETES_VERSION)
+})
+
+test('resolveServer completes a minor version, keeps a patch release, and selects the own server without a version', () => {
+  assert.deepEqual(resolve({ version: 'v1.36' }), { version: 'v1.36.8' })
+  assert.deepEqual(resolve({ version: 'v1.31.4', featureGates: {} }), { version: 'v1.31.4' })
+  for (const kubernetes of [undefined, { featureGates: {} }, { version: '', featureGates: { A: true } }])
+    assert.equal(resolve(kubernetes), undefined)
+})
+
+test('resolveServer rejects what cannot run, and names the field', () => {
+  for (const version of ['v1.30', 'v1.99.0', 'v1.36/../x', 'v1.36.07'])
+    assert.throws(() => resolve({ version }), /spec\.kubernetes\.version .* from v1\.31 to/)
+  assert.throws(() => resolve({ version: 'v1.36' }, 'mixed'), /cannot be used with spec\.nodes: mixed/)
+  assert.throws(() => resolve({ featureGates: { A: true } }), /featureGates needs spec\.kubernetes\.version/)
+  assert.throws(() => resolve({ version: 'v1.36', featureGates: { 'A=true,B': true } }), /featureGates: "A=true,B"/)
+})
+
+test('validateMove needs a decision for a downgrade and for a skipped minor version', () => {
+  const move = (to, accepted?) => validateMove(annotate('accept-version', accepted), 'v1.34.3', to && { version: to })
+  for (const to of ['v1.34.0', 'v1.35.4', undefined]) move(to)
+  assert.throws(() => move('v1.33.6'), /downgrade from v1\.34\.3.*accept-version=v1\.33$/)
+  assert.throws(() => move('v1.36.1'), /Upgrade to v1\.35 first/)
+  for (const accepted of ['true', 'v1.32']) assert.throws(() => move('v1.33.6', accepted), /downgrade/)
+  move('v1.33.6', 'v1.33')
+  move('v1.36.1', 'v1.36.1')
+})
+
+test('applyMinimumVersion overrides neither a spec nor the own server of a running cluster', () => {
+  const apply = (minimum, status?, spec = {}) =>
+    applyMinimumVersion({ ...annotate('minimum-version', minimum), status }, spec).kubernetes?.version
+  assert.equal(apply('v1.34.3'), 'v1.34.3')
+  assert.equal(apply(KUBERNETES_VERSION), undefined)
+  assert.equal(apply('v1.34.3', { version: KUBERNETES_VERSION }), undefined)
+  assert.equal(apply('v1.37.1', { version: 'v1.36.8', kubernetes: { version: 'v1.36.8' } }), 'v1.37.1')
+  assert.equal(apply('v1.34.3', undefined, { kubernetes: { version: '' } }), '')
+  assert.equal(apply('v1.34.3', undefined, { nodes: 'own' }), undefined)
+})

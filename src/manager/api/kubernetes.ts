@@ -1,0 +1,164 @@
+/** `spec.kubernetes`: which API server a virtual cluster runs, and between which versions it may move. */
+import { findGateProblem } from '../../cluster/upstream/flags.ts'
+import { KUBERNETES_VERSION } from '../../cluster/version.ts'
+import { InvalidSpecError } from './errors.ts'
+
+export interface KubernetesSpec {
+  /** `v1.36` or `v1.36.7`. An empty string selects the own API server, also under a class. @default the own API server */
+  readonly version?: string
+  /** Feature gates of kube-apiserver and kube-controller-manager. Needs `version`. */
+  readonly featureGates?: Readonly<Record<string, boolean>>
+}
+
+/** One release of kube-apiserver and kube-controller-manager, with their settings. Undefined stands for the own API server. */
+export interface UpstreamServer {
+  /** With the patch number. */
+  readonly version: string
+  readonly featureGates?: Readonly<Record<string, boolean>>
+}
+
+/** The part of a VirtualCluster that decides about a move. */
+interface Movable {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
+  readonly status?: { readonly version?: string; readonly kubernetes?: UpstreamServer } | undefined
+}
+
+/**
+ * The patch release for which each accepted minor version stands, oldest first. A newer minor version than the own one has
+ * fields that no guard knows. A change of an entry restarts the API servers that name only the minor version.
+ */
+export const KNOWN_VERSIONS: readonly string[] = [
+  'v1.31.14',
+  'v1.32.13',
+  'v1.33.13',
+  'v1.34.4',
+  'v1.35.12',
+  'v1.36.8',
+  KUBERNETES_VERSION,
+]
+
+/** Allows one downgrade, or one upgrade that skips a minor version, to the version that it names. */
+export const ACCEPT_VERSION_ANNOTATION = 'tenantry.dev/accept-version'
+/** `spec.version` of the Cluster API control plane: see {@link applyMinimumVersion}. */
+export const MINIMUM_VERSION_ANNOTATION = 'tenantry.dev/minimum-version'
+
+const VERSION_PATTERN = 'v1[.][1-9][0-9]([.](0|[1-9][0-9]?))?'
+
+const getMinor = (version: string): number => Number(version.split('.')[1])
+const formatMinor = (version: string): string => `v1.${getMinor(version)}`
+
+export const ACCEPTED_VERSIONS = `${formatMinor(KNOWN_VERSIONS[0]!)} to ${formatMinor(KUBERNETES_VERSION)}`
+
+/** Returns the patch release for an accepted version. */
+function findRelease(version: string): string | undefined {
+  if (!new RegExp(`^${VERSION_PATTERN}$`).test(version)) return undefined
+  const known = KNOWN_VERSIONS.find((one) => getMinor(one) === getMinor(version))
+  return known && (version === formatMinor(version) ? known : version)
+}
+
+/** Returns the value of `spec.kubernetes.version` for a version such as `1.36` or `v1.36.4+k3s1`, if it is accepted. */
+export function normalizeVersion(text: string): string | undefined {
+  const version = text.replace(/^v?/, 'v').replace(/[-+].*$/, '')
+  return findRelease(version) && version
+}
+
+export const isOwnMinor = (version: string): boolean => getMinor(version) === getMinor(KUBERNETES_VERSION)
+
+/** Also for the defaults of a class, which may leave the version to its clusters. @throws InvalidSpecError */
+export function validateKubernetes({ version, featureGates = {} }: KubernetesSpec = {}, nodes = 'shared'): void {
+  if (version && findRelease(version) === undefined)
+    throw new InvalidSpecError(
+      `spec.kubernetes.version ${version} is not supported by this release of Tenantry; choose a version from ${ACCEPTED_VERSIONS}`,
+    )
+  if (version && nodes !== 'shared')
+    throw new InvalidSpecError(
+      `spec.kubernetes.version cannot be used with spec.nodes: ${nodes}, which needs the own API server; remove one of the fields`,
+    )
+  const [problem] = Object.keys(featureGates).flatMap((name) => findGateProblem(name) ?? [])
+  if (problem !== undefined) throw new InvalidSpecError(`spec.kubernetes.featureGates: ${problem}`)
+}
+
+/** Equal settings yield equal JSON. @throws InvalidSpecError */
+export function resolveServer(spec: {
+  readonly kubernetes?: KubernetesSpec
+  readonly nodes?: string
+}): UpstreamServer | undefined {
+  validateKubernetes(spec.kubernetes, spec.nodes)
+  const { version, featureGates = {} } = spec.kubernetes ?? {}
+  const gates = Object.entries(featureGates).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  if (version)
+    return { version: findRelease(version)!, ...(gates.length > 0 && { featureGates: Object.fromEntries(gates) }) }
+  if (version === '' || gates.length === 0) return undefined
+  throw new InvalidSpecError(
+    'spec.kubernetes.featureGates needs spec.kubernetes.version, because the own API server has no feature gates; set a version, or remove the gates',
+  )
+}
+
+export const describeServer = (server: UpstreamServer | undefined): string =>
+  server === undefined ? 'the own API server' : `kube-apiserver ${server.version}`
+
+/** Whether ACCEPT_VERSION_ANNOTATION names the minor version of `version`. */
+export function isVersionAccepted({ metadata }: Movable, version: string | undefined): boolean {
+  const accepted = normalizeVersion(metadata.annotations?.[ACCEPT_VERSION_ANNOTATION] ?? '')
+  return accepted !== undefined && version !== undefined && getMinor(accepted) === getMinor(version)
+}
+
+/**
+ * The own API server reads the data of every accepted version, so a move to it is always allowed.
+ * @param from the version that has last served the data
+ * @throws InvalidSpecError
+ */
+export function validateMove(object: Movable, from: string | undefined, to: UpstreamServer | undefined): void {
+  if (from === undefined || to === undefined || isVersionAccepted(object, to.version)) return
+  const steps = getMinor(to.version) - getMinor(from)
+  if (steps === 0 || steps === 1) return
+  const decision = `annotate the virtual cluster with ${ACCEPT_VERSION_ANNOTATION}=${formatMinor(to.version)}`
+  throw new InvalidSpecError(
+    steps < 0
+      ? `spec.kubernetes.version ${to.version} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, take a backup and ${decision}`
+      : `spec.kubernetes.version ${to.version} skips a minor version after ${from}. Upgrade to v1.${getMinor(from) + 1} first, or ${decision}`,
+  )
+}
+
+/**
+ * A new cluster runs the minimum version if that is older than the own one, and then follows it. The spec and the class take
+ * precedence, so that the Cluster API provider cannot bypass a class. The own API server satisfies every accepted minimum, so
+ * a cluster that it has served stays with it.
+ */
+export function applyMinimumVersion<T extends { readonly kubernetes?: KubernetesSpec; readonly nodes?: string }>(
+  { metadata, status }: Movable,
+  spec: T,
+): T {
+  const version = normalizeVersion(metadata.annotations?.[MINIMUM_VERSION_ANNOTATION] ?? '')
+  if (version === undefined || spec.kubernetes?.version !== undefined || (spec.nodes ?? 'shared') !== 'shared')
+    return spec
+  const hasGates = Object.keys(spec.kubernetes?.featureGates ?? {}).length > 0
+  const applies = status?.version === undefined ? hasGates || !isOwnMinor(version) : status.kubernetes !== undefined
+  return applies ? { ...spec, kubernetes: { ...spec.kubernetes, version } } : spec
+}
+
+const GATES_SCHEMA = { type: 'object', maxProperties: 200, additionalProperties: { type: 'boolean' } }
+
+export const KUBERNETES_SCHEMA = {
+  type: 'object',
+  description:
+    "Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.",
+  properties: {
+    version: {
+      type: 'string',
+      maxLength: 8,
+      pattern: `^(${VERSION_PATTERN})?$`,
+      description: `A Kubernetes version from ${ACCEPTED_VERSIONS}. Without a patch number, it means the patch release that this release of Tenantry knows. An empty string means the own API server, also under a class.`,
+    },
+    featureGates: { ...GATES_SCHEMA, description: 'Feature gates of both programs, such as ImageVolume: true.' },
+  },
+}
+
+export const KUBERNETES_STATUS_SCHEMA = {
+  type: 'object',
+  description: 'The kube-apiserver that has last served the virtual cluster. Absent with the own API server.',
+  properties: {
+    version: { type: 'string', description: 'Its patch release.' },
+    featureGates: { ...GATES_SCHEMA, description: 'Its feature gates.' },
+  },
+}

@@ -1,0 +1,101 @@
+/** Moves a cluster between API servers. The previous one serves until the next one can start, and again if that fails. */
+import { equalJson } from '../../../machinery/equality.ts'
+import { getEffectiveSpec } from '../../api/effective-spec.ts'
+import { describeServer, type UpstreamServer } from '../../api/kubernetes.ts'
+import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
+import type { Blocker } from '../../lifecycle/states.ts'
+import { RecoveryRequiredError } from '../../state/recovery.ts'
+import type { Running } from '../cluster-runtime.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+
+/** With `blocker`, no control plane runs yet, and the next reconciliation has been requested. */
+export type Placed = { readonly conditions: readonly ConditionUpdate[] } & (
+  | { readonly running: Running; readonly blocker?: undefined }
+  | { readonly running: undefined; readonly blocker: Blocker }
+)
+
+type Server = UpstreamServer | undefined
+type Cause = { readonly reason: Reason<'VersionApplied'>; readonly message: string }
+
+const MAX_CAUSE_LENGTH = 1000
+
+/** @param run makes the control plane run with one API server */
+export async function ensureServer(
+  context: ReconcileContext,
+  current: Reconciliation,
+  wanted: Server,
+  run: (server: Server) => Promise<Placed>,
+): Promise<Placed> {
+  const { runtime, signal } = current
+  const previous = findPrevious(context, current, wanted)
+  if (previous === undefined || !equalJson(runtime.failedMove?.server, wanted)) runtime.failedMove = undefined
+
+  const attempt = async (server: Server): Promise<Placed> => {
+    const isRunning = equalJson(runtime.running?.server, server)
+    const missing = server && !isRunning ? await context.engines.dedicated.prepare?.(server.version) : undefined
+    if (missing === undefined) return run(server)
+    runtime.enqueue(missing.recheckMs)
+    return { running: undefined, blocker: missing, conditions: [] }
+  }
+  const keepPrevious = async ({ reason, message }: Cause): Promise<Placed> => {
+    const placed = await attempt(previous!.server)
+    return addCondition(placed, 'False', reason, `${describeServer(previous!.server)} stays in use: ${message}`)
+  }
+  const rollBack = (cause: string): Promise<Placed> => {
+    const message = `${describeServer(wanted)} has not become ready: ${cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')}. To try again, change spec.kubernetes`
+    runtime.failedMove = { server: wanted, message }
+    return keepPrevious({ reason: 'RolledBack', message }).catch((error: unknown) => {
+      // Both have failed, so the cause may lie elsewhere.
+      runtime.failedMove = undefined
+      throw error
+    })
+  }
+
+  if (runtime.failedMove !== undefined)
+    return keepPrevious({ reason: 'RolledBack', message: runtime.failedMove.message })
+  let placed: Placed
+  try {
+    placed = await attempt(wanted)
+  } catch (error) {
+    const isOutdated = error instanceof RecoveryRequiredError && error.reason === 'StateOutdated'
+    // While the previous control plane runs, the next one has not been tried.
+    if (previous === undefined || isOutdated || runtime.running || signal.aborted || runtime.isClosed) throw error
+    return rollBack((error as Error).message)
+  }
+  const pod = placed.conditions.find(([type]) => type === 'ControlPlanePod')
+  if (placed.running !== undefined) {
+    const { server } = placed.running
+    if (!equalJson(server, wanted))
+      return addCondition(placed, 'False', 'WaitingForPod', `${describeServer(server)} stays in use: ${pod![3]}`)
+    return wanted === undefined ? placed : addCondition(placed, 'True', 'Applied', `${describeServer(wanted)} serves`)
+  }
+  const { reason, message } = placed.blocker
+  if (previous !== undefined && pod?.[2] === 'Blocked') return rollBack(message)
+  if (reason !== 'Downloading' && reason !== 'VersionUnavailable') return placed
+  // A cluster that starts with the own API server could only leave it by a downgrade.
+  if (previous === undefined || (previous.isSubstitute && reason === 'Downloading'))
+    return addCondition(placed, 'False', reason, message)
+  return keepPrevious({ reason, message })
+}
+
+/** Returns the API server to fall back to, if there is one that differs from `wanted`. */
+function findPrevious(
+  { statusWriter }: ReconcileContext,
+  { object, runtime, wantedClass }: Reconciliation,
+  wanted: Server,
+): { readonly server: Server; readonly isSubstitute?: boolean } | undefined {
+  const latest = statusWriter.getLatest(object)
+  if (runtime.running !== undefined || latest.status?.version !== undefined) {
+    const server = runtime.running === undefined ? latest.status!.kubernetes : runtime.running.server
+    return equalJson(server, wanted) ? undefined : { server }
+  }
+  if (wanted === undefined || wanted.featureGates !== undefined) return undefined
+  const defaults = wantedClass !== undefined && 'defaults' in wantedClass ? wantedClass.defaults : undefined
+  // The version is only a minimum: see `applyMinimumVersion`.
+  const isMinimum = getEffectiveSpec(latest, defaults).kubernetes?.version === undefined
+  return isMinimum ? { server: undefined, isSubstitute: true } : undefined
+}
+
+function addCondition(placed: Placed, status: 'True' | 'False', reason: Cause['reason'], message: string): Placed {
+  return { ...placed, conditions: [...placed.conditions, ['VersionApplied', status, reason, message]] }
+}

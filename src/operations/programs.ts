@@ -1,0 +1,28 @@
+/** Where a manager on the user's machine gets kube-apiserver and kube-controller-manager. */
+import { join, resolve } from 'node:path'
+import {
+  RELEASES_URL,
+  type DownloadProgress,
+  type ProgramsOptions,
+} from '../manager/engines/launchers/child/programs.ts'
+import { defaultCacheDir } from './paths.ts'
+
+const BAR_WIDTH = 20
+
+/** @param directory the value of `--kubernetes-dir`, which turns the download off */
+export function choosePrograms(directory: string | undefined, cacheDir = defaultCacheDir()): ProgramsOptions {
+  if (directory !== undefined) return { directory: resolve(directory) }
+  return {
+    directory: join(cacheDir, 'kubernetes'),
+    downloadUrl: RELEASES_URL,
+    onProgress: (progress) => void process.stderr.write(formatProgress(progress, process.stderr.isTTY)),
+  }
+}
+
+/** A terminal gets a bar that is redrawn and finally erased. A log gets one line for each program. */
+export function formatProgress({ subject, percent }: DownloadProgress, isTerminal: boolean): string {
+  if (!isTerminal) return percent === 100 ? `downloaded ${subject}\n` : ''
+  if (percent === undefined) return '\r\u001B[K'
+  const bar = '#'.repeat(Math.floor((percent * BAR_WIDTH) / 100)).padEnd(BAR_WIDTH)
+  return `\rdownloading ${subject} [${bar}] ${percent} %`
+}
