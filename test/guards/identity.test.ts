@@ -22,7 +22,9 @@ const requests = {
 }
 const ENGINE = ['system:tenantry:syncer', 'system:tenantry']
 
-for (const engine of ['packed', 'dedicated'] as const)
+const ENGINES = World.kubernetesVersion === undefined ? (['packed', 'dedicated'] as const) : (['dedicated'] as const)
+
+for (const engine of ENGINES)
   suite(`callers, engine ${engine}`, () => {
     let world: World
     const clients: HttpsClient[] = []

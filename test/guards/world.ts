@@ -3,6 +3,7 @@
  * the host is unchanged.
  */
 import assert from 'node:assert/strict'
+import { dirname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import {
@@ -19,6 +20,7 @@ import {
   type VirtualClusterSpec,
 } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
+import { kubernetesDir as getKubernetesDir } from '../support/kubernetes.ts'
 
 export const at = { namespace: 'default' }
 
@@ -36,6 +38,8 @@ const KINDS: readonly Resource[] = [
 ]
 
 export class World implements AsyncDisposable {
+  /** The version of the tenant's kube-apiserver: see upstream.ts. @default the own API server */
+  static kubernetesVersion: string | undefined
   readonly host: HostCluster
   /** The caller. */
   readonly tenant: TestVirtualCluster
@@ -52,9 +56,16 @@ export class World implements AsyncDisposable {
   }
 
   static async start(spec: Partial<VirtualClusterSpec> = {}, options: CreateClusterOptions = {}): Promise<World> {
-    const host = await createCluster({ nodes: 1, ...options })
+    const version = World.kubernetesVersion
+    const kubernetesDir = dirname(getKubernetesDir())
+    const host = await createCluster({ nodes: 1, ...(version !== undefined && { kubernetesDir }), ...options })
     const [tenant, other] = [
-      await createVirtualCluster({ host, name: 'acme', ...spec }),
+      await createVirtualCluster({
+        host,
+        name: 'acme',
+        ...(version !== undefined && { kubernetes: { version } }),
+        ...spec,
+      }),
       await createVirtualCluster({ host, name: 'other' }),
     ]
     for (const { client } of [tenant, other])
