@@ -10,9 +10,9 @@ import { Registry } from '../../src/apiserver/metrics/registry.ts'
 import { RequestMetrics } from '../../src/apiserver/metrics/requests.ts'
 import { waitMetrics } from '../../src/apiserver/metrics/waits.ts'
 import { WatchMetrics } from '../../src/apiserver/metrics/watches.ts'
-import { registerEtcdFailures } from '../../src/cluster/runtime/etcd-metrics.ts'
 import { registerProcessMetrics } from '../../src/cluster/runtime/process-metrics.ts'
 import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
+import { registerEtcdFailures } from '../../src/cluster/upstream/etcd/metrics.ts'
 import { createCluster } from '../../src/index.ts'
 import { registerBackupMetrics } from '../../src/manager/backup/scheduled/metrics.ts'
 import {
@@ -63,7 +63,6 @@ export function ofProcess(): readonly Metric[] {
   registerHealthMetrics(registry, { host: check, hostVersion, store: check, dataDir: '', steady: () => 0 })
   waitMetrics(registry)
   registerQueueMetrics(registry, () => 0)
-  registerEtcdFailures(registry)
   registerProcessMetrics(registry)
   return sorted(registry.metrics)
 }
@@ -81,6 +80,7 @@ export async function ofClusters(): Promise<readonly Metric[]> {
     ConversionMetrics,
   ])
     new Part(registry)
+  registerEtcdFailures(registry)
   const own = new Set(ofProcess().map(({ name }) => name))
   const known = new Set(registry.metrics.map(({ name }) => name))
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })

@@ -1,11 +1,9 @@
 /** The services that all embedded clusters of a process share. */
 import { DialPools } from '../../apiserver/dial/dialer.ts'
 import { findCgroupGauge } from '../jobs/cgroup-memory.ts'
-import { registerEtcdFailures } from './etcd-metrics.ts'
 import { registerProcessMetrics } from './process-metrics.ts'
 import { registerQueueMetrics } from './queue-metrics.ts'
 import { FairShare } from '../../apiserver/fairshare/fairshare.ts'
-import type { Counter } from '../../apiserver/metrics/family.ts'
 import { Registry } from '../../apiserver/metrics/registry.ts'
 import { waitMetrics, type WaitMetrics } from '../../apiserver/metrics/waits.ts'
 import { every, systemClock, type Clock } from '../../client/clock.ts'
@@ -57,7 +55,6 @@ export class Runtime {
   readonly registry: Registry = new Registry()
   /** The time that each cluster's requests wait for their fair share. */
   readonly metrics: WaitMetrics = waitMetrics(this.registry)
-  readonly etcdFailures: Counter = registerEtcdFailures(this.registry)
   readonly fairShare: FairShare
   /** Must be notified of each request. */
   readonly idleGc: IdleGc = new IdleGc()

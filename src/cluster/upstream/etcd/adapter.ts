@@ -9,6 +9,7 @@ import { rm } from 'node:fs/promises'
 import { createServer } from 'node:http2'
 import type { Socket } from 'node:net'
 import { unwritten } from '../../../apiserver/http/handler.ts'
+import { Registry as MetricRegistry } from '../../../apiserver/metrics/registry.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
 import { prefixOf } from '../../../apiserver/registry/key.ts'
 import { createEncoder, orderedMeta, orderFields } from '../../../apiserver/registry/stored.ts'
@@ -22,6 +23,7 @@ import type { Runtime } from '../../runtime/runtime.ts'
 import { GrpcCall, GrpcCode, GrpcError } from './grpc.ts'
 import { WriteGuards, type GuardedPolicy, type GuardedRegistry } from './guards.ts'
 import { KeyMap } from './keys.ts'
+import { registerEtcdFailures } from './metrics.ts'
 import { readRange } from './read.ts'
 import { encodeRejection } from './rejection.ts'
 import { decodeLeaseGrant, decodeRange, decodeTxn, decodeWatch, unsupported } from './requests.ts'
@@ -34,9 +36,14 @@ export interface EtcdAdapterOptions {
   readonly socketPath: string
   readonly registry: GuardedRegistry & Pick<Registry, 'range' | 'catalog' | 'events'>
   readonly podPolicy: GuardedPolicy
-  readonly runtime: Pick<Runtime, 'log' | 'now' | 'etcdFailures'>
+  readonly runtime: Pick<Runtime, 'log' | 'now'>
   /** A MutatingWebhookConfiguration that kube-apiserver reads like a stored one, and that nobody can write. @default none */
   readonly webhookConfiguration?: KubeObject
+}
+
+export interface EtcdAdapter extends AsyncDisposable {
+  /** In the text format of Prometheus. */
+  renderMetrics(): string
 }
 
 /** The least time between periodic progress notifications. Commits trigger them, so they need no timer. */
@@ -61,17 +68,21 @@ const UNARY_METHODS: ReadonlyMap<string, UnaryMethod> = new Map<string, UnaryMet
 ])
 
 /** Resolves when the socket accepts connections. */
-export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<AsyncDisposable> {
+export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<EtcdAdapter> {
   const { socketPath, registry, runtime, webhookConfiguration } = options
   const { range } = registry
   const scratch = memoryStore()
+  const stopping = new AbortController()
   const target: WriteTarget = {
     range,
     keys: new KeyMap(range, registry.catalog, await scratch.open('private')),
     fixed: webhookConfiguration && createWebhookEntry(webhookConfiguration, range.identity),
     guards: new WriteGuards(registry, options.podPolicy),
     events: registry.events,
+    signal: stopping.signal,
   }
+  const metrics = new MetricRegistry()
+  const failures = registerEtcdFailures(metrics)
   const watches = new Set<WatchStream>()
   const server = createServer({ maxSessionMemory: SESSION_MEMORY_MB, settings: { initialWindowSize: WINDOW_BYTES } })
   const sockets = new Set<Socket>()
@@ -82,12 +93,18 @@ export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<Asy
   function serve(call: GrpcCall, path: string): void {
     const unary = UNARY_METHODS.get(path)
     const method = unary !== undefined || path === WATCH_PATH ? path.slice(path.lastIndexOf('/') + 1) : 'other'
-    const fail = (error: unknown): void => call.end(reportFailure(runtime, method, error))
+    const fail = (error: unknown): void => {
+      const [reason, response] = classifyFailure(error)
+      failures.add([method, reason])
+      if (reason === 'unsupported' || reason === 'internal')
+        runtime.log.error('the etcd adapter failed to serve a call', { method, error: getErrorMessage(error) })
+      call.end(response)
+    }
     if (unary !== undefined) {
       const respond = async (request: Buffer): Promise<void> => call.sendAll(await unary(target, request))
       call.receive((request) => void respond(request).then(() => call.end(), fail), fail)
     } else if (path === WATCH_PATH) {
-      const watch = new WatchStream(target, call, () => runtime.etcdFailures.add([method, 'compacted']))
+      const watch = new WatchStream(target, call, () => failures.add([method, 'compacted']))
       watches.add(watch)
       call.onClose(() => watches.delete(watch))
       call.receive((request) => watch.handle(decodeWatch(request)), fail)
@@ -104,7 +121,9 @@ export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<Asy
     queueMicrotask(() => watches.forEach((watch) => watch.notify()))
   })
   return {
+    renderMetrics: () => metrics.render(),
     async [Symbol.asyncDispose]() {
+      stopping.abort()
       unwatch()
       const closed = new Promise((resolve) => server.close(resolve))
       for (const socket of sockets) socket.destroy()
@@ -124,26 +143,12 @@ function createWebhookEntry(configuration: KubeObject, { seed, createdAt }: Rang
   return { key, revision: 1, created: 1, ...createEncoder(object)(1) }
 }
 
-/** Counts a failed call, and returns the error for kube-apiserver. */
-function reportFailure(
-  { log, etcdFailures }: EtcdAdapterOptions['runtime'],
-  method: string,
-  error: unknown,
-): GrpcError {
-  const count = (reason: string): void => etcdFailures.add([method, reason])
-  if (error instanceof StoreError) {
-    count('store')
-    return encodeRejection(unwritten(error).status)
-  }
-  if (error instanceof StatusError) {
-    count(error.code < 500 ? 'rejected' : 'store')
-    return encodeRejection(error.status)
-  }
-  if (error instanceof GrpcError && error.code !== GrpcCode.unimplemented) {
-    count(error.code === GrpcCode.outOfRange ? 'compacted' : 'rejected')
-    return error
-  }
-  count(error instanceof GrpcError ? 'unsupported' : 'internal')
-  log.error('the etcd adapter failed to serve a call of kube-apiserver', { method, error: getErrorMessage(error) })
-  return error instanceof GrpcError ? error : new GrpcError(GrpcCode.internal, "Tenantry's etcd adapter failed")
+type FailureReason = 'rejected' | 'compacted' | 'store' | 'unsupported' | 'internal'
+
+/** Returns the label of the metric, and the error for kube-apiserver. */
+function classifyFailure(error: unknown): [FailureReason, GrpcError] {
+  if (error instanceof StoreError) return ['store', encodeRejection(unwritten(error).status)]
+  if (error instanceof StatusError) return [error.code < 500 ? 'rejected' : 'store', encodeRejection(error.status)]
+  if (error instanceof GrpcError) return [error.code === GrpcCode.outOfRange ? 'compacted' : 'unsupported', error]
+  return ['internal', new GrpcError(GrpcCode.internal, "Tenantry's etcd adapter failed; see the control plane's log")]
 }

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defaultPlugins } from '../../../apiserver/admission/plugins.ts'
 import type { PodGuard } from '../../../apiserver/admission/pod-guard.ts'
-import { Registry } from '../../../apiserver/metrics/registry.ts'
 import { testCluster, type TestCluster } from '../../../apiserver/registry/fixture.ts'
 import type { StoreLimits } from '../../../apiserver/registry/store-limit.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -12,9 +11,8 @@ import type { Range, Store } from '../../../store/contract.ts'
 import { memoryStore } from '../../../store/memory.ts'
 import { PodPolicy } from '../../apiserver/registry.ts'
 import { silentLog } from '../../log.ts'
-import { registerEtcdFailures } from '../../runtime/etcd-metrics.ts'
 import { openRange } from '../../storage/keyspace.ts'
-import { startEtcdAdapter } from './adapter.ts'
+import { startEtcdAdapter, type EtcdAdapter } from './adapter.ts'
 
 export interface TestAdapterOptions {
   readonly store?: Store
@@ -43,9 +41,8 @@ export async function startTestAdapter(options: TestAdapterOptions = {}): Promis
   const own = await testCluster({ range, plugins, now, ...(storeLimits !== undefined && { storeLimits }) })
   const folder = mkdtempSync(join(tmpdir(), 'tenantry-etcd-'))
   const socketPath = join(folder, 'etcd.sock')
-  const metrics = new Registry()
-  const runtime = { log: silentLog, now, etcdFailures: registerEtcdFailures(metrics) }
-  const start = (): Promise<AsyncDisposable> =>
+  const runtime = { log: silentLog, now }
+  const start = (): Promise<EtcdAdapter> =>
     startEtcdAdapter({
       socketPath,
       registry: own.api,
@@ -59,7 +56,7 @@ export async function startTestAdapter(options: TestAdapterOptions = {}): Promis
     range,
     own,
     podPolicy,
-    listFailures: () => metrics.render().match(/method=.*/g) ?? [],
+    listFailures: () => adapter.renderMetrics().match(/method=.*/g) ?? [],
     async restart() {
       await adapter[Symbol.asyncDispose]()
       adapter = await start()

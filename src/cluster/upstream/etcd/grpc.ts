@@ -3,7 +3,6 @@ import type { ServerHttp2Stream } from 'node:http2'
 
 export const GrpcCode = {
   ok: 0,
-  invalidArgument: 3,
   resourceExhausted: 8,
   failedPrecondition: 9,
   outOfRange: 11,
@@ -25,6 +24,8 @@ export class GrpcError extends Error {
 const PREFIX_BYTES = 5
 /** Twice the size that etcd's client sends at most. */
 const MAX_REQUEST_BYTES = 4 << 20
+/** The unsent bytes of a call beyond which it is congested. */
+const MAX_QUEUED_BYTES = 1 << 20
 
 export function encodePrefix(length: number): Buffer {
   const prefix = Buffer.allocUnsafe(PREFIX_BYTES)
@@ -51,7 +52,7 @@ export class GrpcCall {
 
   /** Whether the client has fallen behind. `onDrain` reports when it has caught up. */
   get isCongested(): boolean {
-    return this.#stream.writableNeedDrain
+    return this.#stream.writableLength > MAX_QUEUED_BYTES
   }
 
   onDrain(listener: () => void): void {

@@ -79,11 +79,12 @@ export class WriteGuards {
    * Charges the quota for a checked put, which must start in this tick. Returns its encoder, which enforces the store limit.
    * @throws StatusError
    */
-  reserve(change: Change): (revision: number) => Encoded {
+  reserve(change: Change & { readonly object: KubeObject }): (revision: number) => Encoded {
     const [request] = this.#listRequests(change) as [AdmissionRequest]
+    const encode = createEncoder(change.object)
+    if (request.operation === 'DELETE') return encode
     const { object, old } = request
     this.#chain.reserve(request)
-    const encode = createEncoder(object)
     const call: Call = {
       get user() {
         return findHeadroomUser(object, old)
@@ -100,15 +101,13 @@ export class WriteGuards {
     const base = { resource, requested: resource, name, namespace, old, call: { user: TENANT }, state: this.#state }
     if (old === undefined) return [{ ...base, operation: 'CREATE', subresource: '', object: subject }]
     const deletion: AdmissionRequest = { ...base, operation: 'DELETE', subresource: '', object: old }
-    if (object === undefined) return [deletion]
-    const updates = inferSubresources(resource, object, old).map((subresource): AdmissionRequest => ({
+    if (object === undefined || marksForDeletion(object, old)) return [deletion]
+    return inferSubresources(resource, object, old).map((subresource) => ({
       ...base,
       operation: 'UPDATE',
       subresource,
       object,
     }))
-    const startsDeletion = object.metadata.deletionTimestamp !== undefined && !old.metadata.deletionTimestamp
-    return startsDeletion ? [...updates, deletion] : updates
   }
 
   /** A feature gate can make more of a pod mutable. A pod from before stricter rules can still be updated. */
@@ -118,6 +117,12 @@ export class WriteGuards {
     if (why !== undefined && guard?.findRejection(old) === undefined) throw admissionDenied(request, why)
   }
 }
+
+/** Only a delete request sets these fields, and admission cannot change the object of such a request. */
+const marksForDeletion = ({ metadata }: KubeObject, old: KubeObject): boolean =>
+  metadata.deletionTimestamp !== undefined &&
+  (old.metadata.deletionTimestamp === undefined ||
+    (metadata.deletionGracePeriodSeconds ?? 0) < (old.metadata.deletionGracePeriodSeconds ?? 0))
 
 /** Only the quota can wait, and only before `whenReady` has resolved. */
 function runSynchronously(result: void | Promise<void>): void {

@@ -3,6 +3,7 @@ import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import type { LiveCatalog } from '../../../apiserver/registry/catalog.ts'
 import { prefixOf, upstreamPrefix } from '../../../apiserver/registry/key.ts'
 import { ownsKeyPrefix } from '../../../machinery/kinds/crd/reserved.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
 import type { Entry, Range } from '../../../store/contract.ts'
 import { unsupported, type KeyRange } from './requests.ts'
 import type { KeyValue } from './responses.ts'
@@ -44,6 +45,8 @@ export function findRangePrefix({ key, end }: KeyRange): string {
 export class KeyMap {
   readonly #range: Range
   readonly #known = new Map<string, Location>()
+  /** By the entry of the CRD. */
+  readonly #custom = new WeakMap<Entry, Location | undefined>()
 
   /** @param scratch holds the private keys, so that no backup or fork has them */
   constructor(range: Range, catalog: LiveCatalog, scratch: Range) {
@@ -74,13 +77,19 @@ export class KeyMap {
   /** Reads the CRD itself, because the catalog has it only once it is established and while it serves a version. */
   #findCustom(etcdPrefix: string, group: string, plural: string): Location | undefined {
     const entry = this.#range.get(`${CRDS}/${plural}.${group}`)
-    const crd = entry && objectOf(entry)
-    if (crd === undefined || !ownsKeyPrefix(crd) || crd['spec'].group !== group) return undefined
-    const { names, scope } = crd['spec']
+    // Dots in the plural would name the CRD of another key prefix.
+    if (entry === undefined || plural.includes('.')) return undefined
+    if (!this.#custom.has(entry)) this.#custom.set(entry, this.#locateCustom(etcdPrefix, objectOf(entry)))
+    return this.#custom.get(entry)
+  }
+
+  #locateCustom(etcdPrefix: string, crd: KubeObject): Location | undefined {
+    if (!ownsKeyPrefix(crd)) return undefined
+    const { group, names, scope } = crd['spec']
     const info = {
       group,
       version: '',
-      resource: plural,
+      resource: names.plural,
       singular: names.singular,
       kind: names.kind,
       listKind: names.listKind,
@@ -92,7 +101,7 @@ export class KeyMap {
       groupPriority: 0,
       versionPriority: 0,
     }
-    return this.#locate(etcdPrefix, { info, prefix: prefixOf(group, plural), subresources: new Map() })
+    return this.#locate(etcdPrefix, { info, prefix: prefixOf(group, names.plural), subresources: new Map() })
   }
 
   #locate(etcdPrefix: string, resource: ServedResource): Location {

@@ -15,17 +15,18 @@ const OPENING_BRACE = 0x7b
 /**
  * The guards and the syncer know only the fields of the type table, so no other field is stored.
  *
- * @throws StatusError if the value is not the object of this key, or sets an unknown field
+ * @throws StatusError if the value is not the object of this key, is too large, or sets an unknown field
  */
 export function decodeValue(resource: ServedResource, key: string, bytes: Buffer): KubeObject {
   if (bytes[0] !== OPENING_BRACE) throw unsupported('this encoding: set --storage-media-type=application/json')
-  const { group, version, kind, type } = resource.info
+  const { group, version, kind, type, namespaced } = resource.info
   const value = decodeJsonBytes(bytes).value as KubeObject
   const { name = '', namespace = '' } = isObject(value.metadata) ? value.metadata : {}
   const forbid = (why: string): Error => errors.forbidden(groupResource(resource), name, why)
   const { apiVersion = '' } = value
   const [, writtenGroup = ''] = apiVersion.split('/').reverse()
-  const isAtKey = key === `${resource.prefix}${namespace}/${name}` && name !== '' && key.split('/').length === 4
+  const hasNames = name !== '' && (namespace !== '') === namespaced && !`${namespace}${name}`.includes('/')
+  const isAtKey = hasNames && key === `${resource.prefix}${namespace}/${name}`
   // The kind of a custom resource changes with its CRD.
   if (!isAtKey || writtenGroup !== group || (type !== undefined && value.kind !== kind))
     throw forbid(`its type, name or namespace does not match the key ${key}`)

@@ -3,7 +3,7 @@ import { CLUSTER_QUOTA_NAME, isMirroredFromHost } from '../../../apiserver/clust
 import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
 import { groupResource, waitForCommit } from '../../../apiserver/registry/core.ts'
-import { createReencoder } from '../../../apiserver/registry/stored.ts'
+import { createReencoder, orderedMeta } from '../../../apiserver/registry/stored.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { isObject } from '../../../machinery/json-value.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -11,8 +11,7 @@ import { errors } from '../../../machinery/status.ts'
 import { copyBytes } from '../../../store/bytes.ts'
 import type { Entry, Range } from '../../../store/contract.ts'
 import { EVENTS_PREFIX } from '../../../store/usage.ts'
-import { GrpcCode, GrpcError } from './grpc.ts'
-import type { Change, WriteGuards } from './guards.ts'
+import type { WriteGuards } from './guards.ts'
 import { toKeyValue, toStoreKey } from './keys.ts'
 import type { ReadSource } from './read.ts'
 import type { TxnRequest } from './requests.ts'
@@ -21,11 +20,11 @@ import { decodeValue } from './values.ts'
 
 export interface WriteTarget extends ReadSource {
   readonly guards: WriteGuards
+  /** Aborted when the adapter stops, after which the guards may be gone. */
+  readonly signal: AbortSignal
   readonly events: Pick<Registry['events'], 'created'>
 }
 
-/** etcd's default limit. The own API server stores larger objects, which can be updated but not grow. */
-const MAX_VALUE_BYTES = 1.5 * (1 << 20)
 const QUOTA_VIEW_KEY = `core/resourcequotas/default/${CLUSTER_QUOTA_NAME}`
 /** These controllers of kube-apiserver report every Service, because the host has allocated its addresses. */
 const REPAIR_CONTROLLERS: ReadonlySet<unknown> = new Set([
@@ -63,6 +62,7 @@ export async function transact(target: WriteTarget, request: TxnRequest): Promis
       : resource && target.guards.whenReady(resource)
     if (wait !== undefined) {
       await wait
+      if (target.signal.aborted) throw errors.serviceUnavailable('the cluster is stopping; try again later', 1)
       continue
     }
     const outcome = value === undefined ? 'delete' : 'put'
@@ -94,15 +94,21 @@ async function writeObject(
     const [entry] = await range.write([{ type: 'delete', key, expect, encode: createReencoder(objectOf(previous!)) }])
     return entry!.revision
   }
-  if (value.length > Math.max(MAX_VALUE_BYTES, previous?.bytes.length ?? 0))
-    throw new GrpcError(GrpcCode.invalidArgument, 'etcdserver: request is too large')
   const object = decodeValue(resource, key, value)
   const isNewEvent = previous === undefined && resource.prefix === EVENTS_PREFIX
   if (isNewEvent && REPAIR_CONTROLLERS.has(object['reportingComponent'])) return range.revision
   const old = previous && objectOf(previous)
-  if (old !== undefined && isMirroredFromHost(old) && keepsStatus(key, object, old)) object['status'] = old['status']
-  const change: Change = { resource, key, object, previous }
+  if (old !== undefined && isMirroredFromHost(old)) {
+    const isEdited = !equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)
+    // The quota admission of kube-apiserver writes this status, and admits no pod if that fails.
+    if (key === QUOTA_VIEW_KEY && !isEdited) return expect
+    // An older kube-apiserver drops the fields that it does not know when a tenant labels or cordons a node.
+    if (resource.prefix === 'core/nodes/' && isEdited && isPartOf(object['status'], old['status']))
+      object['status'] = old['status']
+  }
+  const change = { resource, key, object, previous }
   guards.check(change)
+  object.metadata = orderedMeta(object.metadata)
   // kube-apiserver detects an update without effect by comparing bytes, and the stored bytes differ from its own.
   if (old !== undefined && isUnchanged(object, old)) return expect
   const [entry] = await range.write([{ type: 'put', key, expect, encode: guards.reserve(change) }])
@@ -112,19 +118,6 @@ async function writeObject(
 
 const isUnchanged = (object: KubeObject, old: KubeObject): boolean =>
   equalJson(object, { ...old, metadata: { ...old.metadata, resourceVersion: '' } })
-
-/** Whether an update of a mirrored object changes its status only as a side effect. */
-function keepsStatus(key: string, object: KubeObject, old: KubeObject): boolean {
-  // The quota admission of kube-apiserver writes this status, and admits no pod if that fails.
-  if (key === QUOTA_VIEW_KEY) {
-    if (!equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)) return false
-    object.metadata = { ...old.metadata, resourceVersion: '' }
-    return true
-  }
-  // An older kube-apiserver drops the fields that it does not know when a tenant labels or cordons a node.
-  const isEdited = !equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)
-  return key.startsWith('core/nodes/') && isEdited && isPartOf(object['status'], old['status'])
-}
 
 const hasSameMetadata = (a: KubeObject, b: KubeObject): boolean =>
   equalJson(
