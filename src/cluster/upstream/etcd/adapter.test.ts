@@ -228,6 +228,39 @@ test('an object in a beta storage version is stored in the version of the own AP
   assert.equal(objectOf(range.get('certificates.k8s.io/clustertrustbundles//a')!).apiVersion, 'certificates.k8s.io/v1')
 })
 
+test('a v1beta1 CRD is stored with its common fields in each version, and its conversion webhook', async (t) => {
+  const { etcd, range } = await start(t)
+  const schema = { openAPIV3Schema: { type: 'object' } }
+  const column = { name: 'Size', type: 'string' }
+  const [v1, v2] = [
+    { name: 'v1', served: true, storage: true },
+    { name: 'v2', served: true, storage: false },
+  ]
+  const base = { group: 'example.com', names: { plural: 'things', kind: 'Thing' }, scope: 'Cluster' }
+  const [clientConfig, conversionReviewVersions] = [{ url: 'https://example.com' }, ['v1']]
+  await etcd.write('/registry/apiextensions.k8s.io/customresourcedefinitions/things.example.com', {
+    kind: 'CustomResourceDefinition',
+    apiVersion: 'apiextensions.k8s.io/v1beta1',
+    metadata: { name: 'things.example.com' },
+    spec: {
+      ...base,
+      version: 'v1',
+      validation: schema,
+      versions: [{ ...v1, additionalPrinterColumns: [{ ...column, JSONPath: '.size' }] }, v2],
+      conversion: { strategy: 'Webhook', webhookClientConfig: clientConfig, conversionReviewVersions },
+      preserveUnknownFields: false,
+    },
+  })
+  assert.deepEqual(objectOf(range.get('apiextensions.k8s.io/customresourcedefinitions//things.example.com')!)['spec'], {
+    ...base,
+    versions: [
+      { ...v1, schema, additionalPrinterColumns: [{ ...column, jsonPath: '.size' }] },
+      { ...v2, schema },
+    ],
+    conversion: { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions } },
+  })
+})
+
 test('the webhook configuration is listed in order, hides a stored one, and cannot be written', async (t) => {
   const { etcd, own, adapter } = await start(t, { webhookConfiguration: { metadata: { name: 'm' }, webhooks: [] } })
   const prefix = '/registry/mutatingwebhookconfigurations/'

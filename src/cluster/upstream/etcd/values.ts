@@ -8,6 +8,7 @@ import { isObject } from '../../../machinery/json-value.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
+import { convertCrdToV1 } from './crd-versions.ts'
 import { unsupported } from './requests.ts'
 
 const OPENING_BRACE = 0x7b
@@ -32,14 +33,15 @@ export function decodeValue(resource: ServedResource, key: string, bytes: Buffer
     throw forbid(`its type, name or namespace does not match the key ${key}`)
   if (type === undefined) return toStoredForm(value, value.kind ?? kind, apiVersion)
 
-  const { object, unknown } = normalize(value, typeTable.type(type))
+  // A newly stable resource arrives in its last beta version, whose fields are the same.
+  const current = apiVersion === 'apiextensions.k8s.io/v1beta1' ? convertCrdToV1(value) : value
+  const { object, unknown } = normalize(current, typeTable.type(type))
   // An older release may always write a field that was removed since. Its zero value says nothing.
-  const [field] = unknown.length === 0 ? [] : normalize(omitZeros(value), typeTable.type(type)).unknown
+  const [field] = unknown.length === 0 ? [] : normalize(omitZeros(current), typeTable.type(type)).unknown
   if (field !== undefined)
     throw forbid(
       `Tenantry does not know the field ${field} and cannot check it: remove it, or turn off its gate in spec.kubernetes.featureGates of the VirtualCluster`,
     )
-  // kube-apiserver stores a newly stable resource in its last beta version, whose fields are the same.
   return toStoredForm(object as KubeObject, kind, group === '' ? version : `${group}/${version}`)
 }
 
