@@ -18,7 +18,6 @@ export async function startOnAdapter(
     metadata: { name: 'kubernetes', namespace: 'default', labels: { component: 'apiserver', provider: 'kubernetes' } },
     spec: { clusterIP: '10.96.0.1', ports: [{ name: 'https', port: 443, targetPort: 6443 }] },
   })
-  await adapter.own.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: 'default' } })
   const plane = stack.use(
     await startControlPlane({ programs, controllers: false, adapter: adapter.socketPath, apiserver }),
   )

@@ -207,8 +207,9 @@ test("the cluster's limits apply without the webhook, and do not block a deletio
 test('a mirrored node keeps what the host decides, also the fields that an older kube-apiserver drops', async (t) => {
   const { etcd, range } = await start(t)
   const key = '/registry/minions/a'
-  await etcd.write(key, core('Node', { name: 'a' }, { status: { capacity: { cpu: '2' }, declaredFeatures: ['New'] } }))
-  await etcd.update(key, ({ metadata }) => Object.assign(metadata, MIRRORED))
+  const host = { capacity: { cpu: '2' }, declaredFeatures: ['New'] }
+  await store(range, 'core/nodes//a', core('Node', { name: 'a', ...MIRRORED }, { spec: {}, status: host }))
+  assert.equal((await etcd.update(key, () => undefined)).revision, range.get('core/nodes//a')!.created)
   await assertRejects(
     etcd.update(key, ({ status }) => (status.capacity.cpu = '9')),
     /^403 .* status\.capacity\[cpu\] is mirrored/,

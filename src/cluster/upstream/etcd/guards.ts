@@ -11,7 +11,7 @@ import { mirroredObjects } from '../../../apiserver/admission/mirrored/plugin.ts
 import { podGuard } from '../../../apiserver/admission/pod-guard.ts'
 import { PROCESS_USER, SYNCER_USER } from '../../../apiserver/authn/engine.ts'
 import { clusterQuotaPlugin } from '../../../apiserver/cluster-quota/plugin.ts'
-import { objectOf, type Call, type ServedResource, type UserInfo } from '../../../apiserver/contract.ts'
+import type { Call, ServedResource, UserInfo } from '../../../apiserver/contract.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
 import { createEncoder } from '../../../apiserver/registry/stored.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -27,6 +27,8 @@ export interface Change {
   /** Undefined for a delete. The guards may change it. */
   readonly object: KubeObject | undefined
   readonly previous: Entry | undefined
+  /** The object of `previous`. */
+  readonly old: KubeObject | undefined
 }
 
 export type GuardedRegistry = Pick<Registry, 'state' | 'limiter'>
@@ -94,8 +96,7 @@ export class WriteGuards {
   }
 
   /** Returns each request that the change may stem from, the one that the quota judges first. */
-  #listRequests({ resource, object, previous }: Change): AdmissionRequest[] {
-    const old = previous && objectOf(previous)
+  #listRequests({ resource, object, old }: Change): AdmissionRequest[] {
     const subject = (object ?? old)!
     const { name = '', namespace = '' } = subject.metadata
     const base = { resource, requested: resource, name, namespace, old, call: { user: TENANT }, state: this.#state }

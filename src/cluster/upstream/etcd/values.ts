@@ -1,5 +1,5 @@
 /** Converts a value that kube-apiserver writes into the object that the own API server would store. */
-import type { ServedResource } from '../../../apiserver/contract.ts'
+import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import { groupResource } from '../../../apiserver/registry/core.ts'
 import { orderedMeta, orderFields } from '../../../apiserver/registry/stored.ts'
 import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
@@ -8,6 +8,7 @@ import { isObject } from '../../../machinery/json-value.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
+import type { Entry } from '../../../store/contract.ts'
 import { convertCrdToV1 } from './crd-versions.ts'
 import { unsupported } from './requests.ts'
 
@@ -43,6 +44,13 @@ export function decodeValue(resource: ServedResource, key: string, bytes: Buffer
       `Tenantry does not know the field ${field} and cannot check it: remove it, or turn off its gate in spec.kubernetes.featureGates of the VirtualCluster`,
     )
   return toStoredForm(object as KubeObject, kind, group === '' ? version : `${group}/${version}`)
+}
+
+/** Returns a stored object in the form of `decodeValue`. In-process clients omit fields that Go always writes. */
+export function decodeStoredValue({ info }: ServedResource, entry: Entry): KubeObject {
+  const stored = objectOf(entry)
+  const object = info.type === undefined ? stored : (normalize(stored, typeTable.type(info.type)).object as KubeObject)
+  return toStoredForm(object, stored.kind!, stored.apiVersion!)
 }
 
 function toStoredForm(object: KubeObject, kind: string, apiVersion: string): KubeObject {

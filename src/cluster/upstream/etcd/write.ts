@@ -16,7 +16,7 @@ import { toKeyValue, toStoreKey } from './keys.ts'
 import type { ReadSource } from './read.ts'
 import type { TxnRequest } from './requests.ts'
 import { NO_VALUE, type TxnResponse } from './responses.ts'
-import { decodeValue } from './values.ts'
+import { decodeStoredValue, decodeValue } from './values.ts'
 
 export interface WriteTarget extends ReadSource {
   readonly guards: WriteGuards
@@ -90,14 +90,15 @@ async function writeObject(
 ): Promise<number> {
   const expect = previous?.revision ?? 0
   if (value === undefined) {
-    guards.check({ resource, key, object: undefined, previous })
-    const [entry] = await range.write([{ type: 'delete', key, expect, encode: createReencoder(objectOf(previous!)) }])
+    const old = objectOf(previous!)
+    guards.check({ resource, key, object: undefined, previous, old })
+    const [entry] = await range.write([{ type: 'delete', key, expect, encode: createReencoder(old) }])
     return entry!.revision
   }
   const object = decodeValue(resource, key, value)
   const isNewEvent = previous === undefined && resource.prefix === EVENTS_PREFIX
   if (isNewEvent && REPAIR_CONTROLLERS.has(object['reportingComponent'])) return range.revision
-  const old = previous && objectOf(previous)
+  const old = previous && decodeStoredValue(resource, previous)
   if (old !== undefined && isMirroredFromHost(old)) {
     const isEdited = !equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)
     // The quota admission of kube-apiserver writes this status, and admits no pod if that fails.
@@ -106,24 +107,18 @@ async function writeObject(
     if (resource.prefix === 'core/nodes/' && isEdited && isPartOf(object['status'], old['status']))
       object['status'] = old['status']
   }
-  const change = { resource, key, object, previous }
+  const change = { resource, key, object, previous, old }
   guards.check(change)
   object.metadata = orderedMeta(object.metadata)
   // kube-apiserver detects an update without effect by comparing bytes, and the stored bytes differ from its own.
-  if (old !== undefined && isUnchanged(object, old)) return expect
+  if (old !== undefined && equalJson(object, old)) return expect
   const [entry] = await range.write([{ type: 'put', key, expect, encode: guards.reserve(change) }])
   if (isNewEvent) events.created()
   return entry!.revision
 }
 
-const isUnchanged = (object: KubeObject, old: KubeObject): boolean =>
-  equalJson(object, { ...old, metadata: { ...old.metadata, resourceVersion: '' } })
-
 const hasSameMetadata = (a: KubeObject, b: KubeObject): boolean =>
-  equalJson(
-    { ...a.metadata, resourceVersion: '', managedFields: [] },
-    { ...b.metadata, resourceVersion: '', managedFields: [] },
-  )
+  equalJson({ ...a.metadata, managedFields: [] }, { ...b.metadata, managedFields: [] })
 
 /** Whether `part` is `whole` without some of its fields, at any depth. */
 function isPartOf(part: unknown, whole: unknown): boolean {
