@@ -140,7 +140,8 @@ export class ControlPlaneSession {
     const manager = connectToManager(link)
     const parts = { runtime: this.runtime, settings, host: { ...manager, serviceRange }, audit: this.#audit }
     const storeLimits = await this.#memory.admit(spec)
-    const kubernetes = spec.kubernetes && { ...spec.kubernetes, programs: programs! }
+    const onFailure = ({ message }: Error): void => link.destroy(message)
+    const kubernetes = spec.kubernetes && { ...spec.kubernetes, programs: programs!, onFailure }
     const cluster = await startCluster({ ...buildClusterOptions(spec, parts), kubernetes, storeLimits, engineKey })
     this.#cluster = cluster
     manager.onSave((about) => cluster.backup(about))

@@ -51,8 +51,9 @@ async function resolveCurrent(subject: Subject, resolve: Resolve): Promise<Setti
   const { object, wantedClass } = subject
   const attempt = async (classReport?: ClassReport): Promise<SettingsChoice | string> => {
     const spec = classReport ? getEffectiveSpec(object, classReport.applied.defaults) : object.spec
-    const settings = await resolve(applyMinimumVersion(object, spec))
-    if (settings instanceof Error) return settings.message
+    const resolved = await resolve(applyMinimumVersion(object, spec))
+    if (resolved instanceof Error) return resolved.message
+    const settings = { ...resolved, isMinimumVersion: spec.kubernetes?.version === undefined }
     const valid = toValidSpec(subject, settings, classReport)
     return { spec: 'current', problem: undefined, settings, valid, ...(classReport && { classReport }) }
   }

@@ -69,6 +69,8 @@ export interface ResolvedSettings {
   readonly access: Pick<ControlPlaneSpec, 'authentication' | 'audit' | 'serviceAccountIssuer' | 'tokenGrants'>
   /** Undefined for the own API server. */
   readonly server: UpstreamServer | undefined
+  /** Whether the own API server may take the place of `server`: see `applyMinimumVersion`. @default false */
+  readonly isMinimumVersion?: boolean
   readonly isolation: IsolationPolicy
   /** The manager's host rules, replaced key by key by `spec.rules`. */
   readonly rules: HostRules

@@ -60,7 +60,7 @@ export function ensureControlPlane(
   current: Reconciliation,
   inputs: StartInputs,
 ): Promise<Placed> {
-  return ensureServer(context, current, inputs.settings.server, (server) => runWith(context, current, inputs, server))
+  return ensureServer(context, current, inputs.settings, (server) => runWith(context, current, inputs, server))
 }
 
 /** What runs now keeps running until the pod of a dedicated control plane is ready. */

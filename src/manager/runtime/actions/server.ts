@@ -1,12 +1,11 @@
 /** Moves a cluster between API servers. The previous one serves until the next one can start, and again if that fails. */
 import { equalJson } from '../../../machinery/equality.ts'
-import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { describeServer, type UpstreamServer } from '../../api/kubernetes.ts'
 import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { Blocker } from '../../lifecycle/states.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { Running } from '../cluster-runtime.ts'
-import type { ReconcileContext, Reconciliation } from '../context.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 
 /** With `blocker`, no control plane runs yet, and the next reconciliation has been requested. */
 export type Placed = { readonly conditions: readonly ConditionUpdate[] } & (
@@ -23,11 +22,12 @@ const MAX_CAUSE_LENGTH = 1000
 export async function ensureServer(
   context: ReconcileContext,
   current: Reconciliation,
-  wanted: Server,
+  settings: ResolvedSettings,
   run: (server: Server) => Promise<Placed>,
 ): Promise<Placed> {
   const { runtime, signal } = current
-  const previous = findPrevious(context, current, wanted)
+  const wanted = settings.server
+  const previous = findPrevious(context, current, settings)
   if (previous === undefined || !equalJson(runtime.failedMove?.server, wanted)) runtime.failedMove = undefined
 
   const attempt = async (server: Server): Promise<Placed> => {
@@ -81,19 +81,16 @@ export async function ensureServer(
 /** Returns the API server to fall back to, if there is one that differs from `wanted`. */
 function findPrevious(
   { statusWriter }: ReconcileContext,
-  { object, runtime, wantedClass }: Reconciliation,
-  wanted: Server,
+  { object, runtime }: Reconciliation,
+  { server: wanted, isMinimumVersion }: ResolvedSettings,
 ): { readonly server: Server; readonly isSubstitute?: boolean } | undefined {
-  const latest = statusWriter.getLatest(object)
-  if (runtime.running !== undefined || latest.status?.version !== undefined) {
-    const server = runtime.running === undefined ? latest.status!.kubernetes : runtime.running.server
+  const { status } = statusWriter.getLatest(object)
+  if (runtime.running !== undefined || status?.version !== undefined) {
+    const server = runtime.running === undefined ? status!.kubernetes : runtime.running.server
     return equalJson(server, wanted) ? undefined : { server }
   }
-  if (wanted === undefined || wanted.featureGates !== undefined) return undefined
-  const defaults = wantedClass !== undefined && 'defaults' in wantedClass ? wantedClass.defaults : undefined
-  // The version is only a minimum: see `applyMinimumVersion`.
-  const isMinimum = getEffectiveSpec(latest, defaults).kubernetes?.version === undefined
-  return isMinimum ? { server: undefined, isSubstitute: true } : undefined
+  const hasSubstitute = isMinimumVersion === true && wanted !== undefined && wanted.featureGates === undefined
+  return hasSubstitute ? { server: undefined, isSubstitute: true } : undefined
 }
 
 function addCondition(placed: Placed, status: 'True' | 'False', reason: Cause['reason'], message: string): Placed {

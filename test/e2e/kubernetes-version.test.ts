@@ -1,0 +1,195 @@
+/** The life of a virtual cluster on kube-apiserver, through the commands. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { after, before, suite, test } from 'node:test'
+import { HttpsClient } from '../../src/client/https.ts'
+import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
+import { resources } from '../../src/client/resources.ts'
+import { createCluster, createVirtualCluster } from '../../src/index.ts'
+import { eventually } from '../support/eventually.ts'
+import {
+  findControlPlane,
+  KUBERNETES_VERSION,
+  OLDER_VERSIONS,
+  olderControlPlane,
+  skipWithout,
+} from '../support/kubernetes.ts'
+import { at, deploy, ManagedHost, running } from '../support/managers.ts'
+import { end, Tenantry } from '../support/tenantry.ts'
+
+const programs = findControlPlane()
+const [OLDEST] = OLDER_VERSIONS
+const skipOldest = skipWithout(olderControlPlane(OLDEST), `Kubernetes ${OLDEST}`, 'run "node scripts/older-kubernetes.ts"')
+const where = { namespace: 'default' }
+
+suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kubernetes') }, () => {
+  const parts = new AsyncDisposableStack()
+  const cli = parts.use(new Tenantry())
+  let host: ManagedHost
+  /** Keeps the kubeconfig of the first start. */
+  let tenant: HttpsClient
+  let original
+
+  const tryRun = (words) => cli.run(`${words} --kubeconfig ${host.path('host')}`)
+  const run = async (words) => {
+    const { code, stdout, stderr } = await tryRun(words)
+    assert.equal(code, 0, stderr)
+    return stdout
+  }
+  const upgrade = (flags) => `create red --upgrade --timeout 300 ${flags}`
+  const patch = (body) => host.client.patch(resources.virtualclusters, 'red', { type: 'merge', body }, at)
+  const connect = async (name) => {
+    const { data } = await host.client.get(resources.secrets, `${name}-kubeconfig`, at)
+    const client = new HttpsClient(parseKubeconfig(Buffer.from(data.kubeconfig, 'base64').toString()))
+    return parts.adopt(client, () => client.close())
+  }
+  /** Only the own API server names Tenantry as its compiler. */
+  const assertServer = async (version, name = 'red') => {
+    const { gitVersion, compiler } = JSON.parse(await run(`connect ${name} -- ${programs}/kubectl get --raw /version`))
+    const { status } = await host.get(name)
+    assert.deepEqual([compiler === 'tenantry' ? undefined : gitVersion, status.kubernetes?.version], [version, version])
+    assert.equal(status.version, version ?? KUBERNETES_VERSION)
+  }
+  const describeObjects = async (client) => {
+    const lists = await Promise.all(
+      ['deployments', 'replicasets', 'pods', 'services', 'configmaps'].map((kind) => client.list(resources[kind], where)),
+    )
+    return lists.flatMap(({ items }) =>
+      items.map(({ metadata, spec }) => [metadata.name, metadata.uid, spec?.clusterIP].join(' ')),
+    )
+  }
+  /** A rollout of the new controllers would come before their ReplicaSet for a later Deployment. */
+  const waitForControllers = async () => {
+    const { spec } = await tenant.get(resources.deployments, 'web', where)
+    const other = { namespace: 'kube-public' }
+    const { metadata } = await tenant.create(
+      resources.deployments,
+      { metadata: { generateName: 'probe-' }, spec: { ...spec, replicas: 0 } },
+      other,
+    )
+    await eventually('the controllers run', async () => {
+      return (await tenant.get(resources.deployments, metadata.name, other)).status.observedGeneration === 1
+    })
+  }
+  const assertNothingChanged = async () => {
+    await waitForControllers()
+    await running(tenant, 2)
+    assert.deepEqual([await describeObjects(tenant), await host.listSyncedObjects()], original)
+  }
+
+  before(async () => {
+    host = parts.use(await ManagedHost.start())
+    writeFileSync(host.path('host'), host.kubeconfig)
+    const { child } = await cli.start(
+      `manager --kubeconfig ${host.path('host')} --data-dir ${host.path('data')} --kubernetes-dir ${dirname(programs!)} --memory-limit 4Gi`,
+    )
+    parts.defer(async () => void (await end(child, 'SIGTERM')))
+  })
+  after(() => parts.disposeAsync())
+
+  test('create runs the known patch release, and its controllers run pods on the host', async () => {
+    await run(`create red --timeout 300 --kubernetes-version ${KUBERNETES_VERSION.replace(/\.\d+$/, '')}`)
+    await assertServer(KUBERNETES_VERSION)
+    assert.match(await run('status red'), /Engine: +dedicated\nAPI server: kube-apiserver v1\./)
+    tenant = await connect('red')
+    const service = { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }
+    await tenant.create(resources.services, service, where)
+    await deploy(tenant)
+    original = [await describeObjects(tenant), await host.listSyncedObjects()]
+  })
+
+  test('create names a version that the folder lacks', async () => {
+    const { code, stderr } = await tryRun('create missing --kubernetes-version v1.35.99')
+    assert.notEqual(code, 0)
+    assert.match(stderr, /v1\.35\.99 has no executable kube-apiserver/)
+    await run('delete missing')
+  })
+
+  test('moves to the own server and back keep uids, cluster IPs, the kubeconfig and the pods', async () => {
+    await run(upgrade('--kubernetes-version='))
+    await assertServer(undefined)
+    await assertNothingChanged()
+    await run(upgrade(`--kubernetes-version ${KUBERNETES_VERSION}`))
+    await assertServer(KUBERNETES_VERSION)
+    await assertNothingChanged()
+  })
+
+  test('an unknown feature gate is rolled back', async () => {
+    const { stderr } = await tryRun(upgrade('--set kubernetes.featureGates.Unheard=true'))
+    assert.match(stderr, /kube-apiserver v1\S+ stays in use: .*unrecognized feature gate: Unheard/s)
+    await assertServer(KUBERNETES_VERSION)
+    await assertNothingChanged()
+    await patch({ spec: { kubernetes: { featureGates: null } } })
+  })
+
+  test('a downgrade to the oldest version needs a decision, and keeps the same', { skip: skipOldest }, async () => {
+    assert.match((await tryRun(upgrade(`--kubernetes-version ${OLDEST}`))).stderr, /is a downgrade/)
+    await patch({ metadata: { annotations: { 'tenantry.dev/accept-version': OLDEST } } })
+    await eventually(
+      'the decision is used up',
+      async () => (await host.get('red')).metadata.annotations['tenantry.dev/accept-version'] === undefined,
+    )
+    await assertServer(OLDEST)
+    await assertNothingChanged()
+    assert.match((await tryRun(upgrade(`--kubernetes-version ${KUBERNETES_VERSION}`))).stderr, /skips a minor version/)
+    await run(upgrade('--kubernetes-version='))
+    await assertNothingChanged()
+    await run(upgrade(`--kubernetes-version ${KUBERNETES_VERSION}`))
+    await assertNothingChanged()
+  })
+
+  test('a fork has the version and the objects of its source', async () => {
+    await run('fork red blue --timeout 300')
+    await assertServer(KUBERNETES_VERSION, 'blue')
+    const fork = await connect('blue')
+    await running(fork, 2)
+    const readUid = async (client) => (await client.get(resources.deployments, 'web', where)).metadata.uid
+    assert.equal(await readUid(fork), await readUid(tenant))
+    await run('delete blue')
+  })
+
+  test('pause and resume keep the objects', async () => {
+    await run('pause red')
+    assert.deepEqual((await host.client.list(resources.pods)).items, [])
+    await run('resume red --timeout 300')
+    await running(tenant, 2)
+    await assertServer(KUBERNETES_VERSION)
+    assert.deepEqual(await describeObjects(tenant), original[0])
+  })
+
+  test('the cluster falls asleep although its programs write, and a request wakes it', async () => {
+    await patch({ spec: { sleep: { afterIdle: '3s' } } })
+    await host.phase('red', 'Sleeping')
+    assert.equal((await tenant.get(resources.configmaps, 'settings', where)).data.mode, 'fast')
+    await patch({ spec: { sleep: null } })
+    await host.phase('red', 'Running')
+    await running(tenant, 2)
+    await assertServer(KUBERNETES_VERSION)
+  })
+
+  test('a backup is restored in place and as a copy', async () => {
+    const file = host.path('backup')
+    await run(`backup red -o ${file}`)
+    await tenant.patch(resources.configmaps, 'settings', { type: 'merge', body: { data: { mode: 'slow' } } }, where)
+    await run(`restore ${file} --timeout 300`)
+    await run(`restore ${file} --as green --timeout 300`)
+    for (const [name, client] of [['red', tenant], ['green', await connect('green')]]) {
+      assert.equal((await client.get(resources.configmaps, 'settings', where)).data.mode, 'fast')
+      await running(client, 2)
+      await assertServer(KUBERNETES_VERSION, name)
+    }
+    await run('delete red green')
+  })
+
+  test('the library passes the version and the feature gates', { skip: skipOldest }, async () => {
+    await using own = await createCluster({ kubernetesDir: dirname(programs!) })
+    const kubernetes = { version: OLDEST, featureGates: { ImageVolume: true } }
+    const { client, object } = await createVirtualCluster({ host: own, name: 'gated', kubernetes })
+    assert.deepEqual(object.status.kubernetes, kubernetes)
+    // Without the gate, this version drops the volume's source.
+    const spec = { containers: [{ name: 'main', image: 'web' }], volumes: [{ name: 'data', image: { reference: 'data' } }] }
+    const { template } = await client.create(resources.podtemplates, { metadata: { name: 'web' }, template: { spec } })
+    assert.equal(template.spec.volumes[0].image.reference, 'data')
+  })
+})

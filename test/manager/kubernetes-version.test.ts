@@ -1,0 +1,92 @@
+/** What the manager does when the API server of `spec.kubernetes` cannot run. test/e2e/kubernetes-version.test.ts has real programs. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { after, before, suite, test } from 'node:test'
+import { resources } from '../../src/client/resources.ts'
+import { KUBERNETES_VERSION } from '../../src/cluster/version.ts'
+import { eventually } from '../support/eventually.ts'
+import { at, ManagedHost } from '../support/managers.ts'
+
+suite('spec.kubernetes', () => {
+  const parts = new AsyncDisposableStack()
+  const released = Promise.withResolvers<void>()
+  let host: ManagedHost
+  let manager
+
+  const patch = (name, body) => host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, at)
+  const waitForCondition = (name, type, reason) =>
+    eventually(`${name} has ${type} with ${reason}`, async () => {
+      const { metadata, status } = await host.get(name)
+      const found = status.conditions.find((one) => one.type === type)
+      assert.deepEqual([found?.reason, status.observedGeneration], [reason, metadata.generation])
+      return { ...status, message: found?.message }
+    })
+  const assertServes = async (name) => {
+    const { metadata, status } = await host.get(name)
+    assert.deepEqual([status.version, status.kubernetes], [KUBERNETES_VERSION, undefined])
+    await manager.controlPlane(metadata.uid).admin.get(resources.namespaces, 'default')
+  }
+
+  before(async () => {
+    host = parts.use(await ManagedHost.start())
+    const directory = host.path('programs')
+    mkdirSync(join(directory, KUBERNETES_VERSION), { recursive: true })
+    const script = `#!/bin/sh\necho "$0" >> ${host.path('starts')}\necho "Error: this program is broken" >&2\nexit 1\n`
+    for (const name of ['kube-apiserver', 'kube-controller-manager'])
+      writeFileSync(join(directory, KUBERNETES_VERSION, name), script, { mode: 0o755 })
+    const server = createServer((_, response) => void released.promise.then(() => response.writeHead(404).end()))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    parts.defer(() => void server.close().closeAllConnections())
+    const downloadUrl = `http://127.0.0.1:${server.address().port}`
+    const programs = { directory, downloadUrl, platform: { os: 'linux', arch: 'x64' } }
+    manager = parts.use(await host.manager('data', { programs })).manager
+    await host.create('red')
+    await host.phase('red', 'Running')
+  })
+  after(() => parts.disposeAsync())
+
+  test('a downgrade needs a decision, and only a new cluster waits for a download that fails', async () => {
+    const kubernetes = { version: 'v1.36' }
+    await patch('red', { spec: { kubernetes } })
+    assert.match((await waitForCondition('red', 'SpecValid', 'PreviousInForce')).message, /accept-version=v1\.36/)
+    await assertServes('red')
+    await patch('red', { metadata: { annotations: { 'tenantry.dev/accept-version': 'v1.36' } } })
+    await host.create('new', { spec: { kubernetes } })
+    await host.create('minimum', { metadata: { annotations: { 'tenantry.dev/minimum-version': 'v1.36' } } })
+    for (const name of ['new', 'minimum']) await waitForCondition(name, 'Ready', 'Downloading')
+    assert.equal((await waitForCondition('red', 'VersionApplied', 'Downloading')).phase, 'Running')
+
+    released.resolve()
+    assert.match((await waitForCondition('new', 'Ready', 'VersionUnavailable')).message, /v1\.36\.\d+ failed: .*404/)
+    await waitForCondition('red', 'VersionApplied', 'VersionUnavailable')
+    await host.phase('minimum', 'Running')
+    for (const name of ['red', 'minimum']) await assertServes(name)
+
+    await patch('red', { metadata: { annotations: { 'tenantry.dev/accept-version': null } }, spec: { weight: 2 } })
+    await waitForCondition('red', 'SpecValid', 'PreviousInForce')
+    await assertServes('red')
+  })
+
+  test('a fork into an older version needs the same decision', async () => {
+    await host.create('copy', { spec: { from: { name: 'red' }, kubernetes: { version: 'v1.36' } } })
+    const { message, fork } = await waitForCondition('copy', 'Ready', 'Invalid')
+    assert.deepEqual([/is a downgrade/.test(message), fork], [true, undefined])
+  })
+
+  test('the previous server serves again when the next one fails, which is not tried a second time', async () => {
+    await patch('red', { spec: { kubernetes: { version: KUBERNETES_VERSION } } })
+    const { phase, message } = await waitForCondition('red', 'VersionApplied', 'RolledBack')
+    assert.equal(phase, 'Running')
+    assert.match(message, /^the own API server stays in use: .*this program is broken/s)
+    await assertServes('red')
+    const starts = readFileSync(host.path('starts'), 'utf8')
+    await patch('red', { spec: { weight: 3 } })
+    await waitForCondition('red', 'VersionApplied', 'RolledBack')
+    assert.equal(readFileSync(host.path('starts'), 'utf8'), starts)
+    await patch('red', { spec: { kubernetes: null } })
+    await waitForCondition('red', 'VersionApplied', undefined)
+  })
+})
