@@ -77,7 +77,7 @@ suite('calls for tenants', () => {
         const url = `https://${host}:${port}/`
         await world.tenant.client.create(hooks(kind), configuration(kind, { url, caBundle }))
         try {
-          await world.assertRejected(create, /^500 .*this cluster may not connect to this address/)
+          await world.assertSoonRejected(create, /^500 .*this cluster may not connect to this address/)
           assert.equal(requestCount(), 0)
         } finally {
           await world.tenant.client.delete(hooks(kind), 'hook')
@@ -95,7 +95,7 @@ suite('calls for tenants', () => {
     const clientConfig = { service: { namespace: 'default', name: 'alias', port }, caBundle }
     await world.tenant.client.create(hooks('Validating'), configuration('Validating', clientConfig))
     try {
-      await world.assertRejected(create, /^500 .*failed calling webhook/)
+      await world.assertSoonRejected(create, /^500 .*failed calling webhook/)
       assert.equal(requestCount(), 0)
     } finally {
       await world.tenant.client.delete(hooks('Validating'), 'hook')
@@ -124,7 +124,7 @@ suite('calls for tenants', () => {
         assert.match(status.conditions[0].message, /this cluster may not connect to this address/)
         return true
       })
-      await world.assertRejected(() => client.raw('GET', '/apis/aggregated.example.com/v1'), /^503 /)
+      await world.assertSoonRejected(() => client.raw('GET', '/apis/aggregated.example.com/v1'), /^503 /)
       assert.equal(requestCount(), 0)
     } finally {
       await client.delete(apiservices, name)
@@ -153,7 +153,7 @@ suite('calls for tenants', () => {
     )
     const thing = { group: 'example.com', version: 'v2', resource: 'things', kind: 'Thing', namespaced: true }
     const created = { apiVersion: 'example.com/v2', kind: 'Thing', metadata: { name: 'one' } }
-    await world.assertRejected(
+    await world.assertSoonRejected(
       () => world.tenant.client.create(thing, created, at),
       /this cluster may not connect to this address/,
     )

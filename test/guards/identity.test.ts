@@ -99,7 +99,7 @@ for (const engine of ENGINES)
           }
           await world.tenant.client.create(resources.clusterrolebindings, binding)
           const by = client({ ...own(), clientCertificate, clientKey })
-          await world.assertRejected(move(by), /^422 .*spec\.clusterIPs?.*may not change once set/)
+          await world.assertSoonRejected(move(by), /^422 .*spec\.clusterIPs?.*may not change once set/)
         })
       }
       for (const authorization of ['Tenantry', 'Tenantry x', `Tenantry ${'A'.repeat(43)}`])

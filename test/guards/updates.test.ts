@@ -89,7 +89,10 @@ suite('what is there does not become', () => {
       daemonEndpoints: { kubeletEndpoint: { Port: server.port } },
     }
     const where = { subresource: 'status' }
-    await world.tenant.client.patch(resources.nodes, name, { type: 'merge', body: { status } }, where)
+    const patch = () => world.tenant.client.patch(resources.nodes, name, { type: 'merge', body: { status } }, where)
+    // Only the in-process client of the own API server may write what is mirrored.
+    if (World.kubernetesVersion === undefined) await patch()
+    else await world.assertRejected(patch, /^403 .*status\.addresses is mirrored/)
     await world.tenant.client.raw('GET', `/api/v1/nodes/${name}/proxy/pods`).catch(() => undefined)
     await world.tenant.client.raw('GET', '/api/v1/namespaces/default/pods/web/log').catch(() => undefined)
     await world.tenant.client.raw('GET', `/api/v1/nodes/${name}:${server.port}/proxy/`).catch(() => undefined)

@@ -114,6 +114,13 @@ export class World implements AsyncDisposable {
     assert.deepEqual(await this.#held(), before)
   }
 
+  /** Like `assertRejected`, for a reason that kube-apiserver learns of by a watch, such as a new webhook or binding. */
+  async assertSoonRejected(act: () => Promise<unknown>, message: RegExp): Promise<void> {
+    if (World.kubernetesVersion !== undefined)
+      await eventually(`a rejection with ${message}`, () => assertRejected(act, message).then(() => true))
+    await this.assertRejected(act, message)
+  }
+
   /** Asserts that the request is accepted and that the host is unchanged. */
   async assertIgnored(act: () => Promise<unknown>): Promise<void> {
     const before = await this.#rested()

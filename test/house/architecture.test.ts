@@ -98,6 +98,16 @@ for (const [layer, order] of Object.entries(SUBLAYERS)) {
   })
 }
 
+test('a cluster without kube-apiserver loads only the pure flags of cluster/upstream', () => {
+  for (const [file, list] of imports) {
+    if (file.startsWith('cluster/upstream/') && file !== 'cluster/upstream/flags.ts') continue
+    for (const { specifier, typeOnly } of list) {
+      const target = targetOf(file, specifier) ?? ''
+      if (!typeOnly && target.startsWith('cluster/upstream/')) assert.equal(target, 'cluster/upstream/flags.ts', file)
+    }
+  }
+})
+
 test('the sync engine names no synced kind', () => {
   const kinds = KINDS.join('|')
   const plurals = KINDS.map((kind) => descriptors[kind].resource.resource).join('|')

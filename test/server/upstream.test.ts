@@ -19,7 +19,7 @@ import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { buildApiServerFlags, FILES, READY_FILE, SHARED_PORTS } from '../../src/cluster/upstream/flags.ts'
 import { resources, type KubeObject, type Resource } from '../../src/index.ts'
 import { memoryStore } from '../../src/store/memory.ts'
-import { assertRejected, at, pod } from '../guards/world.ts'
+import { assertRejected, at, pod, World } from '../guards/world.ts'
 import { eventually } from '../support/eventually.ts'
 import { skipWithout, UPSTREAM_VERSIONS, findUpstream } from '../support/kubernetes.ts'
 import { createRawSender } from '../support/raw-request.ts'
@@ -222,6 +222,13 @@ for (const version of UPSTREAM_VERSIONS) {
       for (const path of ['/logs/', '/debug/pprof/']) await assertRejected(() => admin.raw('GET', path), /^404 /)
     })
 
+    test('/metrics has the series of kube-apiserver and of the etcd adapter', async () => {
+      await assertRejected(() => admin.create(resources.pods, pod('denied', { hostPID: true }), at), /^403 /)
+      const text = await admin.raw('GET', '/metrics')
+      assert.match(text, /^etcd_request_duration_seconds_count/m)
+      assert.match(text, /^tenantry_etcd_adapter_failures_total/m)
+    })
+
     test('a token passes a TokenReview, and its key is published', async () => {
       const token = await createToken()
       const { status } = await admin.create(define('authentication.k8s.io', 'TokenReview'), {
@@ -377,6 +384,29 @@ for (const version of UPSTREAM_VERSIONS) {
         admin.get(resources.serviceaccounts, 'default', { namespace: 'later' }),
       )
     })
+  })
+
+  test(`a Deployment of kube-apiserver ${version} runs on the host, with logs and a Service`, { skip }, async () => {
+    await using world = await World.start({ kubernetes: { version } }, { kubernetesDir: dirname(directory!) })
+    const { client } = world.tenant
+    const [metadata, labels] = [{ name: 'web' }, { app: 'web' }]
+    const template = pod('web', { containers: [{ name: 'c', image: 'nginx' }] }, { labels })
+    const spec = { replicas: 2, selector: { matchLabels: labels }, template }
+    await client.create(resources.deployments, { metadata, spec }, at)
+    const service = await client.create(
+      resources.services,
+      { metadata, spec: { selector: labels, ports: [{ port: 80 }] } },
+      at,
+    )
+    assert.equal(service['spec'].clusterIP, (await world.getHostObject(resources.services, 'web'))['spec'].clusterIP)
+    await eventually('both pods are available and endpoints', async () => {
+      const { status } = await client.get(resources.deployments, 'web', at)
+      const { subsets } = await client.get(resources.endpoints, 'web', at)
+      return status.availableReplicas === 2 && subsets[0].addresses.length === 2
+    })
+    const name = (await client.list(resources.pods, at)).items[0]!.metadata.name!
+    assert.equal((await world.getHostObject(resources.pods, name))['status'].phase, 'Running')
+    assert.notEqual(await client.raw('GET', `/api/v1/namespaces/default/pods/${name}/log`), '')
   })
 
   suite(`the start of kube-apiserver ${version}`, { skip }, () => {

@@ -50,6 +50,8 @@ const DISABLED_CONTROLLERS = [
   'persistentvolume-attach-detach-controller',
   'persistentvolume-binder-controller',
   'persistentvolume-expander-controller',
+  // The syncer replaces the ServiceCIDRs that it mirrors, which a finalizer would delay.
+  'service-cidr-controller',
   // See `controllersBesideUpstream`.
   'certificatesigningrequest-signing-controller',
   'serviceaccount-token-controller',

@@ -113,8 +113,8 @@ async function relay(response: IncomingMessage, { reply, edit }: Forwarded): Pro
   const iterator: AsyncIterableIterator<Buffer> = response[Symbol.asyncIterator]()
   const pieces: Buffer[] = []
   // An aggregated server may stream a response that is not a watch.
-  const isDocument =
-    /json|yaml|protobuf/.test(headers['content-type'] ?? '') && !headers['content-type']!.includes('stream')
+  const type = headers['content-type'] ?? ''
+  const isDocument = edit !== undefined || (/json|yaml|protobuf/.test(type) && !type.includes('stream'))
   const maxBytes = edit === undefined ? MAX_WHOLE_BYTES : MAX_EDITED_BYTES
   for (let size = 0; (isDocument || response.complete) && size <= maxBytes;) {
     const next = await iterator.next()

@@ -7,13 +7,14 @@ import type { Reply } from '../../apiserver/http/reply.ts'
 import { isLongRunning, type RequestInfo } from '../../apiserver/http/request.ts'
 import { recordRequest } from './audit.ts'
 import { addMetricsGroup, METRICS_GROUP, METRICS_VERSION } from './discovery.ts'
-import type { Forwarder } from './forward.ts'
+import type { Forwarded, Forwarder } from './forward.ts'
 import { isOwnRequest } from './routes.ts'
 
 const METRICS_PATH = `/apis/${METRICS_GROUP}`
 const METRICS_VERSION_PATH = `${METRICS_PATH}/${METRICS_VERSION}`
 
-export function createFront(http: HandlerOptions, forwarder: Forwarder): UpstreamFront {
+/** @param renderMetrics returns the text that is appended to `/metrics` */
+export function createFront(http: HandlerOptions, forwarder: Forwarder, renderMetrics: () => string): UpstreamFront {
   const { api } = http
   /** A tenant can replace the API with a CRD or an APIService. */
   const servesMetrics = (): boolean =>
@@ -37,7 +38,16 @@ export function createFront(http: HandlerOptions, forwarder: Forwarder): Upstrea
         body,
         ...(http.compresses === false && { headers: { 'accept-encoding': undefined } }),
         ...(listsGroups && servesMetrics() && addMetricsGroup(http.discovery, reply)),
+        ...(info.verb === 'get' && info.path === '/metrics' && appendMetrics(renderMetrics, reply)),
       })
     },
+  }
+}
+
+function appendMetrics(render: () => string, reply: Reply): Pick<Forwarded, 'headers' | 'edit'> {
+  return {
+    headers: { accept: 'text/plain', 'accept-encoding': undefined },
+    edit: (body) =>
+      reply.raw(200, 'text/plain; version=0.0.4; charset=utf-8', Buffer.concat([body, Buffer.from(render())])),
   }
 }

@@ -24,7 +24,7 @@ import { Backend } from './backend.ts'
 import { createCallbackServer } from './callbacks.ts'
 import { checkPrograms, runApiServer, runControllerManager } from './children.ts'
 import { createServiceConnect, createUrlConnect, startEgressProxy } from './egress-proxy.ts'
-import { startEtcdAdapter } from './etcd/adapter.ts'
+import { startEtcdAdapter, type EtcdAdapter } from './etcd/adapter.ts'
 import { FILES, LOOPBACK, READY_FILE, SHARED_PORTS } from './flags.ts'
 import { CALLBACK_HOST, loadLocalKeys, writeFolder, type LocalKeys } from './folder.ts'
 import { Forwarder } from './forward.ts'
@@ -53,6 +53,7 @@ export class Upstream implements UpstreamServer {
   readonly #forwarder = new Forwarder(this.#backend)
   readonly #resources = new AsyncDisposableStack()
   readonly #startFailure = Promise.withResolvers<Error>()
+  #adapter: EtcdAdapter | undefined
   #hasServed = false
   #writeFolder: ((identity: ClusterIdentity) => Promise<void>) | undefined
 
@@ -60,7 +61,8 @@ export class Upstream implements UpstreamServer {
     this.#options = options
     this.#kubernetes = options.kubernetes!
     this.#parts = parts
-    this.http = extend(parts.http, { upstream: createFront(parts.http, this.#forwarder) })
+    const front = createFront(parts.http, this.#forwarder, () => this.#adapter!.renderMetrics())
+    this.http = extend(parts.http, { upstream: front })
     this.#resources.defer(() => this.#backend.close())
   }
 
@@ -109,7 +111,9 @@ export class Upstream implements UpstreamServer {
     const socketPath = join(folder, FILES.etcdSocket)
     const webhookConfiguration = buildWebhookConfiguration(keys.ca.certificate)
     const { runtime } = this.#options
-    this.#resources.use(await startEtcdAdapter({ socketPath, registry: api, podPolicy, runtime, webhookConfiguration }))
+    this.#adapter = this.#resources.use(
+      await startEtcdAdapter({ socketPath, registry: api, podPolicy, runtime, webhookConfiguration }),
+    )
     const toServices = createServiceConnect(api.range, egress.services, egress.dialer)
     this.#resources.use(await startEgressProxy(join(folder, FILES.serviceEgressSocket), toServices))
     const toCallbacks = createCallbackServer(keys.serving, new GuardWebhook(api.state, podPolicy), api.authorizer)
