@@ -13,6 +13,7 @@ import { findRejection } from '../../src/cluster/upstream/etcd/rejection.ts'
 import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
 import { defaultRules } from '../../src/syncer/policy/host-rules.ts'
 import { createPodGuard } from '../../src/syncer/resources/pod/guard.ts'
+import { collection, instance, readSeeds } from '../parity/seeds.ts'
 import { createPool } from '../parity/servers.ts'
 import { startOnAdapter } from '../support/etcd-adapter.ts'
 import { eventually } from '../support/eventually.ts'
@@ -28,6 +29,12 @@ const MAPS = '/api/v1/namespaces/default/configmaps'
 const PODS = '/api/v1/namespaces/default/pods'
 const WEBHOOKS = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations'
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
+/** kube-apiserver itself changes these objects after their creation. */
+const CONTROLLED = new Set(['apiservices', 'customresourcedefinitions', 'flowschemas', 'servicecidrs'])
+
+/** The response to a write has the empty lists of the request, which a read has as null. */
+const omitEmpty = (object) =>
+  JSON.parse(JSON.stringify(object), (_, value) => (value === null || value.length === 0 ? undefined : value))
 
 const pod = (name, labels = {}) => ({
   metadata: { name, labels },
@@ -101,7 +108,10 @@ for (const [version, programs, install] of [
         const response = await pool.request({ method, path, headers, body: object ? JSON.stringify(object) : null })
         const text = await response.body.text()
         const rejection = findRejection(Buffer.from(text))
-        return { code: rejection?.code ?? response.statusCode, body: rejection ?? JSON.parse(text) }
+        return {
+          code: rejection?.code ?? response.statusCode,
+          body: rejection ?? (text.startsWith('{') ? JSON.parse(text) : text),
+        }
       }
       const patch = (path, object) => send('PATCH', path, object, 'application/merge-patch+json')
       const assertDenied = ({ code, body }, message) => assert.match(`${code} ${body.message}`, message)
@@ -273,6 +283,34 @@ for (const [version, programs, install] of [
             adapter.listFailures().filter((series) => !/rejected|compacted/.test(series)),
             [],
           )
+        },
+      )
+
+      await t.test(
+        'every built-in kind is stored with all its fields, and an unchanged update keeps its revision',
+        async () => {
+          storeLimits.limitBytes = Infinity
+          adapter.podPolicy.setGuard(undefined)
+          const stored = new Set<string>()
+          for (const [i, { resource, kind, objects }] of readSeeds().entries()) {
+            if (!resource.verbs.includes('watch') || kind === 'v1/Service') continue
+            for (const [j, seed] of [...objects.values()].entries()) {
+              const path = collection(resource, 'default')
+              const object = instance(seed, `seed-${i}-${j}`)
+              // An older release lacks some resources and rejects some values.
+              if ((await send('POST', `${path}?dryRun=All`, object)).code !== 201) continue
+              const created = await send('POST', path, object)
+              assert.equal(created.code, 201, created.body.message)
+              stored.add(kind)
+              if (CONTROLLED.has(resource.resource)) continue
+              const url = `${path}/${created.body.metadata.name}`
+              const { body } = await send('GET', url)
+              assert.deepEqual(omitEmpty(body), omitEmpty(created.body))
+              assert.deepEqual((await send('PUT', url, body)).body, body)
+              await send('DELETE', url)
+            }
+          }
+          assert.ok(stored.size >= 45, `only ${stored.size} kinds`)
         },
       )
     },

@@ -228,6 +228,24 @@ test('an object in a beta storage version is stored in the version of the own AP
   assert.equal(objectOf(range.get('certificates.k8s.io/clustertrustbundles//a')!).apiVersion, 'certificates.k8s.io/v1')
 })
 
+test('a claim and a Job are stored with the defaults that kube-apiserver adds when it reads them', async (t) => {
+  const { etcd, range } = await start(t)
+  const [metadata, labels] = [{ name: 'a', namespace: 'default' }, { 'job-name': 'a' }]
+  await etcd.write('/registry/persistentvolumeclaims/default/a', {
+    kind: 'PersistentVolumeClaim',
+    apiVersion: 'v1',
+    metadata,
+  })
+  assert.deepEqual(objectOf(range.get('core/persistentvolumeclaims/default/a')!)['status'], { phase: 'Pending' })
+  await etcd.write('/registry/jobs/default/a', {
+    kind: 'Job',
+    apiVersion: 'batch/v1',
+    metadata,
+    spec: { template: { metadata: { labels } } },
+  })
+  assert.deepEqual(objectOf(range.get('batch/jobs/default/a')!).metadata.labels, labels)
+})
+
 test('a v1beta1 CRD is stored with its common fields in each version, and its conversion webhook', async (t) => {
   const { etcd, range } = await start(t)
   const schema = { openAPIV3Schema: { type: 'object' } }

@@ -1,10 +1,11 @@
 /** Converts a value that kube-apiserver writes into the object that the own API server would store. */
 import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
-import { groupResource } from '../../../apiserver/registry/core.ts'
+import { groupResource, rulesOf } from '../../../apiserver/registry/core.ts'
 import { orderedMeta, orderFields } from '../../../apiserver/registry/stored.ts'
 import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'
 import { isObject } from '../../../machinery/json-value.ts'
+import { defaultClaim } from '../../../machinery/kinds/storage/defaults.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
@@ -43,6 +44,7 @@ export function decodeValue(resource: ServedResource, key: string, bytes: Buffer
     throw forbid(
       `Tenantry does not know the field ${field} and cannot check it: remove it, or turn off its gate in spec.kubernetes.featureGates of the VirtualCluster`,
     )
+  addReadDefaults(resource, object as KubeObject)
   return toStoredForm(object as KubeObject, kind, group === '' ? version : `${group}/${version}`)
 }
 
@@ -51,6 +53,12 @@ export function decodeStoredValue({ info }: ServedResource, entry: Entry): KubeO
   const stored = objectOf(entry)
   const object = info.type === undefined ? stored : (normalize(stored, typeTable.type(info.type)).object as KubeObject)
   return toStoredForm(object, stored.kind!, stored.apiVersion!)
+}
+
+/** kube-apiserver adds these defaults only when it reads an object, and the own API server only when it writes one. */
+function addReadDefaults(resource: ServedResource, object: KubeObject): void {
+  if (resource.prefix === 'core/persistentvolumeclaims/') defaultClaim(object)
+  else if (resource.prefix === 'batch/jobs/') rulesOf(resource).settle?.(object)
 }
 
 function toStoredForm(object: KubeObject, kind: string, apiVersion: string): KubeObject {
