@@ -230,6 +230,35 @@ test('a mirrored node keeps what the host decides, also the fields that an older
   assert.deepEqual([spec.unschedulable, status.declaredFeatures], [true, ['New']])
 })
 
+test('the controllers of Kubernetes can write the status of a mirrored CRD, and nobody its spec', async (t) => {
+  const { etcd, range } = await start(t)
+  const definition = crd('things', 'example.com')
+  Object.assign(definition.metadata, MIRRORED)
+  await store(range, 'apiextensions.k8s.io/customresourcedefinitions//things.example.com', definition)
+  const key = `${CRDS}things.example.com`
+  const status = { conditions: [{ type: 'Established', status: 'True' }] }
+  assert.equal((await etcd.update(key, (object) => (object['status'] = status))).revision, range.revision)
+  assert.match((await etcd.get(key))!.text, /Established/)
+  await assertRejects(
+    etcd.update(key, ({ spec }) => (spec.names.shortNames = ['t'])),
+    /^403 .* spec\.names is mirrored/,
+  )
+})
+
+test('the limits of the own API server on CRDs and policies apply', async (t) => {
+  const { etcd } = await start(t)
+  const definition = crd('things', 'example.com')
+  definition['spec'].versions = Array.from({ length: 129 }, (_, i) => ({ name: `v${i}` }))
+  await assertRejects(etcd.write(`${CRDS}things.example.com`, definition), /^422 .* exceed the limit of 128/)
+  const policy = {
+    kind: 'ValidatingAdmissionPolicy',
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    metadata: { name: 'a' },
+    spec: { validations: [{ expression: 'x'.repeat(524_289) }] },
+  }
+  await assertRejects(etcd.write('/registry/validatingadmissionpolicies/a', policy), /^422 .* the limit is 524288/)
+})
+
 test('a tenant cannot mark its own volume or EndpointSlice as mirrored', async (t) => {
   const { etcd, range } = await start(t)
   await etcd.write('/registry/persistentvolumes/a', core('PersistentVolume', { name: 'a', ...MIRRORED }))

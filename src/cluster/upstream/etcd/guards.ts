@@ -13,8 +13,12 @@ import { PROCESS_USER, SYNCER_USER } from '../../../apiserver/authn/engine.ts'
 import { clusterQuotaPlugin } from '../../../apiserver/cluster-quota/plugin.ts'
 import type { Call, ServedResource, UserInfo } from '../../../apiserver/contract.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
+import { groupKind } from '../../../apiserver/registry/core.ts'
 import { createEncoder } from '../../../apiserver/registry/stored.ts'
 import { equalJson } from '../../../machinery/equality.ts'
+import type { FieldError } from '../../../machinery/field.ts'
+import { findExceededLimit } from '../../../machinery/kinds/admissionregistration/limits.ts'
+import { findExceededLimits } from '../../../machinery/kinds/crd/limits.ts'
 import { findReservedName } from '../../../machinery/kinds/crd/reserved.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
@@ -37,6 +41,8 @@ export type GuardedPolicy = Pick<PodPolicy, 'guard' | 'ledger'>
 const TENANT: UserInfo = { name: 'system:apiserver', groups: [] }
 const PODS = 'core/pods/'
 const CRDS = 'apiextensions.k8s.io/customresourcedefinitions/'
+/** The controllers of Kubernetes write the status of these resources, even if an object is mirrored from the host. */
+const CONTROLLED_STATUS: ReadonlySet<string> = new Set([CRDS, 'networking.k8s.io/servicecidrs/'])
 
 export class WriteGuards {
   readonly #registry: GuardedRegistry
@@ -70,7 +76,8 @@ export class WriteGuards {
     const { resource, object, old } = request
     if (resource.prefix === 'core/services/')
       throw admissionDenied(request, "only Tenantry's API server writes Services; use the cluster's kubeconfig")
-    if (resource.prefix === CRDS && old === undefined) checkCrdNames(object)
+    const problems = request.operation === 'DELETE' ? [] : validateOwnLimits(request)
+    if (problems.length > 0) throw errors.invalid(groupKind(resource), request.name, problems)
     if (request.subresource === '') runSynchronously(this.#chain.mutate(request))
     for (const one of requests) runSynchronously(this.#chain.validate(one))
     if (resource.prefix === PODS && old !== undefined && !equalJson(object['spec'], old['spec']))
@@ -103,6 +110,7 @@ export class WriteGuards {
     if (old === undefined) return [{ ...base, operation: 'CREATE', subresource: '', object: subject }]
     const deletion: AdmissionRequest = { ...base, operation: 'DELETE', subresource: '', object: old }
     if (object === undefined || marksForDeletion(object, old)) return [deletion]
+    if (CONTROLLED_STATUS.has(resource.prefix)) base.old = { ...old, status: object['status'] }
     return inferSubresources(resource, object, old).map((subresource) => ({
       ...base,
       operation: 'UPDATE',
@@ -132,10 +140,12 @@ function runSynchronously(result: void | Promise<void>): void {
   throw new Error('a guard did not finish in the tick of the write')
 }
 
-function checkCrdNames({ metadata, spec }: KubeObject): void {
-  const problem = findReservedName(spec.group, spec.names.plural)
-  const kind = { group: 'apiextensions.k8s.io', kind: 'CustomResourceDefinition' }
-  if (problem !== undefined) throw errors.invalid(kind, metadata.name!, [problem])
+/** The validation that kube-apiserver lacks. A fork or a move can bring these objects into a shared process. */
+function validateOwnLimits({ resource, object, old }: AdmissionRequest): FieldError[] {
+  if (resource.info.group === 'admissionregistration.k8s.io') return findExceededLimit(object, old)
+  if (resource.prefix !== CRDS) return []
+  const reserved = old === undefined ? findReservedName(object['spec'].group, object['spec'].names.plural) : undefined
+  return reserved === undefined ? findExceededLimits(object, old) : [reserved]
 }
 
 const listResources = ({ spec }: KubeObject): unknown[] =>
