@@ -4,7 +4,7 @@
  * resource versions normalized. The script fails on any difference that test/parity/harmless.yaml does not list.
  *
  *   node scripts/parity.ts [--kind NAME …] [--group NAME …] [--case TEXT] [--class NAME …] [--show] [--raw] [--most N]
- *                          [--cached] [--open] [--sample N] [--gate] [--write-open] [--by-group]
+ *                          [--cached] [--open] [--sample N] [--gate] [--write-open] [--by-group] [--adapter]
  *
  *   --kind       runs only these kinds (`Pod`, `apps/v1/Deployment`)
  *   --group      runs only these API groups (`core`, `apps`, `batch`)
@@ -19,6 +19,9 @@
  *   --gate       fails only for cases that differ and are not in test/parity/open.txt
  *   --write-open rewrites test/parity/open.txt after a full run; the list must get shorter
  *   --by-group   prints one table row per API group
+ *   --adapter    compares kube-apiserver on etcd with kube-apiserver on Tenantry's etcd adapter. No difference is open,
+ *                and test/parity/harmless-adapter.yaml lists the harmless ones. Cases that write a Service are left out,
+ *                because the own API server serves those requests.
  *
  * To work on one kind, run `node scripts/parity.ts --cached --kind Ingress --show`, which takes a few seconds.
  *
@@ -36,7 +39,7 @@ import { Harmless } from '../test/parity/harmless.ts'
 import { readOpen, writeOpen } from '../test/parity/open.ts'
 import { details, summary, type Result } from '../test/parity/report.ts'
 import { readSeeds } from '../test/parity/seeds.ts'
-import { CONCURRENCY, startEmbedded, startReal, type Server } from '../test/parity/servers.ts'
+import { CONCURRENCY, startAdapted, startEmbedded, startReal, type Server } from '../test/parity/servers.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { readSeed } from '../test/support/seed.ts'
 
@@ -54,6 +57,7 @@ const { values } = parseArgs({
     sample: { type: 'string' },
     gate: { type: 'boolean', default: false },
     'write-open': { type: 'boolean', default: false },
+    adapter: { type: 'boolean', default: false },
     'by-group': { type: 'boolean', default: false },
   },
 })
@@ -64,9 +68,14 @@ const print = (text: string) => process.stdout.write(`${text}\n`)
 process.exitCode = await main()
 
 async function main(): Promise<number> {
+  if (values.adapter && (values.open || values.gate || values['write-open'])) {
+    print('parity: --adapter has no list of open differences; remove --open, --gate and --write-open')
+    return 2
+  }
   const all = plan(readSeeds())
   const known = readOpen()
-  const cases = sampled(all.cases.filter((c) => wanted(c) && (!values.open || known(c))))
+  const comparable = values.adapter ? all.cases.filter((c) => !writesService(c, all.fixtures)) : all.cases
+  const cases = sampled(comparable.filter((c) => wanted(c) && (!values.open || known(c))))
   if (cases.length === 0) {
     print('parity: no case is selected')
     return 2
@@ -78,7 +87,7 @@ async function main(): Promise<number> {
   const stories = fixtures.map((f): Case => ({ id: `fixture ${f.name}`, kind: f.name, steps: f.steps }))
   const missing = [...stories, ...cases].filter((c) => responses.get(c) === undefined)
   const startedAt = performance.now()
-  await using embedded = await startEmbedded()
+  await using subject = await (values.adapter ? startAdapted(kubernetesDir()) : startEmbedded())
   if (missing.length > 0) {
     await using real = await startReal(kubernetesDir())
     const started = performance.now()
@@ -88,10 +97,13 @@ async function main(): Promise<number> {
   }
   const started = performance.now()
   const ours = new Map<string, CaseResponse[]>()
-  await runCases(embedded, fixtures, stories, [...stories, ...cases], (testCase, given) => ours.set(testCase.id, given))
-  print(`parity: the embedded server ran ${cases.length} cases in ${seconds(started)} s`)
+  await runCases(subject, fixtures, stories, [...stories, ...cases], (testCase, given) => ours.set(testCase.id, given))
+  print(
+    `parity: ${values.adapter ? 'the server on the adapter' : 'the embedded server'} ran ${cases.length} cases in ${seconds(started)} s`,
+  )
 
-  const harmless = Harmless.read()
+  const harmlessFile = values.adapter ? 'harmless-adapter.yaml' : 'harmless.yaml'
+  const harmless = Harmless.read(undefined, harmlessFile)
   const results = [...stories, ...cases].map((testCase) =>
     judge(testCase, responses.get(testCase)!, ours.get(testCase.id)!, harmless),
   )
@@ -105,9 +117,9 @@ async function main(): Promise<number> {
     }
   }
   const open = visible.filter((r) => r.differences.length > 0)
-  const unused = cases.length === all.cases.length ? harmless.unused() : []
+  const unused = cases.length === comparable.length ? harmless.unused() : []
   for (const entry of unused)
-    print(`parity: harmless.yaml: this entry no longer matches any difference; remove it: ${JSON.stringify(entry)}`)
+    print(`parity: ${harmlessFile}: this entry no longer matches any difference; remove it: ${JSON.stringify(entry)}`)
   print(`parity: ${visible.length} cases, ${open.length} differ, ${seconds(startedAt)} s`)
   if (values['write-open']) writeOpen(open.map((r) => r.testCase))
   if (!values.gate) return open.length > 0 || unused.length > 0 ? 1 : 0
@@ -155,6 +167,11 @@ function wanted({ id, kind }: Case): boolean {
   const named = values.kind.length === 0 || values.kind.some((k) => kind === k || kind.split('/').at(-1) === k)
   const grouped = values.group.length === 0 || values.group.includes(groupOf(kind))
   return named && grouped && (values.case === undefined || id.includes(values.case))
+}
+
+function writesService({ steps, fixture }: Case, fixtures: readonly Fixture[]): boolean {
+  const all = [...steps, ...(fixtures.find(({ name }) => name === fixture)?.steps ?? [])]
+  return all.some(({ method, path }) => method !== 'GET' && /^\/api\/v1\/namespaces\/[^/]+\/services\b/.test(path))
 }
 
 /** `apps` of `apps/v1/Deployment`, `core` of `v1/Pod`. */

@@ -30,8 +30,8 @@ export class Harmless {
     this.#entries = entries.map((text) => ({ text, hit: false, matches: matcher(text) }))
   }
 
-  static read(directory = import.meta.dirname): Harmless {
-    const text = readFileSync(join(directory, 'harmless.yaml'), 'utf8')
+  static read(directory = import.meta.dirname, file = 'harmless.yaml'): Harmless {
+    const text = readFileSync(join(directory, file), 'utf8')
     return new Harmless((load(text) ?? []) as HarmlessText[])
   }
 

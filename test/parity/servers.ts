@@ -10,6 +10,7 @@ import { flowSchemaStatusController } from '../../src/controllers/flowcontrol/st
 import type { Range } from '../../src/store/contract.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startControlPlane } from '../support/control-plane.ts'
+import { startOnAdapter } from '../support/etcd-adapter.ts'
 import type { CaseResponse, Fixture, Step } from './case.ts'
 import { normalise, type RawCaseResponse } from './normalise.ts'
 
@@ -30,6 +31,12 @@ export interface Server extends AsyncDisposable {
 export async function startReal(programs: string): Promise<Server> {
   const plane = await startControlPlane({ programs, controllers: false })
   return new Connected(plane.kubeconfig, async () => plane[Symbol.asyncDispose]())
+}
+
+/** kube-apiserver on Tenantry's etcd adapter. */
+export async function startAdapted(programs: string): Promise<Server> {
+  const adapted = await startOnAdapter(programs)
+  return new Connected(adapted.plane.kubeconfig, async () => adapted[Symbol.asyncDispose]())
 }
 
 export async function startEmbedded(): Promise<Server> {
