@@ -8,8 +8,10 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { createCluster, createVirtualCluster } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
+import { Kubectl } from '../support/kubectl.ts'
 import {
   findControlPlane,
+  findKubectl,
   KUBERNETES_VERSION,
   OLDER_VERSIONS,
   olderControlPlane,
@@ -39,14 +41,18 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
   }
   const upgrade = (flags) => `create red --upgrade --timeout 300 ${flags}`
   const patch = (body) => host.client.patch(resources.virtualclusters, 'red', { type: 'merge', body }, at)
-  const connect = async (name) => {
+  const readKubeconfig = async (name) => {
     const { data } = await host.client.get(resources.secrets, `${name}-kubeconfig`, at)
-    const client = new HttpsClient(parseKubeconfig(Buffer.from(data.kubeconfig, 'base64').toString()))
+    return Buffer.from(data.kubeconfig, 'base64').toString()
+  }
+  const connect = async (name) => {
+    const client = new HttpsClient(parseKubeconfig(await readKubeconfig(name)))
     return parts.adopt(client, () => client.close())
   }
   /** Only the own API server names Tenantry as its compiler. */
   const assertServer = async (version, name = 'red') => {
-    const { gitVersion, compiler } = JSON.parse(await run(`connect ${name} -- ${programs}/kubectl get --raw /version`))
+    using kubectl = new Kubectl(findKubectl()!, await readKubeconfig(name))
+    const { gitVersion, compiler } = JSON.parse(await kubectl.run('get --raw /version'))
     const { status } = await host.get(name)
     assert.deepEqual([compiler === 'tenantry' ? undefined : gitVersion, status.kubernetes?.version], [version, version])
     assert.equal(status.version, version ?? KUBERNETES_VERSION)

@@ -18,7 +18,7 @@ test('KNOWN_VERSIONS has one release of each minor version up to the own one', (
 test('resolveServer completes a minor version, keeps a patch release, and selects the own server without a version', () => {
   assert.deepEqual(resolve({ version: 'v1.36' }), { version: 'v1.36.8' })
   assert.deepEqual(resolve({ version: 'v1.31.4', featureGates: {} }), { version: 'v1.31.4' })
-  for (const kubernetes of [undefined, { featureGates: {} }, { version: '', featureGates: { A: true } }])
+  for (const kubernetes of [undefined, { featureGates: {} }, { version: '' }])
     assert.equal(resolve(kubernetes), undefined)
 })
 

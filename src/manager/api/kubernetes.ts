@@ -88,7 +88,7 @@ export function resolveServer(spec: {
   const gates = Object.entries(featureGates).toSorted(([a], [b]) => (a < b ? -1 : 1))
   if (version)
     return { version: findRelease(version)!, ...(gates.length > 0 && { featureGates: Object.fromEntries(gates) }) }
-  if (version === '' || gates.length === 0) return undefined
+  if (gates.length === 0) return undefined
   throw new InvalidSpecError(
     'spec.kubernetes.featureGates needs spec.kubernetes.version, because the own API server has no feature gates; set a version, or remove the gates',
   )
