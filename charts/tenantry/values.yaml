@@ -77,6 +77,8 @@ dedicated:
       memory: 1Gi
   # Priority class of those pods. It should be above the tenants' pods and below the manager.
   priorityClassName: ''
+  # Registry, or a mirror with a path, of the images kube-apiserver and kube-controller-manager for spec.kubernetes.version.
+  kubernetesRegistry: registry.k8s.io
   # Additional environment variables of those pods.
   extraEnv: []
 # fsGroup of the manager's pod, which makes the volume writable for any user ID. 0: none. Ignored on OpenShift, which assigns its own.

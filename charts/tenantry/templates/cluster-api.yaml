@@ -50,7 +50,7 @@ spec:
               properties:
                 version:
                   type: string
-                  description: The minimum Kubernetes version, such as v1.37.1. The version that is served depends on the Tenantry version.
+                  description: The minimum Kubernetes version, such as v1.37.1. With an older minor version than that of Tenantry, a new control plane runs kube-apiserver of this version where it is available.
                   pattern: ^v?(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)([-+][-+.0-9A-Za-z]*)?$
                   maxLength: 256
                 controlPlaneEndpoint:
@@ -91,6 +91,21 @@ spec:
                         - packed
                         - dedicated
                       description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                    kubernetes:
+                      type: object
+                      description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
+                      properties:
+                        version:
+                          type: string
+                          maxLength: 8
+                          pattern: ^(v1[.][1-9][0-9]([.](0|[1-9][0-9]?))?)?$
+                          description: A Kubernetes version from v1.31 to v1.37. Without a patch number, it means the patch release that this release of Tenantry knows. An empty string means the own API server, also under a class.
+                        featureGates:
+                          type: object
+                          maxProperties: 200
+                          additionalProperties:
+                            type: boolean
+                          description: 'Feature gates of both programs, such as ImageVolume: true.'
                     controlPlaneResources:
                       type: object
                       description: The resources of a dedicated control plane's pod. Each amount replaces that of the install option dedicated.resources. A change replaces the pod.
@@ -1073,6 +1088,21 @@ spec:
                                 - packed
                                 - dedicated
                               description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                            kubernetes:
+                              type: object
+                              description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
+                              properties:
+                                version:
+                                  type: string
+                                  maxLength: 8
+                                  pattern: ^(v1[.][1-9][0-9]([.](0|[1-9][0-9]?))?)?$
+                                  description: A Kubernetes version from v1.31 to v1.37. Without a patch number, it means the patch release that this release of Tenantry knows. An empty string means the own API server, also under a class.
+                                featureGates:
+                                  type: object
+                                  maxProperties: 200
+                                  additionalProperties:
+                                    type: boolean
+                                  description: 'Feature gates of both programs, such as ImageVolume: true.'
                             controlPlaneResources:
                               type: object
                               description: The resources of a dedicated control plane's pod. Each amount replaces that of the install option dedicated.resources. A change replaces the pod.

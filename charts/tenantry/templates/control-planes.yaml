@@ -136,6 +136,10 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    tenantry.dev/kubernetes-registry: {{ .Values.dedicated.kubernetesRegistry | toJson }}
+    {{- if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+    tenantry.dev/kubernetes-user: '65532'
+    {{- end }}
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

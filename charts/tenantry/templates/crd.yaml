@@ -51,6 +51,10 @@ spec:
           type: string
           jsonPath: .spec.engine
           priority: 1
+        - name: Version
+          type: string
+          jsonPath: .status.version
+          priority: 1
         - name: Placement
           type: string
           jsonPath: .spec.placement
@@ -112,6 +116,21 @@ spec:
                     - dedicated
                   default: packed
                   description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                kubernetes:
+                  type: object
+                  description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
+                  properties:
+                    version:
+                      type: string
+                      maxLength: 8
+                      pattern: ^(v1[.][1-9][0-9]([.](0|[1-9][0-9]?))?)?$
+                      description: A Kubernetes version from v1.31 to v1.37. Without a patch number, it means the patch release that this release of Tenantry knows. An empty string means the own API server, also under a class.
+                    featureGates:
+                      type: object
+                      maxProperties: 200
+                      additionalProperties:
+                        type: boolean
+                      description: 'Feature gates of both programs, such as ImageVolume: true.'
                 controlPlaneResources:
                   type: object
                   description: The resources of a dedicated control plane's pod. Each amount replaces that of the install option dedicated.resources. A change replaces the pod.
@@ -1030,6 +1049,19 @@ spec:
                 version:
                   type: string
                   description: The Kubernetes version of the API server.
+                kubernetes:
+                  type: object
+                  description: The kube-apiserver that has last served the virtual cluster. Absent with the own API server.
+                  properties:
+                    version:
+                      type: string
+                      description: Its patch release.
+                    featureGates:
+                      type: object
+                      maxProperties: 200
+                      additionalProperties:
+                        type: boolean
+                      description: Its feature gates.
                 isolation:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -1438,6 +1470,21 @@ spec:
                         - packed
                         - dedicated
                       description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                    kubernetes:
+                      type: object
+                      description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
+                      properties:
+                        version:
+                          type: string
+                          maxLength: 8
+                          pattern: ^(v1[.][1-9][0-9]([.](0|[1-9][0-9]?))?)?$
+                          description: A Kubernetes version from v1.31 to v1.37. Without a patch number, it means the patch release that this release of Tenantry knows. An empty string means the own API server, also under a class.
+                        featureGates:
+                          type: object
+                          maxProperties: 200
+                          additionalProperties:
+                            type: boolean
+                          description: 'Feature gates of both programs, such as ImageVolume: true.'
                     controlPlaneResources:
                       type: object
                       description: The resources of a dedicated control plane's pod. Each amount replaces that of the install option dedicated.resources. A change replaces the pod.
