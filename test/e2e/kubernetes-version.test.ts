@@ -22,7 +22,11 @@ import { end, Tenantry } from '../support/tenantry.ts'
 
 const programs = findControlPlane()
 const [OLDEST] = OLDER_VERSIONS
-const skipOldest = skipWithout(olderControlPlane(OLDEST), `Kubernetes ${OLDEST}`, 'run "node scripts/older-kubernetes.ts"')
+const skipOldest = skipWithout(
+  olderControlPlane(OLDEST),
+  `Kubernetes ${OLDEST}`,
+  'run "node scripts/older-kubernetes.ts"',
+)
 const where = { namespace: 'default' }
 
 suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kubernetes') }, () => {
@@ -59,7 +63,9 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
   }
   const describeObjects = async (client) => {
     const lists = await Promise.all(
-      ['deployments', 'replicasets', 'pods', 'services', 'configmaps'].map((kind) => client.list(resources[kind], where)),
+      ['deployments', 'replicasets', 'pods', 'services', 'configmaps'].map((kind) =>
+        client.list(resources[kind], where),
+      ),
     )
     return lists.flatMap(({ items }) =>
       items.map(({ metadata, spec }) => [metadata.name, metadata.uid, spec?.clusterIP].join(' ')),
@@ -180,7 +186,10 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     await tenant.patch(resources.configmaps, 'settings', { type: 'merge', body: { data: { mode: 'slow' } } }, where)
     await run(`restore ${file} --timeout 300`)
     await run(`restore ${file} --as green --timeout 300`)
-    for (const [name, client] of [['red', tenant], ['green', await connect('green')]]) {
+    for (const [name, client] of [
+      ['red', tenant],
+      ['green', await connect('green')],
+    ]) {
       assert.equal((await client.get(resources.configmaps, 'settings', where)).data.mode, 'fast')
       await running(client, 2)
       await assertServer(KUBERNETES_VERSION, name)
@@ -194,7 +203,10 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     const { client, object } = await createVirtualCluster({ host: own, name: 'gated', kubernetes })
     assert.deepEqual(object.status.kubernetes, kubernetes)
     // Without the gate, this version drops the volume's source.
-    const spec = { containers: [{ name: 'main', image: 'web' }], volumes: [{ name: 'data', image: { reference: 'data' } }] }
+    const spec = {
+      containers: [{ name: 'main', image: 'web' }],
+      volumes: [{ name: 'data', image: { reference: 'data' } }],
+    }
     const { template } = await client.create(resources.podtemplates, { metadata: { name: 'web' }, template: { spec } })
     assert.equal(template.spec.volumes[0].image.reference, 'data')
   })

@@ -126,6 +126,23 @@ suite('a provider of the Cluster API', () => {
     assert.deepEqual(newer.status!.versions, [{ version: 'v1.37.1', replicas: 1 }])
   })
 
+  test('an existing virtual cluster gets no version, and a new one keeps the last accepted version', async () => {
+    const key = 'tenantry.dev/minimum-version'
+    const readAfter = async (version: string) => {
+      await management.change('controlPlanes', 'old', { spec: { version } })
+      await eventually('the version is observed', async () => {
+        const { metadata, status } = await management.get('old')
+        return status!.observedGeneration === metadata.generation
+      })
+      return (await virtualCluster('old')).metadata.annotations![key]
+    }
+    assert.equal(await readAfter('v1.35.2+custom'), 'v1.35.2')
+    assert.equal(await readAfter('v1.99.0'), 'v1.35.2')
+    const body = { metadata: { annotations: { [key]: null } } }
+    await host.client.patch(resources.virtualclusters, 'old', { type: 'merge', body }, at)
+    assert.equal(await readAfter('v1.36.0'), undefined)
+  })
+
   test('a foreign virtual cluster is left unchanged until it is handed over', async () => {
     const object = {
       apiVersion: 'tenantry.dev/v1alpha1',
