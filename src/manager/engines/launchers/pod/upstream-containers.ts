@@ -35,7 +35,7 @@ export function addUpstreamContainers(spec: Pod['spec'], options: UpstreamPodOpt
   const common = {
     resources: own.resources ?? {},
     securityContext: own.securityContext ?? {},
-    terminationMessagePolicy: 'FallbackToLogsOnError',
+    terminationMessagePolicy: 'FallbackToLogsOnError' as const,
     volumeMounts: [SHARED_MOUNT],
   }
   const buildProgram = (name: string, args: string[]): Container => ({
@@ -59,7 +59,7 @@ export function addUpstreamContainers(spec: Pod['spec'], options: UpstreamPodOpt
     name: `check-${program.name}`,
     args: ['--version', ...program.args!.filter((flag) => flag.startsWith('--feature-gates='))],
   }))
-  const sidecar = { ...own, restartPolicy: 'Always', volumeMounts: [...(own.volumeMounts ?? []), SHARED_MOUNT] }
+  const sidecar: Container = { ...own, restartPolicy: 'Always', volumeMounts: [...(own.volumeMounts ?? []), SHARED_MOUNT] }
   const wait = {
     ...common,
     name: 'wait-for-keys',
