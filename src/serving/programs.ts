@@ -5,7 +5,7 @@ import {
   type DownloadProgress,
   type ProgramsOptions,
 } from '../manager/engines/launchers/child/programs.ts'
-import { defaultCacheDir } from './paths.ts'
+import { defaultCacheDir } from '../operations/paths.ts'
 
 const BAR_WIDTH = 20
 
