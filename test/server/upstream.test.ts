@@ -163,7 +163,7 @@ for (const version of UPSTREAM_VERSIONS) {
       )
     /** kube-apiserver learns of a webhook by a watch. */
     const eventuallyRejected = (act: () => Promise<unknown>, message: RegExp) =>
-      eventually(`a rejection with ${message}`, () => assertRejected(act, message).then(() => true), 30_000)
+      eventually(`a rejection with ${message}`, () => assertRejected(act, message).then(() => true))
 
     test('clients get the version of kube-apiserver', async () => {
       const { gitVersion, compiler } = JSON.parse(await admin.raw('GET', '/version'))

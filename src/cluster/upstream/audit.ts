@@ -10,12 +10,12 @@ import { mayHaveManyMembers } from '../../apiserver/large/offload.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { isObject } from '../../machinery/json-value.ts'
 
-const VERBS_WITH_OBJECT: ReadonlySet<string> = new Set(['create', 'update', 'patch'])
-
-/** Returns the body if the audit policy needs it. @throws StatusError 413, 429 */
+/** Returns the body if the audit event needs it. At every level, the object's name and uid come from the body. @throws StatusError 413, 429 */
 export async function recordRequest(catalog: Catalog, info: RequestInfo, reply: Reply): Promise<Buffer | undefined> {
   const { audit, exchange } = reply
-  if (audit?.wantsRequest !== true || info.resource === undefined || !VERBS_WITH_OBJECT.has(info.verb)) return undefined
+  if (audit === undefined || info.resource === undefined) return undefined
+  if (info.verb !== 'create' && info.verb !== 'update' && !(info.verb === 'patch' && audit.wantsRequest))
+    return undefined
   const { group, version, resource: plural, subresource, namespace, name } = info.resource
   const resource = catalog.find(group, version, plural)
   if (resource === undefined) return undefined
