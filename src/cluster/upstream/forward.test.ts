@@ -31,7 +31,12 @@ async function startForwarder(t: TestContext, listener: RequestListener) {
       abort: () => void body.destroy(new Error('aborted')),
     }
     const exchange = {
-      ...{ method: 'GET', path: '/', query: '', headers: {}, remoteAddress: '192.0.2.1', signal: t.signal },
+      method: 'GET',
+      path: '/',
+      query: '',
+      headers: {},
+      remoteAddress: '192.0.2.1',
+      signal: t.signal,
       respond: (_code: number, _headers: object, whole: Buffer | string) => void body.end(whole),
       stream: () => stream,
       ...request,

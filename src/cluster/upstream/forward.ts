@@ -96,7 +96,7 @@ function buildRequest({ user, reply, body: bytes, headers: replaced = {} }: Forw
   const headers = Object.assign(forwardedHeaders(exchange), replaced, identityHeaders(user))
   for (const name in replaced) if (replaced[name] === undefined) delete headers[name]
   headers['host'] ??= 'kubernetes'
-  headers['audit-id'] = reply.headers['audit-id']
+  headers['audit-id'] = reply.headers['audit-id']!
   const upgrade = exchange.upgrade === undefined ? undefined : exchange.headers['upgrade']
   if (upgrade !== undefined) Object.assign(headers, { connection: 'Upgrade', upgrade })
   const body = bytes === undefined ? exchange.incoming?.() : Readable.from([bytes])
