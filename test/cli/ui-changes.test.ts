@@ -281,6 +281,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     assert.match(await send('getPod', { ...shop, podNamespace: 'default', pod: '../secrets' }), /^400 .*pod is/)
     assert.match(await send('create', { ...onHost, name: 'a', set: 'x' }), /^400 .*unknown field/)
     assert.match(await send('create', { ...onHost, name: 'a', ttl: 'x'.repeat(5000) }), /^400 .*at most/)
+    assert.match(await send('create', { ...onHost, name: 'a', kubernetesVersion: 'v1.20' }), /a release from v1\.31/)
     assert.match(await send('constructor', {}), /^404 /)
 
     // The browser sends the cookie along with a request from another port of this machine.

@@ -59,7 +59,11 @@ export function addUpstreamContainers(spec: Pod['spec'], options: UpstreamPodOpt
     name: `check-${program.name}`,
     args: ['--version', ...program.args!.filter((flag) => flag.startsWith('--feature-gates='))],
   }))
-  const sidecar: Container = { ...own, restartPolicy: 'Always', volumeMounts: [...(own.volumeMounts ?? []), SHARED_MOUNT] }
+  const sidecar: Container = {
+    ...own,
+    restartPolicy: 'Always',
+    volumeMounts: [...(own.volumeMounts ?? []), SHARED_MOUNT],
+  }
   const wait = {
     ...common,
     name: 'wait-for-keys',
