@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createInterface } from 'node:readline'
-import { json } from 'node:stream/consumers'
+import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { call } from '../../src/apiserver/registry/fixture.ts'
 import { createBackup } from '../../src/cluster/backup/create.ts'
@@ -69,11 +69,13 @@ async function startWebhook() {
   })
   const patch = btoa(JSON.stringify([{ op: 'add', path: '/spec/hostPID', value: true }]))
   const server = createServer({ cert: certificate, key }, (request, response) => {
-    void json(request).then(({ apiVersion, kind, request: { uid } }: any) =>
-      response.end(
-        JSON.stringify({ apiVersion, kind, response: { uid, allowed: true, patchType: 'JSONPatch', patch } }),
-      ),
-    )
+    void text(request)
+      .then(JSON.parse)
+      .then(({ apiVersion, kind, request: { uid } }) =>
+        response.end(
+          JSON.stringify({ apiVersion, kind, response: { uid, allowed: true, patchType: 'JSONPatch', patch } }),
+        ),
+      )
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const clientConfig = {
@@ -106,11 +108,11 @@ for (const [version, programs, install] of [
       const send = async (method, path, object?: object, type = 'application/json') => {
         const headers = { 'content-type': type, accept: 'application/json' }
         const response = await pool.request({ method, path, headers, body: object ? JSON.stringify(object) : null })
-        const text = await response.body.text()
-        const rejection = findRejection(Buffer.from(text))
+        const raw = await response.body.text()
+        const rejection = findRejection(Buffer.from(raw))
         return {
           code: rejection?.code ?? response.statusCode,
-          body: rejection ?? (text.startsWith('{') ? JSON.parse(text) : text),
+          body: rejection ?? (raw.startsWith('{') ? JSON.parse(raw) : raw),
         }
       }
       const patch = (path, object) => send('PATCH', path, object, 'application/merge-patch+json')
@@ -253,6 +255,16 @@ for (const [version, programs, install] of [
           assertDenied(await send('POST', CRDS, crd('identity', 'tenantry.internal')), /^422 .* is reserved/)
         },
       )
+
+      await t.test('a CRD that is mirrored from the host is established and served', async () => {
+        const mirrored = crd('things', 'host.example.com')
+        Object.assign(mirrored.metadata, { annotations: { 'tenantry.dev/view': 'host' } })
+        await own.create('apiextensions.k8s.io/v1/customresourcedefinitions', mirrored)
+        await eventually(
+          'the CRD is served',
+          async () => (await send('GET', '/apis/host.example.com/v1/things')).code === 200,
+        )
+      })
 
       await t.test('a full store rejects new objects, and kube-apiserver still starts and deletes', async () => {
         await own.create('v1/services', {

@@ -97,10 +97,9 @@ test('Txn responds only after the commit, also to a conflicting write, and repor
   await held.reached
   const second = etcd.write(A, configMap('a', '2')).finally(() => order.push('second'))
   // Responses on one connection arrive in order, so an early acknowledgement would precede these.
-  assert.equal(await etcd.get(A), undefined)
-  assert.equal(await etcd.get(A), undefined)
-  assert.deepEqual(order, [])
+  const early = [await etcd.get(A), await etcd.get(A), ...order]
   held.complete()
+  assert.deepEqual(early, [undefined, undefined])
   assert.deepEqual([(await first).succeeded, (await second).succeeded], [true, false])
 
   const failing = backend.hold()

@@ -6,7 +6,7 @@
  */
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
-import { createServer } from 'node:http2'
+import { createServer, type ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import { unwritten } from '../../../apiserver/http/handler.ts'
 import { Registry as MetricRegistry } from '../../../apiserver/metrics/registry.ts'
@@ -88,7 +88,7 @@ export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<Etc
   const sockets = new Set<Socket>()
   server.on('connection', (socket: Socket) => sockets.add(socket.once('close', () => sockets.delete(socket))))
   server.on('session', (session) => session.setLocalWindowSize(WINDOW_BYTES))
-  server.on('stream', (stream, headers) => serve(new GrpcCall(stream), headers[':path'] ?? ''))
+  server.on('stream', (stream, headers) => serve(new GrpcCall(stream as ServerHttp2Stream), headers[':path'] ?? ''))
 
   function serve(call: GrpcCall, path: string): void {
     const unary = UNARY_METHODS.get(path)

@@ -172,7 +172,8 @@ function inferSubresources({ prefix }: ServedResource, object: KubeObject, old: 
  */
 function findHeadroomUser({ metadata }: KubeObject, old: KubeObject | undefined): UserInfo {
   const before = old?.metadata.managedFields ?? []
-  const { manager = '' } = metadata.managedFields?.find((one) => !before.some((other) => equalJson(one, other))) ?? {}
+  const changed = metadata.managedFields?.find((one) => !before.some((other) => equalJson(one, other)))
+  const { manager = '' } = (changed ?? {}) as { manager?: string }
   if (manager === 'kube-apiserver' || manager.startsWith('api-priority-and-fairness-')) return SYNCER_USER
   return manager === 'kube-controller-manager' ? PROCESS_USER : TENANT
 }

@@ -24,7 +24,7 @@ export function decodeValue(resource: ServedResource, key: string, bytes: Buffer
   if (bytes[0] !== OPENING_BRACE) throw unsupported('this encoding: set --storage-media-type=application/json')
   const { group, version, kind, type, namespaced } = resource.info
   const value = decodeJsonBytes(bytes).value as KubeObject
-  const { name = '', namespace = '' } = isObject(value.metadata) ? value.metadata : {}
+  const { name = '', namespace = '' } = value.metadata ?? {}
   const forbid = (why: string): Error => errors.forbidden(groupResource(resource), name, why)
   const { apiVersion = '' } = value
   const [, writtenGroup = ''] = apiVersion.split('/').reverse()
