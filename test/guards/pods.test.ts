@@ -1,7 +1,9 @@
 /** Pod settings that are denied on shared nodes. */
 import '../support/sealed.ts'
+import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources, type KubeObject } from '../../src/index.ts'
+import { UPSTREAM_VERSIONS } from '../support/kubernetes.ts'
 import { at, pod, World } from './world.ts'
 
 /** Pod Security applies to a container in any of the pod's container lists. */
@@ -103,7 +105,15 @@ suite('pods may not have', () => {
   const assertRejected = (object: KubeObject, message: RegExp) =>
     world.assertRejected(() => world.tenant.client.create(resources.pods, object, at), message)
 
-  for (const [what, [spec, message]] of Object.entries(PODS)) test(what, () => assertRejected(pod('p', spec), message))
+  for (const [what, [spec, message]] of Object.entries(PODS))
+    test(what, async () => {
+      if (World.kubernetesVersion !== UPSTREAM_VERSIONS[0] || !('resourceClaims' in spec))
+        return assertRejected(pod('p', spec), message)
+      // That version has the field only with an alpha API group, and drops it.
+      const created = await world.tenant.client.create(resources.pods, pod('dropped', spec), at)
+      assert.equal(created['spec'].resourceClaims, undefined)
+      assert.equal((await world.getHostObject(resources.pods, 'dropped'))['spec'].resourceClaims, undefined)
+    })
 
   for (const list of LISTS)
     for (const [what, [container, message]] of Object.entries(CONTAINERS))

@@ -57,13 +57,15 @@ export class World implements AsyncDisposable {
 
   static async start(spec: Partial<VirtualClusterSpec> = {}, options: CreateClusterOptions = {}): Promise<World> {
     const version = World.kubernetesVersion
+    // Without these gates, the oldest version drops fields before a guard sees them.
+    const featureGates = { ProcMountType: true, UserNamespacesSupport: true }
     const kubernetesDir = dirname(getKubernetesDir())
     const host = await createCluster({ nodes: 1, ...(version !== undefined && { kubernetesDir }), ...options })
     const [tenant, other] = [
       await createVirtualCluster({
         host,
         name: 'acme',
-        ...(version !== undefined && { kubernetes: { version } }),
+        ...(version !== undefined && { kubernetes: { version, featureGates } }),
         ...spec,
       }),
       await createVirtualCluster({ host, name: 'other' }),
