@@ -1,6 +1,5 @@
 /** The HTTPS server that kube-apiserver calls for admission and authorization. It has no port: the egress proxy connects it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { createServer } from 'node:https'
 import { duplexPair, type Duplex } from 'node:stream'
 import { json } from 'node:stream/consumers'
 import type { Authorizer } from '../../apiserver/contract.ts'
@@ -9,6 +8,9 @@ import type { Issued } from '../../machinery/pki/certificate.ts'
 import { GRANT_PREFIX } from '../authentication/kubeconfig-tokens.ts'
 import { AUTHORIZATION_PATH } from './folder.ts'
 import type { GuardWebhook, ReviewedRequest } from './guard-webhook.ts'
+
+/** An import would make Node load undici. */
+const { createServer } = process.getBuiltinModule('node:https')
 
 interface Review {
   readonly apiVersion: string

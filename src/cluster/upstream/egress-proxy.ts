@@ -4,12 +4,14 @@
  */
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
-import { createServer } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { objectOf } from '../../apiserver/contract.ts'
 import type { Dialer, ServiceResolver } from '../../apiserver/dial/contract.ts'
 import { finish } from '../../apiserver/http/forward.ts'
 import type { Range } from '../../store/contract.ts'
+
+/** An import would make Node load undici. */
+const { createServer } = process.getBuiltinModule('node:http')
 
 /** Returns a connection to the target. @throws Error with the reason that the tenant gets */
 export type Connect = (host: string, port: number) => Promise<Duplex>
