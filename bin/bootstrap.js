@@ -98,7 +98,7 @@ export function node() {
   try {
     const manifest = require.resolve(`node-${process.platform}-${process.arch}/package.json`)
     const packaged = join(dirname(manifest), 'bin', 'node')
-    if (existsSync(packaged)) return packaged
+    if (existsSync(packaged)) return checkRuntime(packaged)
   } catch {
     // There is no package for this platform, so search PATH.
   }
@@ -108,7 +108,18 @@ export function node() {
     const version = spawnSync(candidate, ['--version'], { encoding: 'utf8' }).stdout
     if (Number(version?.slice(1).split('.')[0]) >= NEEDED) return candidate
   }
-  return fetched()
+  return checkRuntime(fetched())
+}
+
+/** Returns the binary if it starts. Node 26 needs more of the system than earlier versions do. */
+function checkRuntime(binary) {
+  const { status, stderr, error } = spawnSync(binary, ['--version'], { encoding: 'utf8' })
+  if (status === 0) return binary
+  const cause = error?.message ?? stderr.trim()
+  const fix = cause.includes('libatomic')
+    ? 'Install the package libatomic1 (Debian, Ubuntu) or libatomic (Fedora, RHEL).'
+    : `On Linux it needs glibc 2.28 or later and libstdc++. On Alpine and other systems with musl, put Node ${NEEDED} on PATH.`
+  return fail(`Node ${NEEDED}, which Tenantry runs on, cannot start: ${cause}\n${fix}`)
 }
 
 /** Downloads the Node version that package.json names into the cache, once. The user's project is not changed. */
