@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import { formatBuildInfo } from './build/info.ts'
 import { buildLibrary } from './build/library.ts'
 import { buildPage } from './build/page.ts'
 import { programs } from './build/program.ts'
@@ -16,5 +17,6 @@ const tsc = spawnSync(join(root, 'node_modules', '.bin', 'tsc'), ['--project', '
 if (tsc.status !== 0) process.exit(tsc.status ?? 1)
 for (const one of programs(root)) await build(one)
 await buildLibrary(root)
+writeFileSync(join(root, 'dist/build.json'), formatBuildInfo())
 mkdirSync(join(root, 'dist/ui'), { recursive: true })
 for (const [name, file] of await buildPage()) writeFileSync(join(root, 'dist/ui', name), file)

@@ -5,6 +5,7 @@
 import { copyFileSync, cpSync, globSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import { formatBuildInfo } from './build/info.ts'
 import { buildPage } from './build/page.ts'
 import { programs } from './build/program.ts'
 
@@ -16,6 +17,7 @@ const dist = join(folder, 'dist')
 const [page] = await Promise.all([buildPage(), ...programs(root, dist).map((one) => build(one))])
 mkdirSync(join(dist, 'ui'), { recursive: true })
 for (const [name, file] of page) writeFileSync(join(dist, 'ui', name), file)
+writeFileSync(join(dist, 'build.json'), formatBuildInfo())
 cpSync(join(root, 'bin'), join(folder, 'bin'), { recursive: true })
 copyFileSync(join(root, 'package.json'), join(folder, 'package.json'))
 // Chunks of earlier builds, which another run may still use.

@@ -159,6 +159,8 @@ function expression(value: Value, root: Root): string {
         root +
         { namespace: '.Release.Namespace', service: '.Release.Service', version: '.Chart.AppVersion' }[value.what]
       )
+    case 'imageTag':
+      return 'include "tenantry.imageTag" $'
     case 'managerDefaults':
       return 'include "tenantry.managerDefaults" $'
     case 'item':

@@ -1,7 +1,16 @@
 /** The named templates of the Helm chart. test/clients/chart.test.ts compares their results with those of `tenantry install`. */
 import { PROFILE_NAMES } from '../../src/manager/isolation/profiles.ts'
 
-/** `tenantry.cel` is `formatCelLiteral`, and `tenantry.managerDefaults` is `readManagerDefaults` formatted by it. */
+/**
+ * The annotation of a released chart with its image. In values.yaml, the digest would override the user's tag, and
+ * `helm upgrade --reuse-values` would keep the image of the previous release.
+ */
+export const IMAGE_ANNOTATION = 'tenantry.dev/image'
+
+/**
+ * `tenantry.cel` is `formatCelLiteral`, `tenantry.managerDefaults` is `readManagerDefaults` formatted by it, and
+ * `tenantry.imageTag` is the rule of `withReleasedImage`.
+ */
 export const HELPERS = `{{- define "tenantry.cel" -}}
 {{- $members := list -}}
 {{- if kindIs "map" . -}}
@@ -41,5 +50,13 @@ export const HELPERS = `{{- define "tenantry.cel" -}}
   {{- $_ := set $defaults "isolation" (fromYaml $isolation) -}}
 {{- end -}}
 {{- include "tenantry.cel" $defaults -}}
+{{- end -}}
+
+{{- define "tenantry.imageTag" -}}
+{{- $released := splitList "@" (index .Chart.Annotations "${IMAGE_ANNOTATION}" | default "") -}}
+{{- .Chart.AppVersion -}}
+{{- if eq (first $released) (printf "%v:%v" .Values.image.repository .Chart.AppVersion) -}}
+  @{{- last $released -}}
+{{- end -}}
 {{- end -}}
 `

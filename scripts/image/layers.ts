@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { build } from 'esbuild'
+import { formatBuildInfo } from '../build/info.ts'
 import { programs } from '../build/program.ts'
 import { debianPackages, pins, type Architecture, type DebianPackage } from './debian.ts'
 import { resolveLibraries } from './libraries.ts'
-import { npmPackages, production } from './npm.ts'
+import { NODE_PACKAGES, npmPackages, production } from './npm.ts'
 import type { Entry } from './tar.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -26,10 +27,12 @@ export interface LayerOptions {
   readonly architecture: Architecture
   /** See debianPackages. */
   readonly mirror?: string | undefined
+  /** The name of a released image, which its `tenantry install` defaults to. */
+  readonly released?: string | undefined
 }
 
-export async function layers({ architecture, mirror }: LayerOptions): Promise<Layer[]> {
-  const nodePath = `node_modules/node-linux-${architecture === 'amd64' ? 'x64' : architecture}`
+export async function layers({ architecture, mirror, released }: LayerOptions): Promise<Layer[]> {
+  const nodePath = NODE_PACKAGES.linux[architecture]
   const dependencies = production()
   const packages = npmPackages([nodePath, ...dependencies])
   const runtime = packages.get(nodePath)!
@@ -52,11 +55,11 @@ export async function layers({ architecture, mirror }: LayerOptions): Promise<La
           .map(({ path: file, content }) => ({ path: `${HOME}/${path}/${file}`, content: content! })),
       ),
     },
-    { name: 'program', entries: await own() },
+    { name: 'program', entries: await own(released) },
   ]
 }
 
-function contentOf(entries: readonly Entry[], path: string): Uint8Array {
+export function contentOf(entries: readonly Entry[], path: string): Uint8Array {
   const found = entries.find((entry) => entry.path === path)?.content
   if (found === undefined) throw new Error(`a package lacks ${path}`)
   return found
@@ -105,7 +108,7 @@ export function certificatesIn(node: Uint8Array): string[] {
 }
 
 /** The program, and the command that starts it. */
-async function own(): Promise<Entry[]> {
+async function own(released: string | undefined): Promise<Entry[]> {
   const built = await Promise.all(programs(root).map((one) => build({ ...one, write: false })))
   return [
     ...built
@@ -115,6 +118,7 @@ async function own(): Promise<Entry[]> {
       path: `${HOME}/${path}`,
       content: readFileSync(join(root, path)),
     })),
+    file(`${HOME}/dist/build.json`, formatBuildInfo(released)),
     file('usr/bin/tenantry', `#!/usr/bin/node\nimport('/${HOME}/bin/tenantry.js')\n`, 0o755),
   ]
 }

@@ -1,11 +1,12 @@
 /** The options that `install` and `uninstall` share: the cluster, the namespace and the values. */
-import { parseImage } from '../install/image.ts'
+import { parseImage, withReleasedImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
 import { resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
 import { isObject } from '../machinery/json-value.ts'
 import { readString, readStrings, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
+import { readReleasedImage } from '../operations/version.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {
@@ -26,7 +27,12 @@ export const clusterOptions: Command['options'] = {
 }
 
 export const valueOptions: Command['options'] = {
-  image: { type: 'string', value: 'IMAGE', description: 'the image to run, with its tag or digest' },
+  image: {
+    type: 'string',
+    value: 'IMAGE',
+    description: 'the image to run, with its tag or digest',
+    default: 'the image of this release; a clone has none',
+  },
   set: { type: 'string', value: 'KEY=VALUE,…', description: 'set a value, as with helm --set', multiple: true },
   'set-string': {
     type: 'string',
@@ -56,9 +62,8 @@ export function readInstallOptions(input: Input): Options {
       set: readStrings(input, 'set'),
       setString: readStrings(input, 'set-string'),
     })
-    return resolveOptions(
-      image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] }),
-    )
+    const all = image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] })
+    return resolveOptions(withReleasedImage(all, readReleasedImage()))
   } catch (error) {
     if (error instanceof OptionError || error instanceof SetError)
       throw new CliError(error.message, exitCodes.usage, 'Run "tenantry help install" to list all options.')

@@ -28,7 +28,7 @@ async function main(args: readonly string[]): Promise<number> {
     return name === undefined ? exitCodes.usage : exitCodes.ok
   }
   const command = await find(name)
-  const input = parseInput(command, rest)
+  const input = parseInput(command, name === '--version' ? ['--client', ...rest] : rest)
   if (input.options['help'] === true) {
     process.stdout.write(formatHelp(command))
     return exitCodes.ok

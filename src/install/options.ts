@@ -52,11 +52,15 @@ export const OPTIONS = {
   'image.repository': {
     type: 'text',
     default: 'tenantry',
-    about: 'Image repository, without a tag: registry.example/tenantry.',
+    about: 'Image repository, without a tag: registry.example/tenantry. A release defaults to its own repository.',
     pattern: '^[a-z0-9][-a-z0-9._:/]*$',
     like: 'an image without tag, such as registry.example/tenantry',
   },
-  'image.tag': { type: 'text', default: '', about: 'Image tag. Empty: the version that is being installed.' },
+  'image.tag': {
+    type: 'text',
+    default: '',
+    about: 'Image tag. Empty: the version that is being installed, with its digest in the repository of a release.',
+  },
   'image.digest': {
     type: 'text',
     default: '',

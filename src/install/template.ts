@@ -13,6 +13,8 @@ export type Value =
   | { readonly $: 'text'; readonly parts: readonly (string | Value)[] }
   /** The namespace, the installing tool (`tenantry` or `Helm`), or the version. */
   | { readonly $: 'release'; readonly what: 'namespace' | 'service' | 'version' }
+  /** The image tag if the option is empty. The CLI puts a released digest into the option; see `withReleasedImage`. */
+  | { readonly $: 'imageTag' }
   /** The manager's defaults, as the CEL literal of the escalation policy. */
   | { readonly $: 'managerDefaults' }
   /** The current item of the enclosing `each`. */
@@ -62,6 +64,7 @@ export const text = (...parts: readonly (string | Value)[]): Value => ({ $: 'tex
 export const namespace: Value = { $: 'release', what: 'namespace' }
 export const service: Value = { $: 'release', what: 'service' }
 export const version: Value = { $: 'release', what: 'version' }
+export const imageTag: Value = { $: 'imageTag' }
 export const managerDefaults: Value = { $: 'managerDefaults' }
 export const item: Value = { $: 'item' }
 
@@ -162,6 +165,8 @@ function evaluateValue(value: Value, scope: Scope): Json {
       return value.parts.map((part) => (typeof part === 'string' ? part : evaluateToString(part, scope))).join('')
     case 'release':
       return scope[value.what]
+    case 'imageTag':
+      return scope.version
     case 'managerDefaults':
       return scope.managerDefaults
     case 'item':

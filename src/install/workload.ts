@@ -8,6 +8,7 @@ import {
   each,
   given,
   ifGiven,
+  imageTag,
   item,
   merged,
   namespace,
@@ -78,7 +79,7 @@ export const claim = when(createsClaim, {
 export const image = when(
   given('image.digest'),
   text(option('image.repository'), '@', option('image.digest')),
-  text(option('image.repository'), ':', or(option('image.tag'), version)),
+  text(option('image.repository'), ':', or(option('image.tag'), imageTag)),
 )
 
 export const fromField = (name: string, fieldPath: string): Members => ({

@@ -237,7 +237,7 @@ export class Manager {
       this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
     const coordinator = this.#coordinator
     const { signal } = this.#stopping
-    const candidate = { namespace, data, ...(place !== undefined && { place }) }
+    const candidate = { namespace, data, version: this.#options.version, ...(place !== undefined && { place }) }
     await coordinator.join(candidate, signal)
     claimDataFormat(coordinator.registry, log)
     await retryTransient(() => reconcilePolicy(this.#options))

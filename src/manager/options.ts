@@ -35,6 +35,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly watchdog?: Watchdog | undefined
   /** Directory of uploaded backups that are waiting to be restored. */
   readonly incoming: string
+  /** The version of Tenantry, which `tenantry version` reads from the Lease. @default not reported */
+  readonly version?: string | undefined
   /** The pod that this process runs in. @default none */
   readonly pod?: { readonly namespace: string; readonly name: string }
   /** Whether states are kept only in memory and are lost when this process exits. */

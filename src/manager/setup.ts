@@ -48,7 +48,7 @@ import { getKeyspaceId } from './state/keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
 
 export interface LocalHostOptions
-  extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes' | 'programs'> {
+  extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes' | 'version'> {
   readonly log: Log
   /** Port of the host's API server. @default a free port, which is reused after a restart */
   readonly port?: number
@@ -92,7 +92,14 @@ export interface ManagerSetup
     Pick<StoreChoice, 'dataDir'>,
     Pick<
       ManagerOptions,
-      'namespace' | 'pod' | 'dnsPortRange' | 'dnsPodsNamespace' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'
+      | 'namespace'
+      | 'pod'
+      | 'dnsPortRange'
+      | 'dnsPodsNamespace'
+      | 'leaseSeconds'
+      | 'onLost'
+      | 'escalationPolicy'
+      | 'version'
     > {
   /** The kind of `runtime.store`, or the database that it belongs to. */
   readonly store: StoreChoice['store'] | Database
@@ -166,6 +173,7 @@ export function createManager({
   escalationPolicy = true,
   storeLimitBytes,
   memoryLimitBytes,
+  version,
 }: ManagerSetup): Manager {
   const place = typeof store === 'string' ? getStoreLocation({ store, dataDir }) : store.location
   // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
@@ -245,6 +253,7 @@ export function createManager({
     dedicated: new RemoteEngine(engineOptions, launcher),
   }
   const manager: Manager = new Manager({
+    version,
     budget,
     fairShare: runtime.fairShare,
     watchdog,

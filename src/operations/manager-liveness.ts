@@ -15,12 +15,14 @@ const CLOCK_SKEW_MS = 60_000
 export async function checkManagerLease(host: Client, now = Date.now()): Promise<string | undefined> {
   const query = { fieldSelector: `metadata.name=${MANAGER_LEASE_NAME}` }
   const { items } = await host.list<Lease>(resources.leases, query).catch(() => ({ items: [] }))
-  const leases = items.map(({ spec }) => {
-    const renewed = Date.parse((spec as { renewTime?: string }).renewTime ?? '')
-    const good = (spec.holderIdentity ?? '') === '' ? 0 : (spec.leaseDurationSeconds ?? 0) * 1000 + CLOCK_SKEW_MS
-    return { renewed, works: now - renewed < good }
-  })
-  if (leases.length === 0 || leases.some(({ works }) => works)) return undefined
-  const last = Math.max(...leases.map(({ renewed }) => renewed))
+  if (items.length === 0 || items.some((lease) => isLeaseActive(lease, now))) return undefined
+  const last = Math.max(...items.map(getRenewTime))
   return `no manager has been running since ${new Date(last).toISOString()} (${humanDuration(now - last)}): the status is stale, and nothing is created or deleted until a manager runs`
 }
+
+export function isLeaseActive(lease: Lease, now: number): boolean {
+  const { holderIdentity, leaseDurationSeconds = 0 } = lease.spec
+  return (holderIdentity ?? '') !== '' && now - getRenewTime(lease) < leaseDurationSeconds * 1000 + CLOCK_SKEW_MS
+}
+
+const getRenewTime = ({ spec }: Lease): number => Date.parse((spec as { renewTime?: string }).renewTime ?? '')

@@ -88,8 +88,12 @@ suite('without a host', () => {
   })
 
   test('version', async () => {
-    const { stdout } = await cli.run('version --output json')
-    assert.deepEqual(Object.keys(JSON.parse(stdout) as object), ['tenantry', 'kubernetes', 'node'])
+    const { stdout, stderr } = await cli.run('version --output json')
+    assert.deepEqual([Object.keys(JSON.parse(stdout)), stderr], [['tenantry', 'kubernetes', 'node', 'commit'], ''])
+    assert.match(JSON.parse(stdout).commit, /^[0-9a-f]{40}(-changed)?$/)
+    const absent = await cli.run(`version --kubeconfig ${join(cli.home, 'absent')}`)
+    assert.equal(absent.code, 0)
+    assert.match(absent.stderr, /^cannot read the version of the manager: /)
     assert.match((await cli.run('version')).stdout, /^tenantry \d+\.\d+\.\d+\nKubernetes API v1\.37\.\d+\nNode v2\d\./)
   })
 })
@@ -113,6 +117,12 @@ suite('with a running up', () => {
     const { stderr, code } = await cli.run(`up --data-dir ${dataDir}`)
     assert.equal(code, 1)
     assert.match(stderr, /^tenantry: "tenantry up" is already running in /)
+  })
+
+  test('version also prints the version of the manager, unless it is asked not to', async () => {
+    assert.match((await cli.run('version')).stdout, /^tenantry (\S+)\n[^]*\nManager \1\n$/)
+    const { stdout, stderr } = await cli.run('--version')
+    assert.doesNotMatch(stdout + stderr, /Manager|host/)
   })
 
   test('an empty list shows how to create a virtual cluster', async () => {

@@ -9,6 +9,8 @@ import { resources } from '../../src/client/resources.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { createCluster, type HostCluster } from '../../src/index.ts'
 import { CLAIM_FINALIZER, setClaimFinalizer } from '../../src/manager/api/deletion.ts'
+import { lacksImage } from '../../src/operations/unpublished-image.ts'
+import { readOwnVersion } from '../../src/operations/version.ts'
 import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
 import { freePort } from '../support/processes.ts'
@@ -44,6 +46,24 @@ suite('an installation', () => {
       (await host.client.list(resources.clusterroles, { labelSelector: 'tenantry.dev/component' })).items,
       [],
     )
+  })
+
+  test('a clone says how to build the image, and installs nothing if the real nodes lack it', async (t) => {
+    const images = [{ names: ['docker.io/library/nginx:1'] }]
+    await host.client.create(resources.nodes, { metadata: { name: 'real' }, status: { images } })
+    t.after(() => host.client.delete(resources.nodes, 'real'))
+    const { stderr, code } = await run('install --no-wait')
+    assert.equal(code, 2)
+    assert.match(stderr, /--image is required: this build is not a release[^]*npm run image/)
+    await assert.rejects(host.client.get(resources.namespaces, 'tenantry'), /not found/)
+
+    const printed = await run('install --dry-run')
+    assert.equal(printed.code, 0)
+    assert.match(printed.stderr, /^warning: this build is not a release/)
+
+    const body = { status: { images: [{ names: [`docker.io/library/tenantry:${readOwnVersion()}`] }] } }
+    await host.client.patch(resources.nodes, 'real', { type: 'merge', body }, { subresource: 'status' })
+    assert.equal(await lacksImage(host.client, `tenantry:${readOwnVersion()}`), false)
   })
 
   test('installs, and prints what it created', async () => {

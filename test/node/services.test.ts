@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { readOwnVersion } from '../../src/operations/version.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir } from '../support/kubernetes.ts'
@@ -45,7 +46,16 @@ test('pods reach Services that the node does not route', { skip: skipWithoutNode
   execFileSync(process.execPath, [join(import.meta.dirname, '../../scripts/image.ts'), image], { stdio: 'pipe' })
   await using node = await startNode()
   await node.importImage(image)
-  await tenantryOn(node, 'install', '--set', 'persistence.enabled=false', '--set', 'nodeServices.enabled=true')
+  await tenantryOn(
+    node,
+    'install',
+    '--image',
+    `tenantry:${readOwnVersion()}`,
+    '--set',
+    'persistence.enabled=false',
+    '--set',
+    'nodeServices.enabled=true',
+  )
   await tenantryOn(node, 'create', 'led', '--set', 'isolation.services=node')
   await tenantryOn(node, 'create', 'unled')
   using ends = new DisposableStack()

@@ -8,6 +8,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { readOwnVersion } from '../../src/operations/version.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'
@@ -93,6 +94,8 @@ test('Services are shared and separated on a real node', { skip }, async (t) => 
   await tenantryOn(
     node,
     'install',
+    '--image',
+    `tenantry:${readOwnVersion()}`,
     '--set',
     'persistence.enabled=false',
     '--set',

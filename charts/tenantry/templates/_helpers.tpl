@@ -39,3 +39,11 @@
 {{- end -}}
 {{- include "tenantry.cel" $defaults -}}
 {{- end -}}
+
+{{- define "tenantry.imageTag" -}}
+{{- $released := splitList "@" (index .Chart.Annotations "tenantry.dev/image" | default "") -}}
+{{- .Chart.AppVersion -}}
+{{- if eq (first $released) (printf "%v:%v" .Values.image.repository .Chart.AppVersion) -}}
+  @{{- last $released -}}
+{{- end -}}
+{{- end -}}

@@ -508,7 +508,7 @@ spec:
           {{- if .Values.image.digest }}
           image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default (include "tenantry.imageTag" $) .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:

@@ -226,7 +226,7 @@ spec:
           {{- if .Values.image.digest }}
           image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default (include "tenantry.imageTag" $) .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:
@@ -284,7 +284,7 @@ spec:
           {{- if .Values.image.digest }}
           image: {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
           {{- else }}
-          image: {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+          image: {{ printf "%v:%v" .Values.image.repository (default (include "tenantry.imageTag" $) .Values.image.tag) | toJson }}
           {{- end }}
           imagePullPolicy: {{ .Values.image.pullPolicy | toJson }}
           args:
@@ -299,7 +299,7 @@ spec:
             {{- if .Values.image.digest }}
             - {{ printf "%v@%v" .Values.image.repository .Values.image.digest | toJson }}
             {{- else }}
-            - {{ printf "%v:%v" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
+            - {{ printf "%v:%v" .Values.image.repository (default (include "tenantry.imageTag" $) .Values.image.tag) | toJson }}
             {{- end }}
             {{- end }}
             {{- if .Values.database.existingSecret }}

@@ -8,11 +8,12 @@ import { renderObjects } from '../../install/objects.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { applyInstallation, waitForRollout } from '../../operations/install.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
-import { exitCodes, toCliError } from '../../operations/errors.ts'
+import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openCluster } from '../host.ts'
 import { clusterOptions, readInstallOptions, valueHelp, valueOptions } from '../installation.ts'
 import { printMessage } from '../output.ts'
 import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
+import { describeImageBuild, findUnpublishedImage, lacksImage } from '../../operations/unpublished-image.ts'
 import { readOwnVersion } from '../../operations/version.ts'
 
 export const command: Command = {
@@ -74,8 +75,14 @@ export const command: Command = {
       printMessage(
         'warning: --isolation in extraArgs is neither a profile nor inline YAML, so the escalation policy does not know the defaults and requires the verb "escalate" for any spec.isolation',
       )
+    const unpublished = readString(input, 'image') === undefined ? findUnpublishedImage(options, version) : undefined
+    const noImage = `this build is not a release, so no registry has its default image ${unpublished}`
+    const warnAboutImage = (): void => {
+      if (unpublished !== undefined) printMessage(`warning: ${noImage}\n${describeImageBuild(version)}`)
+    }
     const directory = readString(input, 'clusterctl')
     if (directory !== undefined) {
+      warnAboutImage()
       writeProviders(resolve(directory), buildClusterctlFiles(options, { namespace, version }), version)
       return exitCodes.ok
     }
@@ -83,6 +90,7 @@ export const command: Command = {
       printMessage("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
     const namespaceObject: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     if (readString(input, 'dry-run') === 'client') {
+      warnAboutImage()
       printObjects(
         [namespaceObject, ...renderObjects(options, { namespace, version, serves: () => false })],
         format ?? 'yaml',
@@ -91,6 +99,9 @@ export const command: Command = {
     }
     const dryRun = readString(input, 'dry-run') === 'server'
     await using host = await openCluster(input)
+    if (unpublished !== undefined && !dryRun && (await lacksImage(host.client, unpublished)))
+      throw new CliError(`--image is required: ${noImage}`, exitCodes.usage, describeImageBuild(version))
+    warnAboutImage()
     const applied = await applyInstallation(host, options, {
       namespaceObject,
       version,

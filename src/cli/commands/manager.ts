@@ -12,6 +12,7 @@ import { choosePrograms } from '../../serving/programs.ts'
 import { kubernetesDirOption } from '../flags/kubernetes.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
 import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../../serving/pod.ts'
+import { readOwnVersion } from '../../operations/version.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
 import { readPolicyFlags, rulesOptions } from '../flags/rules.ts'
 import { waitForSignal } from '../signals.ts'
@@ -158,6 +159,7 @@ async function readSettings(input: Input, pod: Pod | undefined): Promise<Manager
     store: takeStoreSettings(input),
     dnsPodsNamespace: readString(input, 'dns-pods-namespace'),
     controlPlanePodsNamespace: readString(input, 'control-plane-pods-namespace'),
+    version: readOwnVersion(),
     egress: readEgressFlags(input),
     escalationPolicy: input.options['no-escalation-policy'] !== true,
     ...resolveAddresses(readString(input, 'address'), readString(input, 'advertise-address')?.split(',') ?? pod?.ips),

@@ -16,6 +16,7 @@ import { applyHttp2Option, runOptions } from '../flags/run-options.ts'
 import { waitForSignal } from '../signals.ts'
 import { readState, removeState, writeState } from '../state.ts'
 import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
+import { readOwnVersion } from '../../operations/version.ts'
 import type { LocalHost } from '../../manager/setup.ts'
 
 export const command: Command = {
@@ -94,6 +95,7 @@ export async function startUp(input: Input, dataDir = resolveDataDir(input)): Pr
       log,
       dataDir,
       store,
+      version: readOwnVersion(),
       egress: readEgressFlags(input),
       ...rules,
       ...readMemoryFlags(input),

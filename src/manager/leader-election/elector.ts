@@ -23,6 +23,8 @@ export const HOST_RESTORED_REASON = 'the host was restored to an earlier state'
 /** Annotations of the Lease: the `data` and the `place` of its holder. See {@link Candidate}. */
 const DATA_ANNOTATION = 'tenantry.dev/data'
 const PLACE_ANNOTATION = 'tenantry.dev/place'
+/** The version of the Lease's holder, or of the replica that joined last. */
+export const VERSION_ANNOTATION = 'tenantry.dev/version'
 
 const DEFAULT_LEASE_SECONDS = 30
 /** The delay after a lost race for the Lease, or while its namespace does not exist yet. */
@@ -61,6 +63,8 @@ export interface Candidate {
    * @default unknown
    */
   readonly place?: string
+  /** The version of Tenantry. @default not reported */
+  readonly version?: string | undefined
 }
 
 /** An active holder with different data has the Lease. */
@@ -278,8 +282,10 @@ export class LeaderElector implements Leadership {
   async #write(before: Lease | undefined, sent: Moment): Promise<boolean> {
     const { host } = this.#options
     const time = formatMicroTime(sent.now)
-    const { data, place } = this.#candidate!
-    const metadata = { annotations: { [DATA_ANNOTATION]: data, [PLACE_ANNOTATION]: place ?? null } }
+    const { data, place = null, version = null } = this.#candidate!
+    const metadata = {
+      annotations: { [DATA_ANNOTATION]: data, [PLACE_ANNOTATION]: place, [VERSION_ANNOTATION]: version },
+    }
     const spec = {
       holderIdentity: this.#identity,
       leaseDurationSeconds: Math.ceil(this.#leaseDurationMs / 1000),
@@ -289,7 +295,8 @@ export class LeaderElector implements Leadership {
     }
     try {
       if (before === undefined) {
-        const annotations = { [DATA_ANNOTATION]: data, ...(place !== undefined && { [PLACE_ANNOTATION]: place }) }
+        const entries = Object.entries(metadata.annotations).filter(([, value]) => value !== null)
+        const annotations = Object.fromEntries(entries) as Record<string, string>
         const lease = { metadata: { name: this.#lease, annotations }, spec }
         this.#version = (
           await host.create(resources.leases, lease, { namespace: this.namespace })

@@ -17,6 +17,7 @@ import {
   HOST_RESTORED_REASON,
   LeaderElector,
   MANAGER_LEASE_NAME,
+  VERSION_ANNOTATION,
   type Candidate,
   type Lease,
 } from '../leader-election/elector.ts'
@@ -70,7 +71,7 @@ export class SharedLease {
   }
 
   /** Adds this replica's entry. It first waits for a single manager that holds the Lease. @throws LeaseHeldError */
-  async join({ namespace, data }: Candidate, signal: AbortSignal): Promise<void> {
+  async join({ namespace, data, version }: Candidate, signal: AbortSignal): Promise<void> {
     const { host, id, durationMs, clock, log } = this.#options
     this.#namespace = namespace
     this.#holder = `replicas_${data}`
@@ -84,11 +85,13 @@ export class SharedLease {
       onReturn: ignore,
       onLost: () => undefined,
     })
+    const path = `/metadata/annotations/${VERSION_ANNOTATION.replace('/', '~1')}`
+    const report = version === undefined ? [] : [{ op: 'add', path, value: version }]
     for (;;) {
       if (getHolder(await retryTransient(() => this.#read())) !== this.#holder)
         await elector.claim({ namespace, data }, signal)
       const add = { op: 'add', path: toPath(id), value: this.#nextEntry('reaches-database') }
-      if (await retryTransient(() => this.#patch([add]))) return
+      if (await retryTransient(() => this.#patch([add, ...report]))) return
       await pause(clock, RETRY_DELAY_MS, signal)
     }
   }

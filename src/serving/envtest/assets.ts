@@ -11,10 +11,12 @@ export function writeAssets(env: NodeJS.ProcessEnv): string {
   const tenantry = [process.execPath, process.argv[1]!].map(quote).join(' ')
   const root = resolve(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'tenantry', 'envtest')
   const folder = join(root, createHash('sha256').update(tenantry).digest('hex').slice(0, 12))
+  // The Node of a release archive may need the library path that its launcher has set.
+  const libraries = env['LD_LIBRARY_PATH'] ? `export LD_LIBRARY_PATH=${quote(env['LD_LIBRARY_PATH'])}\n` : ''
   // envtest searches the output of --help for optional flags, of which these programs have none.
   const buildScript = (program: string): string =>
     `[ "$1" = --help ] && { echo 'Tenantry as ${program}: see "tenantry help envtest".'; exit; }\n` +
-    `exec ${tenantry} envtest --program ${program} -- "$@"`
+    `${libraries}exec ${tenantry} envtest --program ${program} -- "$@"`
   const kubectl = (env['PATH'] ?? '')
     .split(delimiter)
     .map((directory) => resolve(directory, 'kubectl'))
