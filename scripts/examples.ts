@@ -5,6 +5,7 @@
  * (NAME `released`), and the library and launcher tests on older Node versions (NAME `older-node`).
  *
  * node scripts/examples.ts PACKAGE.tgz [NAME …]
+ * node scripts/examples.ts ARCHIVE.tar.gz released
  */
 import { spawnSync } from 'node:child_process'
 import {
@@ -16,6 +17,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -33,6 +35,7 @@ interface Mode {
 
 const [packed, ...some] = process.argv.slice(2)
 if (packed === undefined) throw new Error('usage: node scripts/examples.ts PACKAGE.tgz [NAME …]')
+const isArchive = packed.endsWith('.tar.gz')
 const root = join(import.meta.dirname, '..')
 const ALL: Readonly<Record<string, Mode>> = {
   'node-test': { node: 22, manager: 'npm', from: `git+file://${root}` },
@@ -84,7 +87,10 @@ function installReleased(): string {
   const project = join(folder, 'released')
   if (existsSync(project)) return project
   cpSync(join(root, 'examples', 'released'), project, { recursive: true })
-  run(project, 'npm', ['install', ...QUIET, resolve(packed!)])
+  if (isArchive) {
+    run(project, 'tar', ['-xzf', resolve(packed!), '--strip-components=1'])
+    symlinkSync('lib/node_modules', join(project, 'node_modules'))
+  } else run(project, 'npm', ['install', ...QUIET, resolve(packed!)])
   return project
 }
 
@@ -96,18 +102,18 @@ function runInstalled(): void {
     throw new Error("the package replaces the project's own Node")
 }
 
-/** The programs use `await using`, so they run on this Node. The scripts run on the oldest supported one. */
+/** The programs use `await using`, so they run on this Node or the archive's. The scripts run on the oldest supported one. */
 function runReleased(): void {
   const project = installReleased()
   run(project, join(own, 'tsc'), ['--typeRoots', join(root, 'node_modules', '@types')], [own])
   for (const commit of readdirSync(project).filter((name) => /^[0-9a-f]{7}$/.test(name))) {
     process.stdout.write(`\nexamples/released/${commit}\n`)
-    run(project, process.execPath, [join(commit, 'program.ts')])
+    run(project, isArchive ? join(project, 'libexec/node') : process.execPath, [join(commit, 'program.ts')])
     run(
       project,
       'bash',
       [join(project, commit, 'script.sh')],
-      [installTools(20), join(project, 'node_modules', '.bin')],
+      [installTools(20), join(project, isArchive ? 'bin' : 'node_modules/.bin')],
     )
   }
 }

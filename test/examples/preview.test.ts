@@ -1,16 +1,18 @@
 /** Runs the steps of the workflow in examples/preview for the events of a pull request, as GitHub's runner would. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { runInNewContext } from 'node:vm'
 import { load } from 'js-yaml'
+import { readOwnVersion } from '../../src/operations/version.ts'
 import { findKubectl, skipWithout } from '../support/kubernetes.ts'
+import { runAction, serveRelease, writeSmallRelease } from '../support/release.ts'
 import { end } from '../support/tenantry.ts'
 import { Project } from './project.ts'
 
 /** Returns the job's summary. The workflow's expressions are also valid JavaScript. */
-async function runWorkflow(project: Project, context, runner: NodeJS.ProcessEnv): Promise<string> {
+async function runWorkflow(project: Project, context, releaseUrl: string): Promise<string> {
   const { on, jobs } = load(project.read('.github/workflows/preview.yaml'))
   const { event_name: trigger, event } = context.github
   assert.ok(trigger === 'push' ? on.push : on[trigger].types.includes(event.action), 'the event starts the workflow')
@@ -26,12 +28,19 @@ async function runWorkflow(project: Project, context, runner: NodeJS.ProcessEnv)
   const files = { GITHUB_ENV: join(temp, 'env'), GITHUB_STEP_SUMMARY: join(temp, 'summary') }
   for (const file of Object.values(files)) writeFileSync(file, '')
   const job = jobs.preview
+  // The runner has its own home directory and PATH, so it has only the secret and what the Action installs.
+  const PATH = `${dirname(findKubectl())}:/usr/bin:/bin`
+  const runner = { ...project.env, ...files, PATH, HOME: temp, RUNNER_TEMP: temp }
   for (const step of evaluate(job.if) ? job.steps : []) {
+    if (step.uses === './.tenantry-action') {
+      const { code, stderr, path } = await runAction(releaseUrl, expand(step.with), runner)
+      assert.equal(code, 0, stderr)
+      runner.PATH = path
+    }
     if (step.run === undefined || !evaluate(step.if)) continue
     const exported = [...readFileSync(files.GITHUB_ENV, 'utf8').matchAll(/^(\w+)=(.*)$/gm)].map((line) => line.slice(1))
     const env = { ...Object.fromEntries(exported), ...expand(job.env), ...expand(step.env) }
-    // The runner has its own home directory, so it finds the host only through the secret.
-    await project.shell(step.run, { ...runner, ...files, ...env, HOME: temp, RUNNER_TEMP: temp })
+    await project.shell(step.run, { ...runner, ...env })
   }
   return readFileSync(files.GITHUB_STEP_SUMMARY, 'utf8')
 }
@@ -40,17 +49,18 @@ test('the preview workflow follows a pull request', { skip: skipWithout(findKube
   const project = new Project('preview')
   const { child } = await project.start(`up --store memory --data-dir ${join(project.home, 'up')}`)
   t.after(() => end(child, 'SIGTERM').then(() => project[Symbol.dispose]()))
-  // The package that the workflow installs starts this tree's command.
-  const packageDir = mkdtempSync(join(project.home, 'package-'))
-  renameSync(join(project.tools, 'tenantry'), join(packageDir, 'tenantry'))
-  writeFileSync(join(packageDir, 'package.json'), '{"name":"tenantry","version":"0.0.0","bin":{"tenantry":"tenantry"}}')
-  const runner = { npm_config_prefix: project.home, npm_config_offline: 'true' }
+  // The archive that the workflow installs starts this tree's command.
+  using release = await serveRelease(writeSmallRelease(project.home, readOwnVersion(), project.read('../bin/tenantry')))
   const settings = {
-    vars: { TENANTRY_PACKAGE: packageDir },
+    vars: { TENANTRY_REPOSITORY: 'example/tenantry' },
     secrets: { HOST_KUBECONFIG: readFileSync(join(project.home, 'up/host.kubeconfig'), 'utf8') },
   }
   const send = (name: string, sha: string, event = {}) =>
-    runWorkflow(project, { ...settings, github: { event_name: name, repository: 'shop/shop', sha, event } }, runner)
+    runWorkflow(
+      project,
+      { ...settings, github: { event_name: name, repository: 'shop/shop', sha, event } },
+      release.url,
+    )
   const sendPull = (action: string, sha: string, from = 'shop/shop') =>
     send('pull_request', sha, { action, number: 17, pull_request: { head: { repo: { full_name: from } } } })
   const readImage = (name: string) =>

@@ -9,6 +9,8 @@ import { join } from 'node:path'
 import { formatKubeconfig, parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import { startControlPlane, type Site } from '../control-plane.ts'
 import { kubernetesDir } from '../kubernetes.ts'
+import { eventually } from '../eventually.ts'
+import { configureRegistry, REGISTRY_PROGRAM } from '../oci-registry.ts'
 import { Processes } from '../processes.ts'
 import { ContainerRuntime } from './container-runtime.ts'
 import { dnsObjects } from './dns.ts'
@@ -327,6 +329,21 @@ export class RealNode implements AsyncDisposable {
     this.#parts.processes.start('registry', process.execPath, words, join(this.logs, 'registry.log'))
     this.#parts.runtime.pullFrom('registry.k8s.io', `${inUrl(this.address)}:${port}`)
     await this.importImage(file)
+  }
+
+  /** Starts an empty registry from which the node pulls the images of `name`, and returns its address. */
+  async startRegistry(name: string): Promise<string> {
+    const { processes, runtime } = this.#parts
+    const address = `${inUrl(this.address)}:5001`
+    processes.start(
+      'oci-registry',
+      REGISTRY_PROGRAM,
+      configureRegistry(this.logs, address),
+      join(this.logs, 'oci-registry.log'),
+    )
+    runtime.pullFrom(name, address)
+    await eventually('the registry responds', () => this.run('curl', ['--silent', '--fail', `http://${address}/v2/`]))
+    return address
   }
 
   /** The import command on the node's machine, without the archive's name. */

@@ -1,5 +1,5 @@
 # Gives each pull request a fork of the virtual cluster "preview-base", which follows the main branch.
-# The repository needs the secret HOST_KUBECONFIG, and the variable TENANTRY_PACKAGE with the URL of Tenantry's packed file.
+# The repository needs the secret HOST_KUBECONFIG, and the variable TENANTRY_REPOSITORY with OWNER/NAME of Tenantry's repository.
 name: preview
 
 on:
@@ -24,12 +24,20 @@ jobs:
       # Build and push this image in a step of your own.
       IMAGE: registry.example/shop:${{ github.sha }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+
+      # "uses" takes no variable. With the repository's name written out, one step replaces these two.
+      - name: Check out Tenantry's Action
+        uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          repository: ${{ vars.TENANTRY_REPOSITORY }}
+          ref: v0.1.0
+          path: .tenantry-action
 
       - name: Install Tenantry
-        env:
-          TENANTRY_PACKAGE: ${{ vars.TENANTRY_PACKAGE }}
-        run: npm install --global "$TENANTRY_PACKAGE"
+        uses: ./.tenantry-action
+        with:
+          repository: ${{ vars.TENANTRY_REPOSITORY }}
 
       - name: Select the host cluster
         env:
