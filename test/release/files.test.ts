@@ -136,10 +136,11 @@ suite('a release', { skip: SKIP_WITHOUT_RELEASE }, () => {
     await tenantry(`backup a -o ${join(user.home, 'a.backup')}`)
     await tenantry(`restore ${join(user.home, 'a.backup')}`)
 
-    const ui = spawn('/usr/bin/unshare', hideLibatomic(program, 'ui'), { env, stdio: ['ignore', 'pipe', 'inherit'] })
+    const ui = spawn('/usr/bin/unshare', hideLibatomic(program, 'ui'), { env, stdio: ['ignore', 'pipe', 'ignore'] })
     t.after(() => end(ui, 'SIGTERM'))
     const [address] = /http:\S+/.exec(String(await once(ui.stdout, 'data')))
-    assert.match(await (await fetch(new URL('/page.js', address))).text(), /createElement/)
+    const [cookie] = (await fetch(address, { redirect: 'manual' })).headers.get('set-cookie').split(';')
+    assert.match(await (await fetch(new URL('/page.js', address), { headers: { cookie } })).text(), /createElement/)
 
     // A test suite starts these scripts later, without the launcher's environment.
     const assets = await tenantry('envtest -- /usr/bin/printenv KUBEBUILDER_ASSETS')
