@@ -32,6 +32,6 @@ runs:
         own=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' "$GITHUB_ACTION_PATH/package.json")
         export TENANTRY_VERSION=${TENANTRY_VERSION:-$own} TENANTRY_PREFIX=$RUNNER_TEMP/tenantry
         export PATH=$TENANTRY_PREFIX/bin:$PATH
-        sh "$GITHUB_ACTION_PATH/install.sh"
+        /bin/sh "$GITHUB_ACTION_PATH/install.sh"
         echo "$TENANTRY_PREFIX/bin" >> "$GITHUB_PATH"
         if [[ $UP == true ]]; then tenantry up --detach; fi

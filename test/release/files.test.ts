@@ -29,7 +29,7 @@ suite('a release', { skip: SKIP_WITHOUT_RELEASE }, () => {
     image = read('image.txt').trim()
     using server = await serveRelease(RELEASE)
     const env = { ...user.env, TENANTRY_BASE_URL: server.url }
-    const { code, stderr } = await execute('sh', [join(RELEASE, 'install.sh')], env)
+    const { code, stderr } = await execute('/bin/sh', [join(RELEASE, 'install.sh')], env)
     assert.equal(code, 0, stderr)
   })
   after(() => user[Symbol.dispose]())

@@ -16,7 +16,7 @@ class User extends Tenantry {
 
   async install(release: string, env = {}) {
     using server = await serveRelease(release)
-    return await execute('sh', [SCRIPT], { ...this.env, ...env, TENANTRY_BASE_URL: server.url })
+    return await execute('/bin/sh', [SCRIPT], { ...this.env, ...env, TENANTRY_BASE_URL: server.url })
   }
 
   async readArchiveName(): Promise<string> {
