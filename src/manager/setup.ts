@@ -48,7 +48,7 @@ import { getKeyspaceId } from './state/keyspaces.ts'
 import { toStateId, type StateId } from './api/ids.ts'
 
 export interface LocalHostOptions
-  extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes' | 'version'> {
+  extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes' | 'programs' | 'version'> {
   readonly log: Log
   /** Port of the host's API server. @default a free port, which is reused after a restart */
   readonly port?: number

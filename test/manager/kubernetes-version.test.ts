@@ -39,7 +39,7 @@ suite('spec.kubernetes', () => {
       writeFileSync(join(directory, KUBERNETES_VERSION, name), script, { mode: 0o755 })
     const server = createServer((_, response) => void released.promise.then(() => response.writeHead(404).end()))
     await once(server.listen(0, '127.0.0.1'), 'listening')
-    parts.defer(() => void server.close().closeAllConnections())
+    parts.defer(() => server.close().closeAllConnections())
     const downloadUrl = `http://127.0.0.1:${server.address().port}`
     const programs = { directory, downloadUrl, platform: { os: 'linux', arch: 'x64' } }
     manager = parts.use(await host.manager('data', { programs })).manager

@@ -28,7 +28,7 @@ async function setUp(t, options = {}) {
     else world.respond(response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  cleanup.defer(() => void server.close().closeAllConnections())
+  cleanup.defer(() => server.close().closeAllConnections())
   const clock = new JumpingClock(0)
   const programs = new Programs(clock, {
     directory,

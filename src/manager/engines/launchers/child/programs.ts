@@ -68,7 +68,9 @@ export class Programs {
     const missing = await this.#listMissing(version)
     if (missing.length === 0) return undefined
     if (downloadUrl === undefined) {
-      const others = (await readdir(directory).catch(() => [])).filter((name) => /^v1\./.test(name) && name !== version)
+      const others = (await readdir(directory).catch(() => [])).filter(
+        (name) => name.startsWith('v1.') && name !== version,
+      )
       const choice = others.length === 0 ? '' : `, or choose one of ${others.toSorted().join(', ')}`
       return toUnavailable(
         `${this.getDirectory(version)} has no executable ${missing.join(' and ')}; add the programs${choice}`,
