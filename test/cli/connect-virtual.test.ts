@@ -20,8 +20,10 @@ const address = ownAddress()
 const OTHER = '127.0.0.3'
 
 for (const engine of ['packed', 'dedicated'] as const) {
-  test(`a tenant’s connections reach its pods on the host, and nothing else, ${engine}`, { skip }, () =>
-    connections(engine),
+  test(
+    `a tenant’s connections reach its pods on the host, and nothing else, ${engine}`,
+    { skip: skip || (engine === 'dedicated' && SKIP_VARIANT) },
+    () => connections(engine),
   )
   test(
     `a tenant’s logs are followed on the host only while a client reads them, ${engine}`,

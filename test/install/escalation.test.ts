@@ -15,7 +15,7 @@ import { inspectPolicy } from '../../src/manager/escalation/host.ts'
 import { asAccount } from '../support/account.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
-import { findControlPlane, otherControlPlanes, skipControl } from '../support/kubernetes.ts'
+import { findControlPlane, otherControlPlanes, skipControl, SKIP_VARIANT } from '../support/kubernetes.ts'
 
 const at = { namespace: 'default' }
 const dry = { ...at, dryRun: true }
@@ -232,17 +232,21 @@ for (const [server, start, skip] of HOSTS)
       assert.equal(await inspectPolicy(user, defaults), 'unreadable')
     })
 
-    for (const [args, cases] of CREATIONS)
-      test(`a user creates only what is within the defaults of "${args.join(' ').slice(0, 50)}"`, async () => {
-        await install(args)
-        for (const [spec, field] of cases) {
-          // The CRD takes decimals as strings only.
-          const body = JSON.parse(JSON.stringify(spec).replace(':2.5', ':"2.5"'))
-          await create(admin, body)
-          if (field === undefined) await create(user, body)
-          else await denied(create(user, body), field)
-        }
-      })
+    for (const [i, [args, cases]] of CREATIONS.entries())
+      test(
+        `a user creates only what is within the defaults of "${args.join(' ').slice(0, 50)}"`,
+        { skip: i > 1 && SKIP_VARIANT },
+        async () => {
+          await install(args)
+          for (const [spec, field] of cases) {
+            // The CRD takes decimals as strings only.
+            const body = JSON.parse(JSON.stringify(spec).replace(':2.5', ':"2.5"'))
+            await create(admin, body)
+            if (field === undefined) await create(user, body)
+            else await denied(create(user, body), field)
+          }
+        },
+      )
 
     test('the verb escalate allows any spec, also when it is granted for one name', async () => {
       await install([])

@@ -73,23 +73,27 @@ for (const placement of ['namespaces', 'single']) {
 }
 
 for (const engine of ['packed', 'dedicated']) {
-  test(`the Service kube-dns has the address that pods use, engine ${engine}`, async () => {
-    await using host = await ManagedHost.start()
-    await using manager = await host.manager('data', addressed)
-    await host.create('red', { spec: { engine } })
-    const tenant = await openTenant(host, manager, 'red')
-    await runPod(tenant, 'client')
-    const [server] = (await findHostPod(host, 'client'))['spec'].dnsConfig.nameservers
-    assert.equal(await eventually('kube-dns exists', () => readClusterIp(tenant, 'kube-dns', inSystem)), server)
-    assert.equal(await resolveIn(host, 'red', KUBE_DNS), server)
-    await manager.manager.syncer.scan()
-    await runPod(tenant, 'later')
-    assert.deepEqual((await host.client.list(resources.services, synced)).items, [])
-    assert.deepEqual((await tenant.list(resources.events, inSystem)).items, [])
+  test(
+    `the Service kube-dns has the address that pods use, engine ${engine}`,
+    { skip: engine === 'dedicated' && SKIP_VARIANT },
+    async () => {
+      await using host = await ManagedHost.start()
+      await using manager = await host.manager('data', addressed)
+      await host.create('red', { spec: { engine } })
+      const tenant = await openTenant(host, manager, 'red')
+      await runPod(tenant, 'client')
+      const [server] = (await findHostPod(host, 'client'))['spec'].dnsConfig.nameservers
+      assert.equal(await eventually('kube-dns exists', () => readClusterIp(tenant, 'kube-dns', inSystem)), server)
+      assert.equal(await resolveIn(host, 'red', KUBE_DNS), server)
+      await manager.manager.syncer.scan()
+      await runPod(tenant, 'later')
+      assert.deepEqual((await host.client.list(resources.services, synced)).items, [])
+      assert.deepEqual((await tenant.list(resources.events, inSystem)).items, [])
 
-    await tenant.delete(resources.services, 'kube-dns', inSystem)
-    assert.equal(await resolveIn(host, 'red', KUBE_DNS), server)
-  })
+      await tenant.delete(resources.services, 'kube-dns', inSystem)
+      assert.equal(await resolveIn(host, 'red', KUBE_DNS), server)
+    },
+  )
 
   test(`the API certificate covers the endpoint after the manager moves, engine ${engine}`, async () => {
     await using host = await ManagedHost.start()

@@ -7,6 +7,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { addressed, readPort } from '../support/addressed.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 
 const allowsLoopback = { ...addressed, egress: { allowed: ['127.0.0.0/8'] } }
@@ -88,14 +89,18 @@ test('a load balancer on another port gets endpoints, and is deleted with its cl
 })
 
 for (const engine of ['packed', 'dedicated']) {
-  test(`own nodes behind an Ingress whose name has no usable address run with warnings, engine ${engine}`, async () => {
-    await using host = await ManagedHost.start()
-    await using _manager = await host.manager('data', addressed)
-    await host.create('red', { spec: { engine, nodes: 'own', expose: { ingress: { host: 'red.localhost' } } } })
-    await host.phase('red', 'Running')
-    assert.match((await waitForEvent(host, 'EndpointNotResolved'))['message'], /name red\.localhost/)
-    const workaround = /KUBERNETES_SERVICE_HOST=red\.localhost/
-    assert.match((await waitForEvent(host, 'InClusterClientsUnsupported'))['message'], workaround)
-    await waitForExposed(host, 'Unverified', workaround)
-  })
+  test(
+    `own nodes behind an Ingress whose name has no usable address run with warnings, engine ${engine}`,
+    { skip: engine === 'dedicated' && SKIP_VARIANT },
+    async () => {
+      await using host = await ManagedHost.start()
+      await using _manager = await host.manager('data', addressed)
+      await host.create('red', { spec: { engine, nodes: 'own', expose: { ingress: { host: 'red.localhost' } } } })
+      await host.phase('red', 'Running')
+      assert.match((await waitForEvent(host, 'EndpointNotResolved'))['message'], /name red\.localhost/)
+      const workaround = /KUBERNETES_SERVICE_HOST=red\.localhost/
+      assert.match((await waitForEvent(host, 'InClusterClientsUnsupported'))['message'], workaround)
+      await waitForExposed(host, 'Unverified', workaround)
+    },
+  )
 }

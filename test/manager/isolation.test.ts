@@ -6,6 +6,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 
 const at = { namespace: 'default' }
 const host = { namespace: 'tenantry' }
@@ -186,54 +187,58 @@ suite('isolation', () => {
   })
 
   for (const engine of ['packed', 'dedicated'] as const) {
-    test(`${engine}: all namespaces together have one quota, exact with 50 writers, and it can be changed`, async () => {
-      const name = `bounded-${engine}`
-      const limits = [{ type: 'Container', defaultRequest: { cpu: '10m' }, default: { cpu: '100m' } }]
-      const isolation = { quota: { pods: 20, 'requests.cpu': '1' }, limits }
-      await using tenant = closing(await tenantOf(name, { engine, isolation }))
-      const namespaces = ['default', 'a', 'b', 'c']
-      for (const one of namespaces.slice(1))
-        await tenant.client.create(resources.namespaces, {
-          apiVersion: 'v1',
-          kind: 'Namespace',
-          metadata: { name: one },
+    test(
+      `${engine}: all namespaces together have one quota, exact with 50 writers, and it can be changed`,
+      { skip: engine === 'dedicated' && SKIP_VARIANT },
+      async () => {
+        const name = `bounded-${engine}`
+        const limits = [{ type: 'Container', defaultRequest: { cpu: '10m' }, default: { cpu: '100m' } }]
+        const isolation = { quota: { pods: 20, 'requests.cpu': '1' }, limits }
+        await using tenant = closing(await tenantOf(name, { engine, isolation }))
+        const namespaces = ['default', 'a', 'b', 'c']
+        for (const one of namespaces.slice(1))
+          await tenant.client.create(resources.namespaces, {
+            apiVersion: 'v1',
+            kind: 'Namespace',
+            metadata: { name: one },
+          })
+        const create = (i: number) =>
+          tenant.client.create(resources.pods, pod(`p${i}`, {}), { namespace: namespaces[i % 4]! }).then(
+            () => 'made',
+            (error: Error) => error.message,
+          )
+        await eventually('each namespace has its account', async () => {
+          const { items } = await tenant.client.list(resources.serviceaccounts)
+          return namespaces.every((one) => items.some(({ metadata }) => metadata.namespace === one))
         })
-      const create = (i: number) =>
-        tenant.client.create(resources.pods, pod(`p${i}`, {}), { namespace: namespaces[i % 4]! }).then(
-          () => 'made',
-          (error: Error) => error.message,
+        const responses = await Promise.all(Array.from({ length: 50 }, (_, i) => create(i)))
+        assert.equal(responses.filter((one) => one === 'made').length, 20)
+        assert.match(
+          responses.find((one) => one !== 'made')!,
+          /is forbidden: exceeded quota: tenantry, requested: pods=1, used: pods=20, limited: pods=20$/,
         )
-      await eventually('each namespace has its account', async () => {
-        const { items } = await tenant.client.list(resources.serviceaccounts)
-        return namespaces.every((one) => items.some(({ metadata }) => metadata.namespace === one))
-      })
-      const responses = await Promise.all(Array.from({ length: 50 }, (_, i) => create(i)))
-      assert.equal(responses.filter((one) => one === 'made').length, 20)
-      assert.match(
-        responses.find((one) => one !== 'made')!,
-        /is forbidden: exceeded quota: tenantry, requested: pods=1, used: pods=20, limited: pods=20$/,
-      )
-      await cluster.client.patch(
-        resources.virtualclusters,
-        name,
-        { type: 'merge', body: { spec: { isolation: { quota: { pods: 21 } } } } },
-        host,
-      )
-      const { status } = await settled(name, 'Running')
-      assert.equal(status!.isolation!.quota!['pods'], '21')
-      await eventually('the quota admits one more pod', async () => (await create(100)) === 'made')
-      assert.match(await create(101), /used: pods=21, limited: pods=21/)
-      const quota = await eventually('the tenant sees the usage', async () => {
-        const found = await tenant.client.get(workloads.resourcequotas, 'tenantry', at)
-        return found['status'].used.pods === '21' && found
-      })
-      assert.deepEqual(quota['status'].hard, { pods: '21', 'requests.cpu': '1' })
-      assert.equal(quota['status'].used['requests.cpu'], '210m')
-      await eventually('the host administrator sees the usage', async () => {
-        const now = await cluster.client.get<VirtualCluster>(resources.virtualclusters, name, host)
-        return now.status!.used?.['pods'] === '21'
-      })
-    })
+        await cluster.client.patch(
+          resources.virtualclusters,
+          name,
+          { type: 'merge', body: { spec: { isolation: { quota: { pods: 21 } } } } },
+          host,
+        )
+        const { status } = await settled(name, 'Running')
+        assert.equal(status!.isolation!.quota!['pods'], '21')
+        await eventually('the quota admits one more pod', async () => (await create(100)) === 'made')
+        assert.match(await create(101), /used: pods=21, limited: pods=21/)
+        const quota = await eventually('the tenant sees the usage', async () => {
+          const found = await tenant.client.get(workloads.resourcequotas, 'tenantry', at)
+          return found['status'].used.pods === '21' && found
+        })
+        assert.deepEqual(quota['status'].hard, { pods: '21', 'requests.cpu': '1' })
+        assert.equal(quota['status'].used['requests.cpu'], '210m')
+        await eventually('the host administrator sees the usage', async () => {
+          const now = await cluster.client.get<VirtualCluster>(resources.virtualclusters, name, host)
+          return now.status!.used?.['pods'] === '21'
+        })
+      },
+    )
   }
 
   test('a pod that a tenant marks as finished to free its quota is deleted', async () => {

@@ -7,6 +7,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { at, ManagedHost, type RunningManager } from '../support/managers.ts'
 
 const where = { namespace: 'default' }
@@ -65,61 +66,65 @@ suite('pause', () => {
     )
 
   for (const engine of ['packed', 'dedicated'] as const) {
-    test(`keeps bare pods, finished pods and running Jobs (${engine})`, async () => {
-      await host.create(engine, { spec: { engine } })
-      let tenant = (await getPlane(engine)).admin
-      const [, node] = (await host.client.list(resources.nodes)).items
-      await tenant.create(resources.pods, buildPod('bare'), where)
-      await tenant.create(resources.pods, buildPod('pinned', { nodeName: node!.metadata.name }), where)
-      await tenant.create(workloads.jobs, buildJob('done', { 'simulated.tenantry.dev/exit-code': '0' }), where)
-      await tenant.create(workloads.jobs, buildJob('import', {}, { activeDeadlineSeconds: 3600 }), where)
-      const pods = await waitForPhases(tenant, 'Running,Succeeded,Running,Running')
-      const { status: started } = await tenant.get(workloads.jobs, 'import', where)
-      // Writes to pods fail from here on, as they do for a tenant whose webhook server is stopped by the pause.
-      const webhook = {
-        name: 'pods.example.com',
-        admissionReviewVersions: ['v1'],
-        sideEffects: 'None',
-        clientConfig: { service: { namespace: 'default', name: 'absent' } },
-        rules: [
-          { operations: ['CREATE', 'UPDATE', 'DELETE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] },
-        ],
-      }
-      await tenant.create(resources.validatingwebhookconfigurations, {
-        apiVersion: 'admissionregistration.k8s.io/v1',
-        kind: 'ValidatingWebhookConfiguration',
-        metadata: { name: 'down' },
-        webhooks: [webhook],
-      })
+    test(
+      `keeps bare pods, finished pods and running Jobs (${engine})`,
+      { skip: engine === 'dedicated' && SKIP_VARIANT },
+      async () => {
+        await host.create(engine, { spec: { engine } })
+        let tenant = (await getPlane(engine)).admin
+        const [, node] = (await host.client.list(resources.nodes)).items
+        await tenant.create(resources.pods, buildPod('bare'), where)
+        await tenant.create(resources.pods, buildPod('pinned', { nodeName: node!.metadata.name }), where)
+        await tenant.create(workloads.jobs, buildJob('done', { 'simulated.tenantry.dev/exit-code': '0' }), where)
+        await tenant.create(workloads.jobs, buildJob('import', {}, { activeDeadlineSeconds: 3600 }), where)
+        const pods = await waitForPhases(tenant, 'Running,Succeeded,Running,Running')
+        const { status: started } = await tenant.get(workloads.jobs, 'import', where)
+        // Writes to pods fail from here on, as they do for a tenant whose webhook server is stopped by the pause.
+        const webhook = {
+          name: 'pods.example.com',
+          admissionReviewVersions: ['v1'],
+          sideEffects: 'None',
+          clientConfig: { service: { namespace: 'default', name: 'absent' } },
+          rules: [
+            { operations: ['CREATE', 'UPDATE', 'DELETE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] },
+          ],
+        }
+        await tenant.create(resources.validatingwebhookconfigurations, {
+          apiVersion: 'admissionregistration.k8s.io/v1',
+          kind: 'ValidatingWebhookConfiguration',
+          metadata: { name: 'down' },
+          webhooks: [webhook],
+        })
 
-      await setPaused(engine, true)
-      const paused = await host.phase(engine, 'Paused')
-      assert.deepEqual(
-        (await listHostPods(engine)).map((pod) => pod['status'].phase),
-        ['Succeeded'],
-      )
-      const since = Date.parse(paused.status!.conditions!.find(({ type }) => type === 'Synced')!.lastTransitionTime)
-      await eventually('the pause has lasted a second', async () => Date.now() > since + 1000)
-      await setPaused(engine, false)
-      tenant = (await getPlane(engine)).admin
+        await setPaused(engine, true)
+        const paused = await host.phase(engine, 'Paused')
+        assert.deepEqual(
+          (await listHostPods(engine)).map((pod) => pod['status'].phase),
+          ['Succeeded'],
+        )
+        const since = Date.parse(paused.status!.conditions!.find(({ type }) => type === 'Synced')!.lastTransitionTime)
+        await eventually('the pause has lasted a second', async () => Date.now() > since + 1000)
+        await setPaused(engine, false)
+        tenant = (await getPlane(engine)).admin
 
-      const resumed = await waitForPhases(tenant, 'Running,Succeeded,Running,Running')
-      assert.deepEqual(
-        resumed.map(({ metadata }) => metadata.uid),
-        pods.map(({ metadata }) => metadata.uid),
-      )
-      assert.equal((await listHostPods(engine)).length, 4)
-      assert.equal(resumed[3]!['spec'].nodeName, node!.metadata.name)
-      const { status } = await tenant.get(workloads.jobs, 'import', where)
-      assert.deepEqual([status.failed, status.conditions, status.active], [undefined, undefined, 1])
-      assert.ok(status.startTime > started.startTime, 'the pause does not count towards activeDeadlineSeconds')
-      await eventually(
-        'the finished pod is bound to its host pod again',
-        async () =>
-          (await tenant.get(resources.pods, pods[1]!.metadata.name!, where))['spec'].nodeName ===
-          pods[1]!['spec'].nodeName,
-      )
-    })
+        const resumed = await waitForPhases(tenant, 'Running,Succeeded,Running,Running')
+        assert.deepEqual(
+          resumed.map(({ metadata }) => metadata.uid),
+          pods.map(({ metadata }) => metadata.uid),
+        )
+        assert.equal((await listHostPods(engine)).length, 4)
+        assert.equal(resumed[3]!['spec'].nodeName, node!.metadata.name)
+        const { status } = await tenant.get(workloads.jobs, 'import', where)
+        assert.deepEqual([status.failed, status.conditions, status.active], [undefined, undefined, 1])
+        assert.ok(status.startTime > started.startTime, 'the pause does not count towards activeDeadlineSeconds')
+        await eventually(
+          'the finished pod is bound to its host pod again',
+          async () =>
+            (await tenant.get(resources.pods, pods[1]!.metadata.name!, where))['spec'].nodeName ===
+            pods[1]!['spec'].nodeName,
+        )
+      },
+    )
   }
 
   test('serves the API until the pods are gone, and completes before a resume', async () => {

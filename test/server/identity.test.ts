@@ -19,7 +19,7 @@ import { memoryStore } from '../../src/store/memory.ts'
 import { eventually } from '../support/eventually.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { issuerKey, signed, startIssuer, type Issuer } from '../support/issuer.ts'
-import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
+import { findControlPlane, skipWithout, SKIP_VARIANT } from '../support/kubernetes.ts'
 
 const programs = findControlPlane()
 const TOKEN_FILE = 'static-secret,sam,uid-7,"ops, dev"\nplain-secret,pat,uid-8\n'
@@ -359,85 +359,89 @@ async function authenticateAll(kubeconfig: string, tokens: readonly [string, str
 }
 
 for (const engine of ['packed', 'dedicated'] as const)
-  it(`a virtual cluster's spec configures authentication and audit, ${engine}`, async () => {
-    await using issuer = await startIssuer([keys[6]!])
-    const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-identity-'))
-    await using _gone = { [Symbol.asyncDispose]: async () => rmSync(dataDir, { recursive: true, force: true }) }
-    await using host = await createCluster({ nodes: 0, dataDir, reach: { allowed: ['127.0.0.0/8'] } })
-    await using tenant = await createVirtualCluster({ host, name: 'team', engine })
-    const token = issuer.token({ iss: issuer.url, ...plain })
-    assert.equal((await whoAmI(tenant.kubeconfig, token)).code, 401)
-    const at = { namespace: 'tenantry' }
-    const change = (spec: object) =>
-      host.client.patch(resources.virtualclusters, 'team', { type: 'merge', body: { spec } }, at)
-    const ready = (status: string) =>
-      eventually(`Ready ${status}`, async () => {
-        const { metadata, status: now } = await host.client.get<VirtualCluster>(resources.virtualclusters, 'team', at)
-        const found = now?.conditions?.find(({ type }) => type === 'Ready')
-        return now?.observedGeneration === metadata.generation && found?.status === status ? found : undefined
-      })
-    const jwt = (audiences: readonly string[]) => [
-      {
-        issuer: { url: issuer.url, audiences, certificateAuthority: issuer.ca },
-        claimMappings: { username: { claim: 'sub', prefix: 'oidc:' } },
-      },
-    ]
-    await change({ authentication: { jwt: jwt([]) } })
-    assert.match((await ready('False')).message, /^spec\.authentication: jwt\[0\]\.issuer\.audiences: Required value/)
-    await change({ authentication: { jwt: jwt(['one']) }, audit: { policy: { rules: [{ level: 'Metadata' }] } } })
-    await ready('True')
-    const { kubeconfig } = await eventually('the control plane serves', async () => {
-      const { data } = await host.client.get(resources.secrets, 'team-kubeconfig', at)
-      return { kubeconfig: Buffer.from(data['kubeconfig'] as string, 'base64').toString() }
-    })
-    // A dedicated control plane does not call issuers on its own machine.
-    if (engine === 'packed') {
-      const { code, response } = await whoAmI(kubeconfig, token)
-      const { status } = response as { status?: { userInfo: { username: string } } }
-      assert.deepEqual([code, status?.userInfo.username], [201, 'oidc:jane'])
-    }
-    // The same configuration from a referenced object, which is reloaded when it changes.
-    const text = (audience: string) =>
-      JSON.stringify({
-        apiVersion: 'apiserver.config.k8s.io/v1',
-        kind: 'AuthenticationConfiguration',
-        jwt: jwt([audience]),
-      })
-    await change({ authentication: null, authenticationFrom: { configMapKeyRef: { name: 'auth', key: 'config' } } })
-    assert.equal((await ready('False')).message, 'spec.authenticationFrom: ConfigMap "auth" not found')
-    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'auth' }, data: { config: text('one') } }
-    await host.client.create(resources.configmaps, map, at)
-    await ready('True')
-    const respondsWith = (code: number) =>
-      eventually(`the server responds with ${code}`, async () => (await whoAmI(kubeconfig, token)).code === code)
-    if (engine === 'packed') {
-      await respondsWith(201)
-      const body = { data: { config: text('other') } }
-      await host.client.patch(resources.configmaps, 'auth', { type: 'merge', body }, at)
-      await respondsWith(401)
-      const data = { config: Buffer.from('kind: secret-word').toString('base64') }
-      const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'auth' }, data }
-      await host.client.create(resources.secrets, secret, at)
-      await change({ authenticationFrom: { configMapKeyRef: null, secretKeyRef: { name: 'auth', key: 'config' } } })
-      assert.equal((await ready('False')).message, 'spec.authenticationFrom: no valid AuthenticationConfiguration')
-      const good = { data: { config: Buffer.from(text('one')).toString('base64') } }
-      await host.client.patch(resources.secrets, 'auth', { type: 'merge', body: good }, at)
+  it(
+    `a virtual cluster's spec configures authentication and audit, ${engine}`,
+    { skip: engine === 'dedicated' && SKIP_VARIANT },
+    async () => {
+      await using issuer = await startIssuer([keys[6]!])
+      const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-identity-'))
+      await using _gone = { [Symbol.asyncDispose]: async () => rmSync(dataDir, { recursive: true, force: true }) }
+      await using host = await createCluster({ nodes: 0, dataDir, reach: { allowed: ['127.0.0.0/8'] } })
+      await using tenant = await createVirtualCluster({ host, name: 'team', engine })
+      const token = issuer.token({ iss: issuer.url, ...plain })
+      assert.equal((await whoAmI(tenant.kubeconfig, token)).code, 401)
+      const at = { namespace: 'tenantry' }
+      const change = (spec: object) =>
+        host.client.patch(resources.virtualclusters, 'team', { type: 'merge', body: { spec } }, at)
+      const ready = (status: string) =>
+        eventually(`Ready ${status}`, async () => {
+          const { metadata, status: now } = await host.client.get<VirtualCluster>(resources.virtualclusters, 'team', at)
+          const found = now?.conditions?.find(({ type }) => type === 'Ready')
+          return now?.observedGeneration === metadata.generation && found?.status === status ? found : undefined
+        })
+      const jwt = (audiences: readonly string[]) => [
+        {
+          issuer: { url: issuer.url, audiences, certificateAuthority: issuer.ca },
+          claimMappings: { username: { claim: 'sub', prefix: 'oidc:' } },
+        },
+      ]
+      await change({ authentication: { jwt: jwt([]) } })
+      assert.match((await ready('False')).message, /^spec\.authentication: jwt\[0\]\.issuer\.audiences: Required value/)
+      await change({ authentication: { jwt: jwt(['one']) }, audit: { policy: { rules: [{ level: 'Metadata' }] } } })
       await ready('True')
-      await respondsWith(201)
-    }
-    // A restarted process may listen on another address.
-    const again = await eventually('the control plane serves again', async () => {
-      const { data } = await host.client.get(resources.secrets, 'team-kubeconfig', at)
-      const found = Buffer.from(data['kubeconfig'] as string, 'base64').toString()
-      await whoAmI(found, token)
-      return found
-    })
-    const client = new HttpsClient(parseKubeconfig(again))
-    await client.get(resources.namespaces, 'default')
-    await client.close()
-    await eventually('the failure is logged', () =>
-      readFileSync(join(dataDir, 'audit', 'tenantry.team.log'), 'utf8').includes(
-        engine === 'packed' ? '"username":"oidc:jane"' : '"username":"kubernetes-admin"',
-      ),
-    )
-  })
+      const { kubeconfig } = await eventually('the control plane serves', async () => {
+        const { data } = await host.client.get(resources.secrets, 'team-kubeconfig', at)
+        return { kubeconfig: Buffer.from(data['kubeconfig'] as string, 'base64').toString() }
+      })
+      // A dedicated control plane does not call issuers on its own machine.
+      if (engine === 'packed') {
+        const { code, response } = await whoAmI(kubeconfig, token)
+        const { status } = response as { status?: { userInfo: { username: string } } }
+        assert.deepEqual([code, status?.userInfo.username], [201, 'oidc:jane'])
+      }
+      // The same configuration from a referenced object, which is reloaded when it changes.
+      const text = (audience: string) =>
+        JSON.stringify({
+          apiVersion: 'apiserver.config.k8s.io/v1',
+          kind: 'AuthenticationConfiguration',
+          jwt: jwt([audience]),
+        })
+      await change({ authentication: null, authenticationFrom: { configMapKeyRef: { name: 'auth', key: 'config' } } })
+      assert.equal((await ready('False')).message, 'spec.authenticationFrom: ConfigMap "auth" not found')
+      const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'auth' }, data: { config: text('one') } }
+      await host.client.create(resources.configmaps, map, at)
+      await ready('True')
+      const respondsWith = (code: number) =>
+        eventually(`the server responds with ${code}`, async () => (await whoAmI(kubeconfig, token)).code === code)
+      if (engine === 'packed') {
+        await respondsWith(201)
+        const body = { data: { config: text('other') } }
+        await host.client.patch(resources.configmaps, 'auth', { type: 'merge', body }, at)
+        await respondsWith(401)
+        const data = { config: Buffer.from('kind: secret-word').toString('base64') }
+        const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'auth' }, data }
+        await host.client.create(resources.secrets, secret, at)
+        await change({ authenticationFrom: { configMapKeyRef: null, secretKeyRef: { name: 'auth', key: 'config' } } })
+        assert.equal((await ready('False')).message, 'spec.authenticationFrom: no valid AuthenticationConfiguration')
+        const good = { data: { config: Buffer.from(text('one')).toString('base64') } }
+        await host.client.patch(resources.secrets, 'auth', { type: 'merge', body: good }, at)
+        await ready('True')
+        await respondsWith(201)
+      }
+      // A restarted process may listen on another address.
+      const again = await eventually('the control plane serves again', async () => {
+        const { data } = await host.client.get(resources.secrets, 'team-kubeconfig', at)
+        const found = Buffer.from(data['kubeconfig'] as string, 'base64').toString()
+        await whoAmI(found, token)
+        return found
+      })
+      const client = new HttpsClient(parseKubeconfig(again))
+      await client.get(resources.namespaces, 'default')
+      await client.close()
+      await eventually('the failure is logged', () =>
+        readFileSync(join(dataDir, 'audit', 'tenantry.team.log'), 'utf8').includes(
+          engine === 'packed' ? '"username":"oidc:jane"' : '"username":"kubernetes-admin"',
+        ),
+      )
+    },
+  )

@@ -10,7 +10,7 @@ import { resources, type KubeObject } from '../../src/index.ts'
 import { podOf } from '../support/chain.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
-import { olderControlPlane, skipWithout } from '../support/kubernetes.ts'
+import { olderControlPlane, skipWithout, SKIP_VARIANT } from '../support/kubernetes.ts'
 import { ManagedHost } from '../support/managers.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
@@ -63,7 +63,11 @@ test('a tenant is warned about pod fields that the host dropped', async () => {
 const older = olderControlPlane('v1.31.4')
 test(
   'a kube-apiserver of six versions ago leaves out what it does not know',
-  { skip: skipWithout(older, 'kube-apiserver v1.31.4', 'run "node scripts/older-kubernetes.ts" (needs micromamba)') },
+  {
+    skip:
+      SKIP_VARIANT ||
+      skipWithout(older, 'kube-apiserver v1.31.4', 'run "node scripts/older-kubernetes.ts" (needs micromamba)'),
+  },
   async () => {
     using cli = new Tenantry()
     // Nothing has to run there.

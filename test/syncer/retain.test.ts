@@ -12,6 +12,7 @@ import {
   volumeSnapshots,
 } from '../../src/syncer/resources/storage/snapshot-api.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { bindHostSnapshot, installSnapshots, moveRetainedSnapshot, snapshotOf } from '../support/snapshots.ts'
 import { claimOf, podWithClaim, storageClassOf, VolumeUser } from '../support/volumes.ts'
 
@@ -19,7 +20,7 @@ const at = { namespace: 'default' }
 const { persistentvolumeclaims: claims, persistentvolumes: volumes, pods } = resources
 
 for (const placement of ['namespaces', 'single'] as const) {
-  suite(`retained storage, placement ${placement}`, () => {
+  suite(`retained storage, placement ${placement}`, { skip: placement === 'single' && SKIP_VARIANT }, () => {
     let host: HostCluster
     let tenant: TestVirtualCluster
     let client: HttpsClient

@@ -12,6 +12,7 @@ import {
 } from '../../src/index.ts'
 import { Host } from '../../src/syncer/host/host.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 
 const at = { namespace: 'default' }
 
@@ -33,7 +34,7 @@ async function getRejection(what: Promise<unknown>): Promise<string> {
 }
 
 for (const engine of ['packed', 'dedicated'] as const) {
-  suite(`Services, engine ${engine}`, () => {
+  suite(`Services, engine ${engine}`, { skip: engine === 'dedicated' && SKIP_VARIANT }, () => {
     let host: HostCluster
     let tenant: TestVirtualCluster
 
