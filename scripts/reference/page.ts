@@ -76,6 +76,26 @@ A virtual cluster can also be written as \`NAMESPACE/NAME\`, which is the same a
 ## Commands
 
 ${commands.map((command) => section(command, shared)).join('\n')}
+## Input files
+
+One reader handles \`create -f\`, \`install -f\`, \`--rules\`, \`--isolation\`, authentication and audit configuration, kubeconfigs and the
+library's \`crds\`.
+
+| Subject | Behaviour |
+|---|---|
+| Encoding | UTF-8 with or without a byte-order mark, or UTF-16 with one; LF or CRLF. Other encodings are rejected. |
+| Syntax | JSON, or YAML 1.1 as kubectl reads it. Merge keys work. Unquoted \`yes\`, \`no\`, \`on\`, \`off\`, \`y\` and \`n\` are booleans, also as keys. |
+| Documents | Empty documents are ignored, and \`kind: List\` stands for its items. \`crds\` takes any number of objects, a kubeconfig its first document, and every other file exactly one. |
+| Repeated keys | Rejected. |
+| Empty file | A values, rules, isolation or token file sets nothing and gets a warning. An empty authentication configuration or audit policy is an error. |
+| Quantities | \`isolation.quota\` and \`isolation.limits\` take numbers (\`2.5\`) and strings (\`2500m\`). |
+
+\`create -f\` accepts a whole VirtualCluster, only \`spec:\`, only the fields of the spec, a [vcluster.yaml](vcluster-yaml.md) or the output of \`convert\`, and merges several files in order. The name and
+namespace come from the file unless the command line gives them. Use \`kubectl apply\` for any other file with several objects.
+
+\`connect\`, \`disconnect\` and \`cluster --write-kubeconfig\` edit an existing kubeconfig and keep its comments, except inside an entry that
+they replace. If the file given to \`--write-kubeconfig\` is not a kubeconfig, it is replaced, and a warning names the backup copy.
+
 ## Exit codes
 
 ${table(['Code', 'Meaning'], codes)}`
@@ -199,7 +219,7 @@ function buildPermissionsPage(): string {
     )
   return `# Permissions of an installation
 
-[RBAC permissions](../operations/rbac-permissions.md) explains how to restrict them.
+The [security model](../operations/security.md#permissions) explains how to restrict them.
 
 ## The manager, in all namespaces
 

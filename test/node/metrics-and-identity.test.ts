@@ -15,7 +15,7 @@ import { startNode } from '../support/node/node.ts'
 import { skipWithoutNode } from '../support/node/requirements.ts'
 import { PROMETHEUS_IMAGE, prometheusImages, queryPrometheus, skipWithoutPrometheus } from '../support/prometheus.ts'
 
-const guide = readFileSync(new URL('../../docs/guides/kubelet-metrics.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../docs/operations/monitoring.md', import.meta.url), 'utf8')
 const PROMETHEUS_CONFIG = `global: {scrape_interval: 5s}\n${/```yaml\n([^`]+)/.exec(guide)[1]}`
 const PATHS = ['metrics/cadvisor', 'metrics/resource', 'stats/summary']
 const HOST_WORDS = ['-x-', 'tc-blue', 'tenantry', 'coredns', 'machine_', '\nnode_']
