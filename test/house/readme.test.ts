@@ -30,7 +30,7 @@ const listStableLines = (svg: string) =>
 test("the README's picture shows the steps and the pods of today's demo", async () => {
   assert.ok(readme.includes('](docs/images/demo.svg)'))
   using cli = new Tenantry()
-  const { code, stdout, stderr } = await cli.run('demo --once')
+  const { code, stdout, stderr } = await cli.run('demo --once --store memory')
   assert.equal(code, 0, stderr)
   const current = listStableLines(renderTerminal(selectLines(stdout)))
   assert.ok(current.includes('"green": 4 of 4 pods running'), current.join('\n'))
