@@ -33,7 +33,8 @@ export async function checkFailedWake(engine: string): Promise<void> {
   await using host = await ManagedHost.start()
   symlinkSync(volume.path, host.path('data'))
   writeFileSync(host.path('kubeconfig'), host.kubeconfig)
-  await using current = await host.manager('data')
+  await using first = new AsyncDisposableStack()
+  const current = first.use(await host.manager('data'))
   await host.create('a', { spec: { engine } })
   await host.phase('a', 'Running')
   const { data } = await host.client.get(resources.secrets, 'a-kubeconfig', at)
@@ -60,6 +61,14 @@ export async function checkFailedWake(engine: string): Promise<void> {
   const options = { kubeconfig: host.path('kubeconfig'), output: host.path('backup') }
   await (await loadCommand('backup')).run({ words: ['a'], rest: [], options })
   assert.match(gunzipSync(readFileSync(options.output)).toString(), /default\/settings/)
+
+  await first.disposeAsync()
+  volume.fill()
+  await using _ = await host.manager('data')
+  await eventually('the next manager responds with the cause', async () => {
+    await assert.rejects(client.list(resources.pods), { code: 503, message: /cannot wake up: the store is full/ })
+    return true
+  })
 
   rmSync(join(volume.path, 'other'))
   await eventually('the cluster wakes', () => client.list(resources.pods))

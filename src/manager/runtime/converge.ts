@@ -1,4 +1,5 @@
 /** Brings what a runtime holds into the state of a plan. The queue runs one call at a time for each cluster. */
+import { isStoreFull } from '../../store/error.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { restoreStopped } from '../backup/stopped-restore.ts'
 import type { Blocker } from '../lifecycle/states.ts'
@@ -9,7 +10,7 @@ import { ensureFork } from './actions/fork.ts'
 import { purge } from './actions/purge.ts'
 import { release, shutDown } from './actions/release.ts'
 import { serve } from './actions/serve.ts'
-import { keepAsleep } from './actions/sleep.ts'
+import { keepAsleep, openStandby } from './actions/sleep.ts'
 import { renewExportedTokens } from './actions/token-renewal.ts'
 import { unload } from './actions/unload.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from './context.ts'
@@ -43,6 +44,9 @@ async function actOrBlock(
   try {
     return await act(context, current, settings)
   } catch (error) {
+    // Connections would wait for a start that cannot succeed. A standby responds to them with the cause.
+    if (isStoreFull(error) && plan.state === 'Serving' && runtime.hasCurrentData && runtime.running === undefined)
+      await openStandby(context, current, settings!)
     const blocker = toBlocker(error)
     if (blocker === undefined) throw error
     // A conflict with an object on the host leaves a cluster that is being served as it is.

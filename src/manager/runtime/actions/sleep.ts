@@ -2,12 +2,13 @@
 import { toDialAddress } from '../../../cluster/listener.ts'
 import { getRenewalTime, withNames } from '../../../cluster/pki/identity.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
+import type { Standby } from '../../ports/standby.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
 import type { ClusterRuntime } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { openPort } from './control-plane.ts'
 import { describeStuckPods } from './drain.ts'
-import { exposeApiServer, listHostNames, publishEndpoint } from './expose.ts'
+import { exposeApiServer, listHostNames, publishEndpoint, type ApiAddresses } from './expose.ts'
 import { exportKubeconfigs } from './kubeconfig-secrets.ts'
 import { shutDown } from './release.ts'
 import { describeStoredState } from '../../state/outdated.ts'
@@ -18,38 +19,17 @@ const RENEWAL_CHECK_MS = 24 * 3_600_000
 export async function keepAsleep(
   context: ReconcileContext,
   current: Reconciliation,
-  { access }: ResolvedSettings,
+  settings: ResolvedSettings,
 ): Promise<Outcome | undefined> {
-  const { owner, runtime } = current
+  const { runtime } = current
   runtime.enter('Asleep')
   if (runtime.standby === undefined || runtime.running !== undefined) await shutDown(context, runtime)
-  const { port } = await openPort(context, current)
-  const addresses = await exposeApiServer(context, current)
-  const host = toDialAddress(context.address)
-  const naming = { name: owner.name, addresses: [host, ...listHostNames(context, addresses)], now: context.now() }
-  const stored = runtime.standby?.identity ?? (await context.storage.readIdentity(runtime.id, naming))
-  if (stored === undefined || getRenewalTime(stored) <= naming.now) {
+  const opened = await openStandby(context, current, settings)
+  if (opened === undefined) {
     runtime.isWakeRequested = true
     return undefined
   }
-  const names = [...new Set([...stored.server.addresses, ...naming.addresses])]
-  const settings = {
-    name: owner.name,
-    endpoint: { host, port },
-    identity: withNames(stored, { ...naming, addresses: names }),
-    issuers: access.authentication?.config.jwt?.map(({ issuer }) => issuer.url) ?? [],
-    grants: access.tokenGrants ?? [],
-    serviceAccountIssuer: access.serviceAccountIssuer,
-  }
-  runtime.checkHeld()
-  runtime.standby?.configure(settings)
-  const standby = (runtime.standby ??= context.createStandby(
-    getKeyspaceId(runtime.id),
-    settings,
-    wake.bind(undefined, runtime),
-  ))
-  context.coordinator.ports.router.wake()
-
+  const { standby, addresses } = opened
   const publication = publishEndpoint(context, current, addresses, standby)
   await publication.written
   const exported = await exportKubeconfigs(context, current, standby, publication)
@@ -63,6 +43,35 @@ export async function keepAsleep(
     },
     conditions: exported ? [exported] : [],
   }
+}
+
+/** Writes nothing to the cluster's data. Returns undefined if the certificates are missing or due for renewal. */
+export async function openStandby(
+  context: ReconcileContext,
+  current: Reconciliation,
+  { access }: ResolvedSettings,
+): Promise<{ readonly standby: Standby; readonly addresses: ApiAddresses } | undefined> {
+  const { owner, runtime } = current
+  const { port } = await openPort(context, current)
+  const addresses = await exposeApiServer(context, current)
+  const host = toDialAddress(context.address)
+  const naming = { name: owner.name, addresses: [host, ...listHostNames(context, addresses)], now: context.now() }
+  const stored = runtime.standby?.identity ?? (await context.storage.readIdentity(runtime.id, naming))
+  if (stored === undefined || getRenewalTime(stored) <= naming.now) return undefined
+  const names = [...new Set([...stored.server.addresses, ...naming.addresses])]
+  const settings = {
+    name: owner.name,
+    endpoint: { host, port },
+    identity: withNames(stored, { ...naming, addresses: names }),
+    issuers: access.authentication?.config.jwt?.map(({ issuer }) => issuer.url) ?? [],
+    grants: access.tokenGrants ?? [],
+    serviceAccountIssuer: access.serviceAccountIssuer,
+  }
+  runtime.checkHeld()
+  runtime.standby?.configure(settings)
+  runtime.standby ??= context.createStandby(getKeyspaceId(runtime.id), settings, wake.bind(undefined, runtime))
+  context.coordinator.ports.router.wake()
+  return { standby: runtime.standby, addresses }
 }
 
 function wake(runtime: ClusterRuntime): void {
