@@ -7,12 +7,6 @@
   real: '""'
   ours: (absent)
   reason: The last page of custom resources has an empty token upstream. Clients treat an empty and an absent token alike.
-- kinds: [webhooks]
-  case: '/reviews: update.*/'
-  class: object
-  path: /reviews\[0\]\.review\.request\.object\.metadata\.(uid|creationTimestamp)/
-  real: (absent)
-  reason: If an update omits these fields, upstream restores them after the mutating webhooks, and Tenantry before. Both send them in oldObject.
 - kinds: [apiservices]
   case: '/response: the condition, discovery .*/'
   class: object

@@ -7,7 +7,6 @@ import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { ServedResource } from '../../contract.ts'
-import { keepMetadata } from '../../registry/write/change-metadata.ts'
 import { convert, versionOf } from '../../registry/versions/convert.ts'
 import { waitWithoutSeat } from '../../registry/core.ts'
 import { convertObject } from '../../registry/versions/custom-views.ts'
@@ -23,7 +22,7 @@ import { checkDecodedSize } from '../../../machinery/codec/decoded-size.ts'
 
 /**
  * Decodes `mutated` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's
- * object. Server-owned fields are preserved. Returns whether anything changed.
+ * object. The write restores server-owned fields afterwards. Returns whether anything changed.
  * @throws StatusError 500, as upstream, if it is not an object of the kind; 400 for another namespace
  */
 export function* replaceObject(view: RequestView, served: ServedResource, mutated: unknown): Generator<Pause, boolean> {
@@ -49,8 +48,7 @@ export function* replaceObject(view: RequestView, served: ServedResource, mutate
   if ((next.metadata.namespace ?? '') !== (namespace ?? '')) {
     throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')
   }
-  if (request.operation === 'UPDATE' && request.old !== undefined) keepMetadata(next.metadata, request.old.metadata)
-  else {
+  if (request.operation !== 'UPDATE') {
     delete next.metadata.deletionTimestamp
     delete next.metadata.deletionGracePeriodSeconds
   }

@@ -76,9 +76,15 @@ export function keepMetadata(meta: ObjectMeta, old: ObjectMeta): void {
   if (old.deletionTimestamp !== undefined) meta.deletionTimestamp = old.deletionTimestamp
   if (old.deletionGracePeriodSeconds !== undefined) meta.deletionGracePeriodSeconds ??= old.deletionGracePeriodSeconds
   if ((meta.uid ?? '') === '') keep(meta, old, 'uid')
-  if ((meta.generateName ?? '') === '') keep(meta, old, 'generateName')
   keep(meta, old, 'managedFields')
   delete meta.selfLink
+}
+
+/** Mutating admission sees these fields as the client sent them, because upstream restores them only afterwards. */
+export function copyServerFields(meta: ObjectMeta, source: ObjectMeta): void {
+  keep(meta, source, 'uid')
+  keep(meta, source, 'creationTimestamp')
+  keep(meta, source, 'generation')
 }
 
 function keep<K extends keyof ObjectMeta>(meta: ObjectMeta, old: ObjectMeta, field: K): void {

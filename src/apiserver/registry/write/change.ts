@@ -9,12 +9,12 @@ import { RevisionMismatchError } from '../../../store/contract.ts'
 import { type Emptied, withEmptied } from '../../../machinery/codec/normalize.ts'
 import { validateMetadata, validateMetadataUpdate } from '../../../machinery/kinds/index.ts'
 import type { FieldError } from '../../../machinery/field.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { type Steps, finish } from '../../../machinery/schema/index.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../../admission/contract.ts'
 import { PROCESS_USER, SYNCER_USER } from '../../authn/engine.ts'
-import { checkIdentity, checkVersion, keepMetadata } from './change-metadata.ts'
+import { checkIdentity, checkVersion, copyServerFields, keepMetadata } from './change-metadata.ts'
 import { stateOf } from '../cluster-state.ts'
 import { convert, versionOf, viewEntry, viewForCall } from '../versions/convert.ts'
 import { waitForConversion } from '../versions/custom-views.ts'
@@ -124,6 +124,8 @@ class Changing extends ObjectWrite {
   /** The stored object, in the working version. */
   #old: KubeObject
   #request: AdmissionRequest | undefined
+  /** The server's fields as the request has them. */
+  readonly #sent: ObjectMeta = {}
   /** Whether the caller may change a Service's addresses. */
   #trusted = false
   /** Whether the new object specifies the resourceVersion that it is based on. */
@@ -192,6 +194,7 @@ class Changing extends ObjectWrite {
     const { metadata } = object
     const stored = this.#old.metadata.managedFields
     const named = { written: metadata.managedFields, stored, emptied: emptied?.() }
+    copyServerFields(this.#sent, metadata)
     keepMetadata(metadata, this.#old.metadata)
     // A patch's owner references are deduplicated only after admission.
     if (fresh !== true && internal !== true) dedupeOwners(call, object)
@@ -225,16 +228,22 @@ class Changing extends ObjectWrite {
       call,
       state: stateOf(core),
     }
+    copyServerFields(object.metadata, this.#sent)
     const mutating = core.admission.mutate(this.#request)
-    if (mutating === undefined) return dedupeOwners(call, object, true)
+    if (mutating === undefined) return this.#finishMutation()
     return mutating.then(() => {
       checkNamespace(target.resource, target.namespace, object.metadata)
-      const { managedFields } = object.metadata
-      keepMetadata(object.metadata, old.metadata)
-      setManagers(object.metadata, managedFields)
       pruneAndDefault(storage, object)
-      dedupeOwners(call, object, true)
+      this.#finishMutation()
     })
+  }
+
+  #finishMutation(): void {
+    const { metadata } = this.object
+    const { managedFields } = metadata
+    keepMetadata(metadata, this.#old.metadata)
+    setManagers(metadata, managedFields)
+    dedupeOwners(this.call, this.object, true)
   }
 
   /** The server must be able to mark an object of any size as deleted. */

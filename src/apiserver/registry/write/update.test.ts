@@ -182,3 +182,20 @@ test('an update with a uid requires an existing object, even for create-on-updat
   const { object } = await cluster.api.update(call, target, { ...role, metadata: { name: 'gone' } })
   assert.notEqual(object.metadata.uid, undefined)
 })
+
+test('mutating admission sees the server fields of an update as sent, and validation sees them restored', async () => {
+  const seen = []
+  const record = ({ object: { metadata } }) =>
+    void seen.push([metadata.uid, metadata.creationTimestamp, metadata.generation])
+  const plugin = { name: 'Record', handles: (operation) => operation === 'UPDATE', mutate: record, validate: record }
+  const cluster = await testCluster({ plugins: [plugin] })
+  const metadata = { name: 'a', namespace: 'default' }
+  const old = await cluster.create('v1/configmaps', { metadata: { ...metadata, generateName: 'a-' } })
+  const target = cluster.target('v1/configmaps', 'default', 'a')
+  const { object } = await cluster.api.update(call, target, { metadata: { ...metadata, generation: 7 } })
+  assert.deepEqual(seen, [
+    [undefined, undefined, 7],
+    [old.metadata.uid, old.metadata.creationTimestamp, undefined],
+  ])
+  assert.equal(object.metadata.generateName, undefined)
+})
