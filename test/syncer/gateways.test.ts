@@ -212,6 +212,53 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
     })
 
+    test("the status messages of a route and a Gateway have the tenant's names and namespaces", async () => {
+      const elsewhere = { namespace: 'shown' }
+      const from = ['HTTPRoute', 'Gateway'].map((kind) => ({ group: 'gateway.networking.k8s.io', kind, ...at }))
+      const to = ['Service', 'Secret'].map((kind) => ({ group: '', kind }))
+      await create('ReferenceGrant', 'shown', { from, to }, 'shown')
+      const service = { metadata: { name: 'remote' }, spec: { ports: [{ port: 80 }] } }
+      await tenant.client.create(resources.services, service, elsewhere)
+      await tenant.client.create(resources.secrets, { metadata: { name: 'key' } }, elsewhere)
+      const tls = { certificateRefs: [{ name: 'key', ...elsewhere }] }
+      const listeners = [{ name: 'tls', port: 443, protocol: 'HTTPS', tls }]
+      await create('Gateway', 'keyed', { gatewayClassName: 'shared', listeners })
+      await create('HTTPRoute', 'told', {
+        parentRefs: [{ name: 'inner', ...elsewhere }],
+        hostnames: ['told.example'],
+        rules: [{ backendRefs: [{ name: 'remote', port: 80, ...elsewhere }] }],
+      })
+      const { metadata: remote } = await waitForHostObject(resources.services, 'remote')
+      const { metadata: key } = await waitForHostObject(resources.secrets, 'key')
+      const route = await waitForHostObject(of('HTTPRoute'), 'told')
+      const describe = (message: string) => [{ type: 'ResolvedRefs', status: 'False', reason: 'Invalid', message }]
+      const readStatus = async (kind: GatewayKind, name: string) =>
+        (await tenant.client.get(of(kind), name, at))['status']
+
+      const conditions = describe(
+        `hidden/inner has a hidden fault in namespace ${route.metadata.namespace}: ${remote.namespace}/${remote.name}, "${remote.name}", ${remote.name}.${remote.namespace}.svc`,
+      )
+      const parents = [{ parentRef: route['spec'].parentRefs[0], controllerName: 'a/b', conditions }]
+      await report(of('HTTPRoute'), route, { parents })
+      assert.equal(
+        await eventually(
+          'the route',
+          async () => (await readStatus('HTTPRoute', 'told')).parents[0].conditions[0].message,
+        ),
+        'shown/inner has a hidden fault in namespace default: shown/remote, "remote", remote.shown.svc',
+      )
+      await report(of('Gateway'), await waitForHostObject(of('Gateway'), 'keyed'), {
+        listeners: [{ name: 'tls', attachedRoutes: 0, conditions: describe(`${key.namespace}/${key.name} is empty`) }],
+      })
+      assert.equal(
+        await eventually(
+          'the Gateway',
+          async () => (await readStatus('Gateway', 'keyed')).listeners[0].conditions[0].message,
+        ),
+        'shown/key is empty',
+      )
+    })
+
     test("a BackendTLSPolicy cannot target another tenant's Service or another kind", async () => {
       const validation = { hostname: 'a.example', wellKnownCACertificates: 'System' }
       await create('BackendTLSPolicy', 'foreign', {

@@ -17,7 +17,7 @@ import {
   type FieldTranslator,
 } from './field-allowlist.ts'
 import { getGatewayClassOwner } from './gateways.ts'
-import { translateConditions, type Condition } from './status.ts'
+import { translateConditions, type Condition, type Rename } from './status.ts'
 
 const KIND = 'BackendTLSPolicy'
 
@@ -116,18 +116,34 @@ export const backendTlsPolicies: Descriptor<BackendTlsPolicy> = {
       const gateway = view.gateway(namespace, name)
       return gateway !== undefined && getGatewayClassOwner(gateway, view) === 'own'
     })
+    const renames = [
+      ...translateSpec(policy, view).walk.renames,
+      ...listRenames('Service', policy, view),
+      ...listRenames('Gateway', policy, view),
+    ]
     const copied = (host.status?.ancestors ?? []).flatMap((ancestor) => {
       const ancestorRef = translateAncestor(ancestor.ancestorRef, policy, view)
       if (ancestorRef === undefined) return []
-      const renamed = ancestor.conditions?.map(({ message, ...condition }) => ({
-        ...condition,
-        ...(message !== undefined && { message: translateNamespaces(message, policy, view) }),
-      }))
-      return [{ ...ancestor, ancestorRef, conditions: translateConditions(renamed, host, policy, view.tenant) }]
+      const { namespace = host.metadata.namespace!, name } = ancestor.ancestorRef
+      const rename = { host: { namespace, name }, own: { namespace: policy.metadata.namespace!, ...ancestorRef } }
+      const conditions = translateConditions(ancestor.conditions, host, policy, view.tenant, [...renames, rename])
+      return [{ ...ancestor, ancestorRef, conditions }]
     })
     const ancestors = [...own, ...copied]
     return equalJson(ancestors, before) ? {} : { status: { ancestors } }
   },
+}
+
+/** Returns the tenant's Gateways, or the policy's Services, that are on the host. */
+function listRenames(kind: 'Gateway' | 'Service', policy: BackendTlsPolicy, view: TenantView): Rename[] {
+  const candidates =
+    kind === 'Gateway'
+      ? view.gateways().map(({ metadata }) => ({ namespace: metadata.namespace!, name: metadata.name! }))
+      : listTargets(policy).map((name) => ({ namespace: policy.metadata.namespace!, name }))
+  return candidates.flatMap((own) => {
+    const name = view.hostName(kind, own.namespace, own.name)
+    return name === undefined ? [] : { host: { namespace: view.tenant.placement.namespace(own.namespace), name }, own }
+  })
 }
 
 /** Returns a reference with the tenant's names, or undefined for an object of the host that the tenant must not see. */
@@ -136,14 +152,9 @@ function translateAncestor(reference: Reference, policy: BackendTlsPolicy, view:
   const ownNamespace = policy.metadata.namespace!
   const { kind = 'Gateway', namespace: hostNamespace = placement.namespace(ownNamespace), name: hostName } = reference
   if (kind !== 'Gateway' && kind !== 'Service') return undefined
-  const candidates =
-    kind === 'Gateway'
-      ? view.gateways().map(({ metadata }) => ({ namespace: metadata.namespace!, name: metadata.name! }))
-      : listTargets(policy).map((name) => ({ namespace: ownNamespace, name }))
-  const found = candidates.find(
-    ({ namespace, name }) =>
-      placement.namespace(namespace) === hostNamespace && view.hostName(kind, namespace, name) === hostName,
-  )
+  const found = listRenames(kind, policy, view).find(
+    ({ host }) => host.namespace === hostNamespace && host.name === hostName,
+  )?.own
   if (found !== undefined) return { ...reference, ...found }
   if (kind !== 'Gateway' || !matches(view.rules.gateways, `${hostNamespace}/${hostName}`)) return undefined
   // A route names an offered Gateway by its mirror, or else as it is on the host.
@@ -151,22 +162,4 @@ function translateAncestor(reference: Reference, policy: BackendTlsPolicy, view:
     .map(({ namespace, to = namespace }) => to)
     .filter((namespace) => namespace !== undefined && view.gatewaySources(namespace, hostName)?.includes(hostNamespace))
   return mirrors.length === 0 || mirrors.includes(hostNamespace) ? reference : { ...reference, namespace: mirrors[0]! }
-}
-
-/** `NAMESPACE/NAME`, or a name after the word "namespace". */
-const NAMESPACE_PATTERN =
-  /(?<![-\w./])([a-z0-9][-a-z0-9]*)\/([-.a-z0-9]*[a-z0-9])|(?<=\bnamespace ["']?)[-a-z0-9]+(?![-\w/])/g
-
-/** `translateMessage` knows only the policy's own namespace, and keeps even that if tenants share it on the host. */
-function translateNamespaces(message: string, policy: BackendTlsPolicy, view: TenantView): string {
-  const ownNamespace = policy.metadata.namespace!
-  const hostNamespace = view.tenant.placement.namespace(ownNamespace)
-  return message.replace(NAMESPACE_PATTERN, (text, namespace: string | undefined, name: string) => {
-    if (namespace === undefined) return text === hostNamespace ? ownNamespace : text
-    const known =
-      translateAncestor({ kind: 'Service', namespace, name }, policy, view) ??
-      translateAncestor({ namespace, name }, policy, view)
-    if (known !== undefined) return `${known.namespace!}/${known.name}`
-    return namespace === hostNamespace ? `${ownNamespace}/${name}` : text
-  })
 }

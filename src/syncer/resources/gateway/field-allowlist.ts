@@ -7,6 +7,7 @@
  * reference is allowed. The host cannot decide this, because all of a tenant's namespaces may share one host namespace.
  */
 import type { TenantView, ReferenceSource, ReferenceTarget } from '../../types.ts'
+import type { Rename } from './status.ts'
 
 export const GATEWAY_API_GROUP = 'gateway.networking.k8s.io'
 
@@ -20,6 +21,8 @@ export class SpecTranslation {
   readonly warnings: string[] = []
   /** The ConfigMaps and Secrets that the object refers to, as `Secret/namespace/name`. */
   readonly uses = new Set<string>()
+  /** Every object that the spec refers to. */
+  readonly renames: Rename[] = []
 
   constructor(view: TenantView, own: ReferenceSource) {
     this.view = view
@@ -104,10 +107,13 @@ function resolveTarget(
     walk.warnings.push(
       `${path} is not resolved: no ReferenceGrant in namespace ${namespace} allows a ${own.kind} in ${own.namespace} to refer to ${kind} ${name}`,
     )
-    return { name: placement.sealedName(own.namespace, `${namespace}.${name}`, 63) }
+    const unresolved = placement.sealedName(own.namespace, `${namespace}.${name}`, 63)
+    walk.renames.push({ host: { namespace: placement.namespace(own.namespace), name: unresolved }, own: target })
+    return { name: unresolved }
   }
   if (kind !== 'Service') walk.uses.add(`${kind}/${namespace}/${name}`)
   const host = kind === 'Service' ? getServiceHostName(view, namespace, name) : placement.sealedName(namespace, name)
+  walk.renames.push({ host: { namespace: placement.namespace(namespace), name: host }, own: target })
   return {
     name: host,
     ...(isCrossNamespace && placement.mode === 'namespaces' && { namespace: placement.namespace(namespace) }),

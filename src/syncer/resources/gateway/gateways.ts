@@ -187,10 +187,12 @@ export const gateways: Descriptor = {
     return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
   },
 
-  toTenant(gateway, host, { tenant }) {
+  toTenant(gateway, host, view) {
     const known = host['status'] as { conditions?: Condition[]; listeners?: { conditions?: Condition[] }[] } | undefined
     if (known === undefined) return {}
-    const conditions = (of: readonly Condition[] | undefined) => translateConditions(of, host, gateway, tenant)
+    const { renames } = translateSpec(gateway, view).walk
+    const conditions = (of: readonly Condition[] | undefined) =>
+      translateConditions(of, host, gateway, view.tenant, renames)
     const status = {
       ...known,
       ...(known.conditions !== undefined && { conditions: conditions(known.conditions) }),

@@ -104,6 +104,7 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
         continue
       }
       shared = true
+      walk.renames.push({ host: { namespace: source, name }, own: { namespace: parentNamespace, name } })
       parents.push({ own, host: { group, kind, namespace: source, name, ...place } })
       continue
     }
@@ -111,6 +112,10 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
     const host = view.hostName('Gateway', parentNamespace, name)
     // The route is reconciled again when the Gateway is on the host.
     if (host === undefined) continue
+    walk.renames.push({
+      host: { namespace: placement.namespace(parentNamespace), name: host },
+      own: { namespace: parentNamespace, name },
+    })
     const open = listAcceptingListeners(gateway, namespace, view)
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
     if (sections.length === 0)
@@ -198,7 +203,9 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
     toTenant(route, host, view) {
       const hostParents = (host['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
       const before = (route['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
-      const { parents } = resolveParents(route, view)
+      const { parents, walk } = resolveParents(route, view)
+      const { parentRefs: _, ...rest } = route['spec'] as Record<string, unknown>
+      spec(rest, 'spec', walk)
       const parentNamespace = host.metadata.namespace!
       const found: Parent[] = []
       for (const one of hostParents) {
@@ -209,7 +216,7 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
         found.push({
           ...one,
           parentRef: own,
-          conditions: translateConditions(one.conditions, host, route, view.tenant),
+          conditions: translateConditions(one.conditions, host, route, view.tenant, walk.renames),
         })
       }
       const namespace = route.metadata.namespace!
