@@ -4,25 +4,24 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { systemClock } from '../client/clock.ts'
 import { MultiNamespaceClient } from '../client/middleware/multi-namespace.ts'
 import type { Log } from '../controllers/contract.ts'
-import { HOST_RESTORED_REASON } from '../manager/leader-election/elector.ts'
 import type { Manager } from '../manager/manager.ts'
 import type { ManagerSetup } from '../manager/setup.ts'
-import { CliError, exitCodes, toCliError } from '../operations/errors.ts'
+import { toCliError } from '../operations/errors.ts'
 import { makeDataDir } from '../operations/paths.ts'
 import type { LabeledHost } from '../operations/virtual-clusters.ts'
 import type { Store } from '../store/contract.ts'
-import type { PostgresOptions } from '../store/postgres.ts'
 import { createHostCheck, createStoreCheck } from './checks.ts'
 import { optimizeEarly } from './early-optimization.ts'
 import { registerHealthMetrics } from './health-metrics.ts'
 import { createHostVersionCheck } from './host-version.ts'
+import { openManagerStore, type StoreSettings } from './manager-store.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from './metrics.ts'
 import { POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, type Pod } from './pod.ts'
 import { serveProbes, type Check } from './probes.ts'
 
 export type ManagerSettings = Omit<ManagerSetup, 'host' | 'connection' | 'runtime' | 'log' | 'store'> & {
   readonly dataDir: string
-  readonly store: 'sqlite' | 'memory' | PostgresOptions
+  readonly store: StoreSettings
 }
 
 type ManagedHost = LabeledHost & AsyncDisposable
@@ -52,11 +51,10 @@ interface ServeOptions {
 
 /** Runs one manager after another until `ended` resolves. @throws CliError */
 export async function serveManager(options: ServeOptions): Promise<void> {
-  const { settings, pod, probePort, log } = options
+  const { pod, probePort, log } = options
   const health: Health = { isReady: false, hasRun: false, host: await options.openHost(), localStore: undefined }
   const started: Check = { name: 'started', problem: () => (health.isReady ? undefined : 'the manager is starting') }
   const hostCheck: Check = { name: 'host', problem: () => createHostCheck(health.host).problem() }
-  // No probe depends on a database: a restart cannot repair it, and would lose the memory that serves reads.
   const stored = createStoreCheck(() => health.localStore, 'readiness')
   const alive = createStoreCheck(() => health.localStore, 'liveness')
   const probes =
@@ -71,75 +69,58 @@ export async function serveManager(options: ServeOptions): Promise<void> {
   // A store that cannot be opened must end the process.
   probes?.unref()
   for (;;) {
-    const lost = await serve(options, health)
-    if (lost === undefined) break
-    const isSole = typeof settings.store === 'string'
-    if (isSole && lost !== HOST_RESTORED_REASON)
-      throw new CliError(`${lost}: two managers must not use the same stored data`, exitCodes.failed)
+    const restart = await serve(options, health)
+    if (restart === undefined) break
     // Nothing of the previous manager is reused, because its data and its caches of the host may be out of date.
-    log.warn(`${lost}; ${isSole ? 'starting' : 'joining the replicas'} again`)
+    log.warn(restart)
     health.host = await options.openHost()
   }
   probes?.close()
 }
 
-/** Runs a manager on `health.host`, which it closes. Resolves with the reason if the manager has lost its data to another. */
+/** Runs a manager on `health.host`, which it closes. Resolves with a message if another manager must follow. */
 async function serve(
   { settings, pod, metricsPort, namespaces, log, ended, onReady }: ServeOptions,
   health: Health,
 ): Promise<string | undefined> {
   await using host = health.host
-  const [{ Runtime }, { openStore }, { createManager }, { REGISTRY_KEYSPACE }] = await Promise.all([
+  const [{ Runtime }, { createManager }] = await Promise.all([
     import('../cluster/runtime/runtime.ts'),
-    import('../cluster/storage/store.ts'),
     import('../manager/setup.ts'),
-    import('../manager/state/registry.ts'),
   ])
-  const { dataDir, store: chosen } = settings
+  const { dataDir } = settings
   makeDataDir(dataDir)
   const lost = Promise.withResolvers<string>()
-  const databases = typeof chosen === 'string' ? undefined : await import('./manager-database.ts')
-  const onFenced = (reason: string): void => manager.coordinator.evict(reason)
-  await using database =
-    typeof chosen === 'string'
-      ? undefined
-      : await databases!.connectDatabase({
-          dataDir,
-          settings: chosen,
-          log,
-          waits: pod !== undefined || health.hasRun,
-          ended,
-          onLost: onFenced,
-        })
-  const store = typeof chosen === 'string' ? chosen : database
-  if (store === undefined) return undefined
-  const opened =
-    typeof store === 'string'
-      ? (health.localStore = await openStore({ store, dataDir, essentialKeyspace: REGISTRY_KEYSPACE }))
-      : store.store
-  const runtime = new Runtime({ log, store: opened })
+  await using opened = await openManagerStore(settings.store, {
+    dataDir,
+    log,
+    waits: pod !== undefined || health.hasRun,
+    ended,
+    onLost: (reason): void => manager.coordinator.evict(reason),
+  })
+  if (opened === undefined) return undefined
+  health.localStore = opened.probed
+  const runtime = new Runtime({ log, store: opened.store })
   const [first, ...others] = namespaces
   const home = first ?? pod?.namespace
-  // A replica that has left may have been the last one that wrote with an old encryption key.
-  const maintain = (): void => void (database && databases!.maintainDatabase(database, log))
   const manager: Manager = createManager({
     ...settings,
     host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
     ...(home !== undefined && { namespace: home }),
     onLost: lost.resolve,
-    onPeerGone: maintain,
+    onPeerGone: () => opened.maintain(),
     ownsProcess: true,
     ...(pod !== undefined && { pod }),
     connection: host.connection,
     runtime,
     log,
-    store,
+    store: opened.setup,
   })
   const hostVersion = createHostVersionCheck(runtime.registry, host, log)
   const updateHealth = registerHealthMetrics(runtime.registry, {
     host: createHostCheck(host),
     hostVersion,
-    store: database === undefined ? createStoreCheck(() => opened, 'readiness') : undefined,
+    store: opened.probed && createStoreCheck(() => opened.probed, 'readiness'),
     dataDir,
     steady: systemClock.steady,
   })
@@ -149,15 +130,14 @@ async function serve(
   const waiting = new AbortController()
   const start = async (): Promise<void> => {
     if (pod !== undefined || health.hasRun) await waitForHost(host, log, waiting.signal)
-    // Clients wait while a replica starts the clusters that are handed to it, and cold code is ten times slower.
-    if (database !== undefined && !health.hasRun) await (await import('./warm-up.ts')).warmUp()
+    if (!health.hasRun) await opened.warmUp()
     // The warning also helps to explain a start that fails.
     await Promise.all([hostVersion.problem(), manager.start()])
     if (waiting.signal.aborted) return
     optimizeEarly()
     health.isReady = health.hasRun = true
     onReady(host)
-    maintain()
+    opened.maintain()
   }
   try {
     const port = metricsPort ?? (pod && POD_LOCAL_METRICS_PORT)
@@ -190,7 +170,7 @@ async function serve(
   // A closed store must not fail the probes of a process that starts again.
   health.localStore = undefined
   await runtime.close()
-  return reason
+  return reason === undefined ? undefined : opened.describeRestart(reason)
 }
 
 /** The interval between checks of an unavailable host. */

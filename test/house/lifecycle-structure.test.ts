@@ -28,6 +28,7 @@ test('only a pass writes the phase', () => {
 
 test('only the set-up knows whether a manager is a replica', () => {
   assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['setup.ts'])
+  assert.doesNotMatch(readFileSync(join(manager, '../serving/manager.ts'), 'utf8'), /database|postgres|typeof/i)
 })
 
 test('a new map by state id or uid belongs into ClusterRuntime', () => {
