@@ -21,7 +21,7 @@ import { countByResource, type ImportOptions, type Inventory, type Report } from
 import { createProgressDisplay, formatReport } from '../import-display.ts'
 import { checkImportable, predictDestination, type Destination } from '../../operations/import/destination.ts'
 import { planImport } from '../../operations/import/plan.ts'
-import { predictObstacles } from '../../operations/import/preflight.ts'
+import { listAssumedClasses, predictObstacles } from '../../operations/import/preflight.ts'
 import type { Host } from '../../operations/virtual-clusters.ts'
 import { openSource, readSource } from '../../operations/import/source.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
@@ -103,6 +103,11 @@ export const command: Command = {
       const failed = [...inventory.failed, ...predictObstacles(plan, options, destination?.storageClasses)]
       const copied = countByResource(plan.stages.flatMap(({ objects }) => objects))
       printReport(input, name, { copied, skipped: plan.skipped, warnings: plan.warnings, failed })
+      const assumed = listAssumedClasses(plan, destination?.storageClasses ?? [])
+      if (assumed.length > 0)
+        printMessage(
+          `note: a dry run cannot read the manager's --rules; if they withhold the StorageClass ${assumed.join(' or ')}, the import stops before it copies an object`,
+        )
       printMessage('dry run: nothing was created')
       return failed.length === 0 ? exitCodes.ok : exitCodes.failed
     }

@@ -7,7 +7,7 @@ import { StatusError } from '../../machinery/status.ts'
 import { createProgressDisplay } from '../../cli/import-display.ts'
 import { predictDestination } from './destination.ts'
 import { planImport } from './plan.ts'
-import { findObstacles, predictObstacles } from './preflight.ts'
+import { findObstacles, listAssumedClasses, predictObstacles } from './preflight.ts'
 import { listAll, readSource, ReadOnlyWire } from './source.ts'
 import { writePlan } from './write.ts'
 
@@ -193,6 +193,7 @@ test('findObstacles names unserved resources and missing StorageClasses, unless 
   const reasons = reasonsOf(await findObstacles(cluster.client, plan(objects, options), options, async () => undefined))
   assert.deepEqual(reasonsOf(predictObstacles(plan(objects, options), options, ['fast'])), reasons)
   assert.deepEqual(Object.keys(reasonsOf(predictObstacles(plan(objects), options, undefined))), ['default/old'])
+  assert.deepEqual(listAssumedClasses(plan(objects, options), ['fast', 'unused']), ['fast'])
   assert.deepEqual(Object.keys(reasons).toSorted(), ['default/db', 'default/old', 'default/typo'])
   assert.match(reasons['default/old'], /--exclude-resources poddisruptionbudgets.policy/)
   assert.match(reasons['default/db'], /--map-storage-class gp2=CLASS/)

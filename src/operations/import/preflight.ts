@@ -34,6 +34,12 @@ export function predictObstacles(plan: Plan, options: Mapping, offered: readonly
   ]
 }
 
+/** Returns the StorageClasses of the host that the plan depends on, which the manager's own rules may withhold. Pure. */
+export function listAssumedClasses(plan: Plan, offered: readonly string[]): string[] {
+  const used = new Set(listObjects(plan).flatMap(listStorageClasses))
+  return offered.filter((name) => used.has(name))
+}
+
 /** Only reads. @throws ConnectionError, StatusError */
 export async function findObstacles(
   client: Client,
