@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { StoreError } from '../../store/error.ts'
 import { testServer } from './fixture.ts'
+import { unwritten } from './handler.ts'
 
 const CONFIGMAPS = '/api/v1/namespaces/default/configmaps'
 
@@ -21,4 +23,9 @@ test('a watch of the initial state at a future resourceVersion gets 200 and an E
     watch.lines.map(({ type, object }) => [type, object.code]),
     [['ERROR', 504]],
   )
+})
+
+test('unwritten names the database, and no disk, for the errors of PostgreSQL', () => {
+  for (const code of ['unavailable', 'rejected', 'unknown'] as const)
+    assert.match(unwritten(new StoreError(code, '')).message, /^(?!.*disk).*the database/)
 })
