@@ -9,6 +9,7 @@ import { predictDestination } from './destination.ts'
 import { planImport } from './plan.ts'
 import { findObstacles, listAssumedClasses, predictObstacles } from './preflight.ts'
 import { listAll, readSource, ReadOnlyWire } from './source.ts'
+import { rehearseStart, startCluster } from './steps.ts'
 import { writePlan } from './write.ts'
 
 const OPTIONS = {
@@ -286,6 +287,21 @@ test('predictDestination applies the named or the default class, and rejects one
   assert.deepEqual(await predict('new', 'own'), { spec: { className: 'own', nodes: 'own' }, storageClasses: [] })
   await assert.rejects(predict('new', 'forks'), /the class "forks" forks one/)
   await assert.rejects(predict('new', 'pauses'), /spec\.paused/)
+})
+
+test('startCluster and rehearseStart ask for a resume of a paused, incomplete import', async () => {
+  await using cluster = await createCluster({ nodes: 0 })
+  await cluster.manager()
+  const metadata = { name: 'a', namespace: 'default', annotations: { 'tenantry.dev/importing-from': 'a' } }
+  const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata, spec: {} }
+  await cluster.client.create(
+    resources.virtualclusters,
+    { ...object, spec: { paused: true } },
+    { namespace: 'default' },
+  )
+  const host = { client: cluster.client, notify() {}, again: String }
+  for (const start of [startCluster, rehearseStart])
+    await assert.rejects(start(host, object, 60), { message: /because it is paused/, hint: /resume default\/a/ })
 })
 
 test('readSource reports a resource that it may not list, and rejects a misspelt exclusion', async () => {

@@ -32,7 +32,11 @@ export async function startCluster(host: Host, object: VirtualCluster, seconds: 
     host.notify(`virtual cluster "${name}" created`)
   } catch (error) {
     if (!isReason(error, 'AlreadyExists')) throw explainRejection(error, host, object)
-    checkContinuable(await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }), object)
+    checkContinuable(
+      host,
+      await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }),
+      object,
+    )
     host.notify(`continuing the incomplete import into virtual cluster "${name}", whose spec stays as it is`)
   }
   const managerWarning = await checkManagerLease(host.client)
@@ -45,13 +49,19 @@ export async function startCluster(host: Host, object: VirtualCluster, seconds: 
   throw createForkingClassError(cluster.spec.className!)
 }
 
-function checkContinuable({ metadata }: VirtualCluster, wanted: VirtualCluster): void {
+function checkContinuable(host: Host, { metadata, spec }: VirtualCluster, wanted: VirtualCluster): void {
   const source = wanted.metadata.annotations![IMPORT_ANNOTATION]
   if (metadata.annotations?.[IMPORT_ANNOTATION] !== source || metadata.deletionTimestamp !== undefined)
     throw new PredictedFailureError(
       `virtual cluster "${metadata.name!}" already exists in namespace "${metadata.namespace!}"`,
       exitCodes.failed,
       'An import never changes another virtual cluster. Choose another name, or delete the existing one first.',
+    )
+  if (spec.paused === true)
+    throw new PredictedFailureError(
+      `cannot continue the import into virtual cluster "${metadata.name!}", because it is paused`,
+      exitCodes.failed,
+      `Run "${host.again(`resume ${metadata.namespace!}/${metadata.name!}`)}", and import again.`,
     )
 }
 
@@ -66,7 +76,7 @@ export async function rehearseStart(host: Host, object: VirtualCluster): Promise
   } catch (error) {
     if (isReason(error, 'AlreadyExists')) {
       const existing = await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
-      checkContinuable(existing, object)
+      checkContinuable(host, existing, object)
       return existing
     }
     if (error instanceof MissingNamespaceError) {
