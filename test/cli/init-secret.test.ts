@@ -184,7 +184,7 @@ test('an upgrade fails if its initial content fails, in the library and in the c
   assert.equal(code, 1)
 })
 
-test('restoreBackup names newer initial content, and a Secret that was deleted with its cluster', async () => {
+test('restoreBackup names newer initial content, a deleted Secret, and credentials that are valid again', async () => {
   const file = join(directory, 'g.backup')
   await library.backupVirtualCluster(await createVirtualCluster({ host, name: 'g', init }), file)
   const [backup] = await selectBackups(file, file, [])
@@ -199,9 +199,9 @@ test('restoreBackup names newer initial content, and a Secret that was deleted w
     init: { manifests: [manifest('mail')] },
     upgrade: true,
   })
-  assert.match(await restore(), /changed since the backup are applied/)
+  assert.match(await restore(), /^(?!.*revoked).*changed since the backup are applied/)
   await cluster[Symbol.asyncDispose]()
-  assert.match(await restore(), /Secret "g-init-\w+".*--upgrade/)
+  assert.match(await restore(), /Secret "g-init-\w+".*--upgrade.*revoked since.*rotate-credentials/)
 })
 
 test('convert and a client dry run warn of the content that they print', async () => {

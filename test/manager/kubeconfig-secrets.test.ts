@@ -86,6 +86,7 @@ describe('spec.kubeconfigSecrets', () => {
     const old = await read()
     const { code, stderr } = await manager.cli.run('rotate-credentials a')
     assert.equal(code, 0, stderr)
+    assert.match(stderr, /spec\.kubeconfigSecrets gets new credentials/)
     await eventually('new credentials', async () => (await read()).clientCertificate !== old.clientCertificate)
     await use('a', await read())
     await assert.rejects(use('a', old))

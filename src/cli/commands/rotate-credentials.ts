@@ -30,7 +30,9 @@ export const command: Command = {
         throw toCliError(error, `cannot rotate the credentials of virtual cluster "${name}"`)
       }),
     )
-    printMessage('service account tokens and the certificates of nodes and other users stay valid')
+    printMessage(
+      'spec.kubeconfigSecrets gets new credentials too; other service account tokens and the certificates of nodes and other users stay valid',
+    )
     return exitCodes.ok
   },
 }

@@ -122,6 +122,10 @@ export async function restoreBackup(
     host.notify(`warning: ${key} was not restored, because it exceeds the limit on the size or nesting of an object`)
   await printInitNotes(host, now, target.created)
   printExpiryNotice(host, now)
+  if (target.created && !copy)
+    host.notify(
+      `note: the kubeconfigs from the time of the backup are valid, even if they were revoked since; to revoke them, run "${host.again(`rotate-credentials ${namespace}/${name}`)}"`,
+    )
   if (target.created && !copy && claims > 0 && !newVolumes)
     host.notify(
       `note: claims whose volumes are missing on this host are Lost; restore with ${settings.newVolumesOption ?? '--new-volumes'} to provision empty volumes for them`,
