@@ -94,9 +94,11 @@ for (const [version, programs, install] of [
     { skip: skipWithout(programs, version, install) },
     async (t) => {
       const storeLimits = { limitBytes: 64 << 20, maxMemoryBytes: Infinity, budgetBytes: Infinity }
+      let isStarting = false
       await using adapted = await startOnAdapter(programs!, {
         podGuard: createPodGuard({ isolation: { podSecurity: 'baseline', quota: { pods: '3' } }, rules: defaultRules }),
         storeLimits,
+        identifyWriter: () => (isStarting ? 'server' : 'client'),
         webhookConfiguration: { metadata: { name: 'tenantry' } },
       })
       const { adapter, plane } = adapted
@@ -273,7 +275,9 @@ for (const [version, programs, install] of [
         })
         await send('POST', MAPS, { metadata: { name: 'kept', finalizers: ['example.com/a'] } })
         storeLimits.limitBytes = 1
+        isStarting = true
         await plane.restart()
+        isStarting = false
         assertDenied(await send('POST', MAPS, { metadata: { name: 'c' } }), /^403 .* exceeded store limit/)
         assert.equal((await send('DELETE', `${MAPS}/kept`)).code, 200)
         assert.equal((await patch(`${MAPS}/kept`, { metadata: { finalizers: null } })).code, 200)

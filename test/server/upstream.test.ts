@@ -72,6 +72,7 @@ for (const version of UPSTREAM_VERSIONS) {
   suite(`a cluster with kube-apiserver ${version}`, { skip }, () => {
     const runtime = new Runtime({ log: silentLog, store: memoryStore() })
     const audited: KubeObject[] = []
+    const storeLimits = { limitBytes: 64 << 20, maxMemoryBytes: Infinity, budgetBytes: Infinity }
     const clients: HttpsClient[] = []
     /** The ports of the test's servers on ALLOWED, by the name of their Service. */
     const backends = new Map<string, number>()
@@ -99,6 +100,7 @@ for (const version of UPSTREAM_VERSIONS) {
         {
           egress: { allowed: [`${ALLOWED}/32`], outside: false },
           services,
+          storeLimits,
           tokenGrants: [GRANT],
           podGuard: {
             findRejection: ({ spec }) => (spec.hostPID === true ? 'hostPID is denied' : undefined),
@@ -350,6 +352,46 @@ for (const version of UPSTREAM_VERSIONS) {
         async () => (await admin.list(resources.customresourcedefinitions)).items.length === 0,
       )
       await assertRejected(() => cluster.client.raw('GET', '/apis/example.com/v1/things'), /^404 /)
+    })
+
+    test('a mirrored CRD is established, and no user name lets a tenant write its status', async () => {
+      const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+      const spec = { group: 'host.example.com', scope: 'Cluster', names: { plural: 'things', kind: 'Thing' }, versions }
+      const metadata = { name: 'things.host.example.com', annotations: { 'tenantry.dev/view': 'host' } }
+      await cluster.client.create(resources.customresourcedefinitions, { metadata, spec })
+      await eventually('the CRD is served', () => admin.raw('GET', '/apis/host.example.com/v1/things'))
+      using send = createRawSender(cluster.kubeconfig)
+      const loopbackUser = { 'impersonate-user': 'system:apiserver', 'impersonate-group': 'system:masters' }
+      for (const as of [{}, loopbackUser]) {
+        const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${metadata.name}/status`
+        const { status, body } = await send(path, {
+          method: 'PATCH',
+          headers: { 'content-type': 'application/merge-patch+json', ...as },
+          body: JSON.stringify({ status: { acceptedNames: { shortNames: ['t'] } } }),
+        })
+        assert.match(`${status} ${body.toString()}`, /^403 .*status\.acceptedNames is mirrored/)
+      }
+    })
+
+    test('a full store has headroom for the controllers and for a restart, but not for their names', async (t) => {
+      t.after(() => (storeLimits.limitBytes = 64 << 20))
+      storeLimits.limitBytes = 1
+      for (const fieldManager of ['kube-apiserver', 'kube-controller-manager'])
+        await assertRejected(
+          () => admin.create(resources.configmaps, { metadata: { name: 'forged' } }, { ...at, fieldManager }),
+          /^403 .*exceeded store limit/,
+        )
+      const role = 'system:heapster'
+      await admin.delete(resources.clusterroles, role)
+      process.kill(findChild('kube-apiserver')!.pid, 'SIGKILL')
+      await eventually('kube-apiserver has created its role again', () => admin.get(resources.clusterroles, role))
+      storeLimits.limitBytes = 64 << 20
+      const service = { metadata: { name: 'full' }, spec: { ports: [{ port: 80 }] } }
+      await admin.create(resources.services, service, at)
+      const grown = { spec: { selector: { app: 'none' } } }
+      storeLimits.limitBytes = 1
+      await cluster.client.patch(resources.services, 'full', { type: 'merge', body: grown }, at)
+      await eventually('the Service has Endpoints', () => admin.get(resources.endpoints, 'full', at))
     })
 
     test('the audit event of a forwarded request has its bodies and its decision', async () => {

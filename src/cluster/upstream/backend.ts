@@ -44,6 +44,10 @@ export class Backend {
     maxSockets: MAX_SHORT_CONNECTIONS,
   })
 
+  get isReady(): boolean {
+    return this.#isReady
+  }
+
   setKeys({ ca, frontProxy }: LocalKeys): void {
     this.#context = createSecureContext({ ca: ca.certificate, cert: frontProxy.certificate, key: frontProxy.key })
   }

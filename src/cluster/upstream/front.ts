@@ -9,12 +9,20 @@ import { recordRequest } from './audit.ts'
 import { addMetricsGroup, METRICS_GROUP, METRICS_VERSION } from './discovery.ts'
 import type { Forwarded, Forwarder } from './forward.ts'
 import { isOwnRequest } from './routes.ts'
+import type { Origin, Writers } from './writers.ts'
 
 const METRICS_PATH = `/apis/${METRICS_GROUP}`
 const METRICS_VERSION_PATH = `${METRICS_PATH}/${METRICS_VERSION}`
 
-/** @param renderMetrics returns the text that is appended to `/metrics` */
-export function createFront(http: HandlerOptions, forwarder: Forwarder, renderMetrics: () => string): UpstreamFront {
+export interface FrontOptions {
+  readonly http: HandlerOptions
+  readonly forwarder: Forwarder
+  readonly writers: Writers
+  /** Returns the text that is appended to `/metrics`. */
+  renderMetrics(this: void): string
+}
+
+export function createFront({ http, forwarder, writers, renderMetrics }: FrontOptions, origin: Origin): UpstreamFront {
   const { api } = http
   /** A tenant can replace the API with a CRD or an APIService. */
   const servesMetrics = (): boolean =>
@@ -31,6 +39,7 @@ export function createFront(http: HandlerOptions, forwarder: Forwarder, renderMe
       if (decision !== undefined) annotateDecision(reply.audit!, decision)
       const body = decision?.allowed === true ? await recordRequest(api.catalog, info, reply) : undefined
       const listsGroups = info.verb === 'get' && (info.path === '/apis' || info.path === '/apis/')
+      using _write = writers.track(origin, info)
       await forwarder.forward({
         user: attributes.user,
         reply,

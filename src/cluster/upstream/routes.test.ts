@@ -9,7 +9,7 @@ function isOwn(line: string): boolean {
   return isOwnRequest(parseRequest(method, path, new Query('')))
 }
 
-test('isOwnRequest keeps connections to pods and nodes, tokens, and writes of Services', () => {
+test('isOwnRequest keeps connections to pods and nodes, tokens, and writes of Services and of the status of CRDs', () => {
   for (const line of [
     ...['log', 'exec', 'attach', 'portforward', 'proxy/x'].map((rest) => `GET /api/v1/namespaces/a/pods/b/${rest}`),
     'OPTIONS /api/v1/nodes/a/proxy/pods',
@@ -22,6 +22,7 @@ test('isOwnRequest keeps connections to pods and nodes, tokens, and writes of Se
     'POST /api/v1/namespaces/a/services',
     'DELETE /api/v1/namespaces/a/services',
     'PATCH /api/v1/namespaces/a/services/b/status',
+    'PUT /apis/apiextensions.k8s.io/v1/customresourcedefinitions/a/status',
   ])
     assert.ok(isOwn(line), line)
 })
@@ -29,6 +30,7 @@ test('isOwnRequest keeps connections to pods and nodes, tokens, and writes of Se
 test('isOwnRequest leaves all other requests to kube-apiserver', () => {
   for (const line of [
     'GET /version',
+    'PUT /apis/apiextensions.k8s.io/v1/customresourcedefinitions/status',
     'GET /api/v1/services',
     'POST /api/v1/namespaces/proxy/pods',
     'GET /api/v1/namespaces/a/pods/exec',

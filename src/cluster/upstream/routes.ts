@@ -14,6 +14,8 @@ export function isOwnRequest({ path, verb, resource: requested }: RequestInfo): 
   // Only the own server knows the tokens, and the roles of limited kubeconfigs.
   if (group === 'authentication.k8s.io') return true
   if (group === 'authorization.k8s.io') return resource === 'selfsubjectrulesreviews'
+  // The etcd adapter cannot tell a tenant from the controllers that establish a mirrored CRD.
+  if (group === 'apiextensions.k8s.io') return !READS.has(verb) && (subresource !== '' || AMBIGUOUS_PATH.test(path))
   if (group !== '') return false
   // The host assigns the addresses of Services.
   if (resource === 'services' && !READS.has(verb)) return true

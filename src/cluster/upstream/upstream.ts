@@ -32,6 +32,7 @@ import { createFront } from './front.ts'
 import { buildWebhookConfiguration, GuardWebhook } from './guard-webhook.ts'
 import { removeOnExit, type Program } from './program.ts'
 import { findUnsupportedOption } from './supported.ts'
+import { Writers, type Origin } from './writers.ts'
 
 const START_TIMEOUT_MS = 120_000
 const START_CHECK_INTERVAL_MS = 250
@@ -51,6 +52,7 @@ export class Upstream implements UpstreamServer {
   readonly #parts: UpstreamParts
   readonly #backend = new Backend()
   readonly #forwarder = new Forwarder(this.#backend)
+  readonly #writers = new Writers(() => this.#backend.isReady)
   readonly #resources = new AsyncDisposableStack()
   readonly #startFailure = Promise.withResolvers<Error>()
   #adapter: EtcdAdapter | undefined
@@ -61,8 +63,7 @@ export class Upstream implements UpstreamServer {
     this.#options = options
     this.#kubernetes = options.kubernetes!
     this.#parts = parts
-    const front = createFront(parts.http, this.#forwarder, () => this.#adapter!.renderMetrics())
-    this.http = extend(parts.http, { upstream: front })
+    this.http = this.#buildHandlerOptions('client')
     this.#resources.defer(() => this.#backend.close())
   }
 
@@ -106,13 +107,21 @@ export class Upstream implements UpstreamServer {
     return this.#resources.disposeAsync()
   }
 
+  #buildHandlerOptions(origin: Origin): HandlerOptions {
+    const { http } = this.#parts
+    const renderMetrics = (): string => this.#adapter!.renderMetrics()
+    const front = createFront({ http, forwarder: this.#forwarder, writers: this.#writers, renderMetrics }, origin)
+    return extend(http, { upstream: front })
+  }
+
   async #openSockets(folder: string, keys: LocalKeys): Promise<void> {
     const { api, podPolicy, egress } = this.#parts
     const socketPath = join(folder, FILES.etcdSocket)
     const webhookConfiguration = buildWebhookConfiguration(keys.ca.certificate)
     const { runtime } = this.#options
+    const identifyWriter = (prefix: string) => this.#writers.identify(prefix)
     this.#adapter = this.#resources.use(
-      await startEtcdAdapter({ socketPath, registry: api, podPolicy, runtime, webhookConfiguration }),
+      await startEtcdAdapter({ socketPath, registry: api, podPolicy, identifyWriter, runtime, webhookConfiguration }),
     )
     const toServices = createServiceConnect(api.range, egress.services, egress.dialer)
     this.#resources.use(await startEgressProxy(join(folder, FILES.serviceEgressSocket), toServices))
@@ -126,7 +135,9 @@ export class Upstream implements UpstreamServer {
   async #listenForControllers({ ca, serving }: LocalKeys, port: number): Promise<Listener> {
     const listener = await listen({
       credentials: { cert: serving.certificate, key: serving.key, clientCa: ca.certificate },
-      handler: createHandler(extend(this.http, { activity: undefined, compresses: false })),
+      handler: createHandler(
+        extend(this.#buildHandlerOptions('controller'), { activity: undefined, compresses: false }),
+      ),
       host: LOOPBACK,
       port,
     })

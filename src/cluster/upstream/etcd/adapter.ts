@@ -21,7 +21,7 @@ import { StoreError } from '../../../store/error.ts'
 import { memoryStore } from '../../../store/memory.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import { GrpcCall, GrpcCode, GrpcError } from './grpc.ts'
-import { WriteGuards, type GuardedPolicy, type GuardedRegistry } from './guards.ts'
+import { WriteGuards, type GuardedPolicy, type GuardedRegistry, type IdentifyWriter } from './guards.ts'
 import { KeyMap } from './keys.ts'
 import { registerEtcdFailures } from './metrics.ts'
 import { readRange } from './read.ts'
@@ -36,6 +36,8 @@ export interface EtcdAdapterOptions {
   readonly socketPath: string
   readonly registry: GuardedRegistry & Pick<Registry, 'range' | 'catalog' | 'events'>
   readonly podPolicy: GuardedPolicy
+  /** Decides the headroom of a write on a full store. */
+  readonly identifyWriter: IdentifyWriter
   readonly runtime: Pick<Runtime, 'log' | 'now'>
   /** A MutatingWebhookConfiguration that kube-apiserver reads like a stored one, and that nobody can write. @default none */
   readonly webhookConfiguration?: KubeObject
@@ -77,7 +79,7 @@ export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<Etc
     range,
     keys: new KeyMap(range, registry.catalog, await scratch.open('private')),
     fixed: webhookConfiguration && createWebhookEntry(webhookConfiguration, range.identity),
-    guards: new WriteGuards(registry, options.podPolicy),
+    guards: new WriteGuards(registry, options.podPolicy, options.identifyWriter),
     events: registry.events,
     signal: stopping.signal,
   }

@@ -13,12 +13,15 @@ import { PodPolicy } from '../../apiserver/registry.ts'
 import { silentLog } from '../../log.ts'
 import { openRange } from '../../storage/keyspace.ts'
 import { startEtcdAdapter, type EtcdAdapter } from './adapter.ts'
+import type { IdentifyWriter } from './guards.ts'
 
 export interface TestAdapterOptions {
   readonly store?: Store
   readonly podGuard?: PodGuard
   readonly storeLimits?: StoreLimits
   readonly webhookConfiguration?: KubeObject
+  /** @default every write is a client's */
+  readonly identifyWriter?: IdentifyWriter
   readonly now?: () => number
 }
 
@@ -47,6 +50,7 @@ export async function startTestAdapter(options: TestAdapterOptions = {}): Promis
       socketPath,
       registry: own.api,
       podPolicy,
+      identifyWriter: options.identifyWriter ?? (() => 'client'),
       runtime,
       ...(webhookConfiguration !== undefined && { webhookConfiguration }),
     })

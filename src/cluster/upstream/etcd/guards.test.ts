@@ -10,6 +10,7 @@ import type { Range } from '../../../store/contract.ts'
 import { IDENTITY_KEY } from '../../pki/identity.ts'
 import { EtcdClient } from './client-fixture.ts'
 import { startTestAdapter, type TestAdapterOptions } from './fixture.ts'
+import type { Writer } from './guards.ts'
 
 const PODS = '/registry/pods/default/'
 const CRDS = '/registry/apiextensions.k8s.io/customresourcedefinitions/'
@@ -245,6 +246,17 @@ test('the controllers of Kubernetes can write the status of a mirrored CRD, and 
   )
 })
 
+test('nobody can write the status of a mirrored ServiceCIDR', async (t) => {
+  const { etcd, range } = await start(t)
+  const type = { kind: 'ServiceCIDR', apiVersion: 'networking.k8s.io/v1' }
+  await store(range, 'networking.k8s.io/servicecidrs//a', { ...type, metadata: { name: 'a', ...MIRRORED } })
+  const status = { conditions: [{ type: 'Ready', status: 'False' }] }
+  await assertRejects(
+    etcd.update('/registry/servicecidrs/a', (object) => (object['status'] = status)),
+    /^403 .* status\.conditions is mirrored/,
+  )
+})
+
 test('the limits of the own API server on CRDs and policies apply', async (t) => {
   const { etcd } = await start(t)
   const definition = crd('things', 'example.com')
@@ -296,7 +308,8 @@ test('the status of the quota view and the events of the repair loops are acknow
 
 test("the store limit rejects growth, but neither deletions nor kube-apiserver's own objects", async (t) => {
   const storeLimits = { limitBytes: 1 << 20, maxMemoryBytes: Infinity, budgetBytes: Infinity }
-  const { etcd } = await start(t, { storeLimits })
+  let writer: Writer = 'client'
+  const { etcd } = await start(t, { storeLimits, identifyWriter: () => writer })
   const create = (name: string, size: number, manager = 'kubectl') => {
     const metadata = { name, namespace: 'default', finalizers: ['example.com/a'], managedFields: [{ manager }] }
     return etcd.write(`/registry/secrets/default/${name}`, core('Secret', metadata, { type: 'x'.repeat(size) }))
@@ -307,13 +320,19 @@ test("the store limit rejects growth, but neither deletions nor kube-apiserver's
   await assertRejects(create('b', 1 << 20), full)
   storeLimits.limitBytes = 1000
   await assertRejects(create('b', 1), full)
-  await assertRejects(create('b', 1, 'kube-controller-manager'), full)
+  for (const manager of ['kube-apiserver', 'api-priority-and-fairness-config-producer-v1'])
+    await assertRejects(create('b', 1, manager), full)
   await assertRejects(
     etcd.update(key, (object) => (object['type'] += 'x'.repeat(100))),
     full,
   )
-  assert.ok((await create('b', 1, 'kube-apiserver')).succeeded)
-  await assertRejects(create('c', 3 << 20, 'kube-apiserver'), full)
+  writer = 'controller'
+  await assertRejects(create('b', 1), full)
+  assert.ok((await etcd.update(key, (object) => (object['type'] += 'x'.repeat(100)))).succeeded)
+  writer = 'server'
+  assert.ok((await create('b', 1)).succeeded)
+  await assertRejects(create('c', 3 << 20), full)
+  writer = 'client'
   const { revision } = await etcd.update(key, ({ metadata }) => Object.assign(metadata, DELETED))
   assert.ok((await etcd.write(key, undefined, revision)).succeeded)
 })

@@ -35,22 +35,33 @@ export interface Change {
   readonly old: KubeObject | undefined
 }
 
+/** Who causes a write: kube-apiserver while it starts, kube-controller-manager, or anybody else. */
+export type Writer = 'server' | 'controller' | 'client'
+/** @param prefix the key prefix of the written resource */
+export type IdentifyWriter = (prefix: string) => Writer
+
 export type GuardedRegistry = Pick<Registry, 'state' | 'limiter'>
 export type GuardedPolicy = Pick<PodPolicy, 'guard' | 'ledger'>
 
 const TENANT: UserInfo = { name: 'system:apiserver', groups: [] }
 const PODS = 'core/pods/'
 const CRDS = 'apiextensions.k8s.io/customresourcedefinitions/'
-/** The controllers of Kubernetes write the status of these resources, even if an object is mirrored from the host. */
-const CONTROLLED_STATUS: ReadonlySet<string> = new Set([CRDS, 'networking.k8s.io/servicecidrs/'])
+/** On a full store, kube-apiserver does not start without its own objects, and Services need their endpoints. */
+const HEADROOM_USERS: Readonly<Record<Writer, UserInfo>> = {
+  server: SYNCER_USER,
+  controller: PROCESS_USER,
+  client: TENANT,
+}
 
 export class WriteGuards {
   readonly #registry: GuardedRegistry
   readonly #policy: GuardedPolicy
+  readonly #identifyWriter: IdentifyWriter
   readonly #chain: AdmissionChain
   readonly #state: ClusterState
 
-  constructor(registry: GuardedRegistry, policy: GuardedPolicy) {
+  constructor(registry: GuardedRegistry, policy: GuardedPolicy, identifyWriter: IdentifyWriter) {
+    this.#identifyWriter = identifyWriter
     this.#registry = registry
     this.#policy = policy
     const { ledger } = policy
@@ -92,13 +103,8 @@ export class WriteGuards {
     const [request] = this.#listRequests(change) as [AdmissionRequest]
     const encode = createEncoder(change.object)
     if (request.operation === 'DELETE') return encode
-    const { object, old } = request
     this.#chain.reserve(request)
-    const call: Call = {
-      get user() {
-        return findHeadroomUser(object, old)
-      },
-    }
+    const call: Call = { user: HEADROOM_USERS[this.#identifyWriter(change.resource.prefix)] }
     return this.#registry.limiter?.guard(call, request, change.key, change.previous, encode) ?? encode
   }
 
@@ -110,7 +116,8 @@ export class WriteGuards {
     if (old === undefined) return [{ ...base, operation: 'CREATE', subresource: '', object: subject }]
     const deletion: AdmissionRequest = { ...base, operation: 'DELETE', subresource: '', object: old }
     if (object === undefined || marksForDeletion(object, old)) return [deletion]
-    if (CONTROLLED_STATUS.has(resource.prefix)) base.old = { ...old, status: object['status'] }
+    // Only kube-apiserver's own controllers get here with the status of a CRD: see ../routes.ts.
+    if (resource.prefix === CRDS) base.old = { ...old, status: object['status'] }
     return inferSubresources(resource, object, old).map((subresource) => ({
       ...base,
       operation: 'UPDATE',
@@ -164,16 +171,4 @@ function inferSubresources({ prefix }: ServedResource, object: KubeObject, old: 
   if (changed.length !== 1 || changed[0] !== 'status') found.push('')
   if (changed.includes('status')) found.push('status')
   return found
-}
-
-/**
- * Classifies a write on a full store by its field manager: kube-apiserver does not start without its own objects, and
- * Services need their endpoints. A tenant that uses these names gains only the bounded headroom of the store limit.
- */
-function findHeadroomUser({ metadata }: KubeObject, old: KubeObject | undefined): UserInfo {
-  const before = old?.metadata.managedFields ?? []
-  const changed = metadata.managedFields?.find((one) => !before.some((other) => equalJson(one, other)))
-  const { manager = '' } = (changed ?? {}) as { manager?: string }
-  if (manager === 'kube-apiserver' || manager.startsWith('api-priority-and-fairness-')) return SYNCER_USER
-  return manager === 'kube-controller-manager' ? PROCESS_USER : TENANT
 }
