@@ -21,7 +21,7 @@ import { resources, type KubeObject, type Resource } from '../../src/index.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { assertRejected, at, pod, World } from '../guards/world.ts'
 import { eventually } from '../support/eventually.ts'
-import { skipWithout, UPSTREAM_VERSIONS, findUpstream } from '../support/kubernetes.ts'
+import { KUBERNETES_VERSION, skipWithout, UPSTREAM_VERSIONS, findUpstream } from '../support/kubernetes.ts'
 import { createRawSender } from '../support/raw-request.ts'
 
 const define = (group: string, kind: string, namespaced = false): Resource => ({
@@ -463,6 +463,39 @@ for (const version of UPSTREAM_VERSIONS) {
       await assert.rejects(start(createRuntime(t), { version: 'v1.32.0' }), new RegExp(`kube-apiserver is ${version}`))
       assert.equal(findChild('kube-apiserver'), undefined)
     })
+
+    /** Leaves data of the own API server with a webhook that has no backend. */
+    async function storeFailingWebhook(runtime: Runtime, apiGroups: string[], deletedRole?: string): Promise<void> {
+      await using own = await startCluster({ runtime, id: 'test', name: 'test', logs: () => undefined })
+      await own.client.create(resources.services, { metadata: { name: 'hook' }, spec: { ports: [{ port: 443 }] } }, at)
+      if (deletedRole !== undefined) await own.client.delete(resources.clusterroles, deletedRole)
+      const webhook = {
+        name: 'policy.example.com',
+        clientConfig: { service: { ...at, name: 'hook' } },
+        rules: [{ operations: ['*'], apiGroups, apiVersions: ['*'], resources: ['*'] }],
+        sideEffects: 'None',
+        admissionReviewVersions: ['v1'],
+      }
+      await own.client.create(VALIDATING, { metadata: { name: 'policy' }, webhooks: [webhook] })
+    }
+
+    if (version === KUBERNETES_VERSION) {
+      test('succeeds although a webhook for all resources fails, which then applies to clients', async (t) => {
+        const runtime = createRuntime(t)
+        await storeFailingWebhook(runtime, ['*'])
+        await using cluster = await start(runtime, {})
+        const client = new HttpsClient(parseKubeconfig(cluster.kubeconfig))
+        t.after(() => client.close())
+        const create = () => client.create(resources.configmaps, { metadata: { name: 'a' } }, at)
+        await assertRejected(create, /^500 .*failed calling webhook "policy.example.com"/)
+      })
+
+      test('names the webhook that keeps it from creating a default role', async (t) => {
+        const runtime = createRuntime(t)
+        await storeFailingWebhook(runtime, ['rbac.authorization.k8s.io'], 'system:heapster')
+        await assert.rejects(start(runtime, {}), /^Error: [^.]*\.\d+\.\d+: .* at the webhook policy\.example\.com, /)
+      })
+    }
 
     test('in another container serves the next cluster in the shared folder too', async (t) => {
       using temporary = mkdtempDisposableSync(join(tmpdir(), 'tenantry-'))

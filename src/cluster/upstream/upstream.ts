@@ -31,11 +31,14 @@ import { Forwarder } from './forward.ts'
 import { createFront } from './front.ts'
 import { buildWebhookConfiguration, GuardWebhook } from './guard-webhook.ts'
 import { removeOnExit, type Program } from './program.ts'
+import { explainWebhookRejections, repairIpAddresses, usesIpAddresses } from './start-webhooks.ts'
 import { findUnsupportedOption } from './supported.ts'
 import { Writers, type Origin } from './writers.ts'
 
 const START_TIMEOUT_MS = 120_000
 const START_CHECK_INTERVAL_MS = 250
+/** kube-apiserver exits after 30 seconds of failed writes, and its metrics end with it. */
+const WEBHOOK_CHECK_INTERVAL_MS = 10_000
 
 /** Returns the options with which the rest of the cluster runs. @throws Error for an option that is not supported */
 export async function adaptOptions(options: ClusterOptions, kubernetes: KubernetesOptions): Promise<ClusterOptions> {
@@ -76,6 +79,11 @@ export class Upstream implements UpstreamServer {
     else this.#resources.use(removeOnExit(folder))
     const keys = await loadLocalKeys(folder, identity, runtime.now())
     this.#backend.setKeys(keys)
+    if (usesIpAddresses(this.#kubernetes)) {
+      // A controller gives the Service default/kubernetes its address, which is new in a copy.
+      await runtime.engine.settled(this.#options.id)
+      await repairIpAddresses(this.#parts.api.range, runtime.now())
+    }
     await this.#openSockets(folder, keys)
     const { port: controllersPort } = await this.#listenForControllers(keys, isShared ? SHARED_PORTS.controllers : 0)
     this.#writeFolder = (next) => writeFolder({ folder, identity: next, keys, controllersPort, now: runtime.now() })
@@ -156,9 +164,18 @@ export class Upstream implements UpstreamServer {
       const seconds = START_TIMEOUT_MS / 1000
       this.#fail(new Error(`kube-apiserver is not ready after ${seconds} seconds (${this.#backend.problem}); ${log}`))
     }, START_CHECK_INTERVAL_MS)
+    let rejections: string | undefined
+    const webhookTimer = setInterval(() => {
+      this.#backend.read('/metrics').then(
+        (metrics) => (rejections = explainWebhookRejections(metrics) ?? rejections),
+        () => undefined,
+      )
+    }, WEBHOOK_CHECK_INTERVAL_MS)
     const failure = await Promise.race([this.#backend.waitUntilReady(), this.#startFailure.promise])
     clearInterval(timer)
-    if (failure !== undefined) throw new Error(`cannot start Kubernetes ${version}: ${failure.message}`)
+    clearInterval(webhookTimer)
+    if (failure !== undefined)
+      throw new Error(`cannot start Kubernetes ${version}: ${rejections ? `${rejections}. ` : ''}${failure.message}`)
     // The guards do not know the fields of a newer program.
     const { gitVersion } = parseJson(await this.#backend.read('/version')) as VersionInfo
     if (gitVersion.split(/[-+]/)[0] !== version.split(/[-+]/)[0])
