@@ -27,9 +27,10 @@ test('upstream.yaml and the pinned release', async (t) => {
     assert.deepEqual(listOpenItems(decisions, release, passing), [])
   })
 
-  await t.test('the metric of feature gates reports the defaults', () => {
+  await t.test('the metric of feature gates reports the defaults, and a gate that is not implemented as off', () => {
     const reported = new Map(FEATURES.map(({ name, enabled }) => [name, enabled]))
-    const differing = [...release.featureGates].filter(([name, state]) => reported.get(name) !== state.endsWith('on'))
+    const isOn = (name, state) => state.endsWith('on') && decisions.featureGates[name].decision !== 'not implemented'
+    const differing = [...release.featureGates].filter(([name, state]) => reported.get(name) !== isOn(name, state))
     assert.deepEqual(differing, [], 'update src/apiserver/metrics/features.ts')
   })
 

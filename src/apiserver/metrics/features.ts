@@ -115,6 +115,15 @@ const DEFAULTS: readonly (readonly [stage: string, enabled: boolean, names: read
   ],
 ]
 
+/** These are on upstream, and are reported as off. test/parity/upstream.yaml has the reasons. */
+const NOT_IMPLEMENTED: readonly string[] = words(`
+  AllowUnsafeMalformedObjectDeletion APIServerIdentity ComponentFlagz ComponentStatusz CRDObservedGenerationTracking
+  NativeHistograms NodeControllerLeaseCircuitBreaker NominatedNodeNameForExpectation
+  PersistentVolumeClaimUnusedSinceTime SizeBasedListCostEstimate StaleControllerConsistencyDaemonSet
+  StaleControllerConsistencyHPA StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet
+  StaleControllerConsistencyStatefulSet StorageCapacityScoring StructuredAuthenticationConfigurationEgressSelector
+  StructuredAuthenticationConfigurationJWKSMetrics UnauthenticatedHTTP2DOSMitigation WatchListCompression`)
+
 export const FEATURES: readonly Feature[] = DEFAULTS.flatMap(([stage, enabled, names]) =>
-  names.map((name) => ({ name, stage, enabled })),
+  names.map((name) => ({ name, stage, enabled: enabled && !NOT_IMPLEMENTED.includes(name) })),
 ).toSorted((a, b) => (a.name < b.name ? -1 : 1))
