@@ -56,6 +56,7 @@ export const RESTORE_OPTIONS = defineOptions<RestoreOptions, 'host'>({
   as: {},
   namespace: {},
   newVolumes: {},
+  acceptVersion: {},
   identity: {},
 })
 

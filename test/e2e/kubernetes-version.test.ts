@@ -136,6 +136,7 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
   })
 
   test('a downgrade to the oldest version needs a decision, and keeps the same', { skip: skipOldest }, async () => {
+    await run(`backup red -o ${host.path('newer')}`)
     assert.match((await tryRun(upgrade(`--kubernetes-version ${OLDEST}`))).stderr, /is a downgrade/)
     await patch({ metadata: { annotations: { 'tenantry.dev/accept-version': OLDEST } } })
     await eventually(
@@ -144,6 +145,12 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     )
     await assertServer(OLDEST)
     await assertNothingChanged()
+    const restore = `restore ${host.path('newer')} --timeout 300`
+    assert.match((await tryRun(restore)).stderr, /is a downgrade/)
+    await run(`${restore} --accept-version ${OLDEST}`)
+    await assertServer(OLDEST)
+    await assertNothingChanged()
+    assert.match((await tryRun(restore)).stderr, /is a downgrade/)
     assert.match((await tryRun(upgrade(`--kubernetes-version ${KUBERNETES_VERSION}`))).stderr, /skips a minor version/)
     await run(upgrade('--kubernetes-version='))
     await assertNothingChanged()
@@ -195,6 +202,16 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
       await assertServer(KUBERNETES_VERSION, name)
     }
     await run('delete red green')
+  })
+
+  test('a restore into a new cluster and a fork need the decision for an older version', async () => {
+    for (const command of [`restore ${host.path('backup')} --as older`, 'fork older oldest']) {
+      const words = `${command} --set kubernetes.version=v1.36,paused=true`
+      assert.match((await tryRun(words)).stderr, /is a downgrade/)
+      await run(`${words} --accept-version v1.36`)
+    }
+    assert.equal((await host.get('oldest')).status.dataVersion, KUBERNETES_VERSION)
+    await run('delete older oldest')
   })
 
   test('the library passes the version and the feature gates', { skip: skipOldest }, async () => {

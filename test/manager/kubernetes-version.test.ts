@@ -76,6 +76,20 @@ suite('spec.kubernetes', () => {
     assert.deepEqual([/is a downgrade/.test(message), fork], [true, undefined])
   })
 
+  test('a copy that has never run keeps the version of its data, for its own edits and for its forks', async () => {
+    const kubernetes = { version: 'v1.36' }
+    await host.create('template', { spec: { from: { name: 'red' }, paused: true } })
+    await host.phase('template', 'Paused')
+    await host.create('second', { spec: { from: { name: 'template' }, kubernetes } })
+    assert.match((await waitForCondition('second', 'Ready', 'Invalid')).message, /is a downgrade/)
+    await patch('template', { spec: { kubernetes } })
+    await eventually('the edit is rejected', async () => {
+      const { conditions } = (await host.get('template')).status
+      assert.match(conditions.find(({ type }) => type === 'SpecValid').message, /is a downgrade from v1\.37/)
+      return true
+    })
+  })
+
   test('the previous server serves again when the next one fails, which is not tried a second time', async () => {
     await patch('red', { spec: { kubernetes: { version: KUBERNETES_VERSION } } })
     const { phase, message } = await waitForCondition('red', 'VersionApplied', 'RolledBack')

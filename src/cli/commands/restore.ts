@@ -13,6 +13,7 @@ import { applySetFlags } from '../cluster-manifest.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { locationOptions, readLocationSettings } from '../flags/backup-location.ts'
+import { acceptVersionOption, readVersion } from '../flags/kubernetes.ts'
 import { findCommonNamespace, parseClusterName } from '../cluster-names.ts'
 import { openHost } from '../host.ts'
 import { readNamespaceOption } from '../namespace.ts'
@@ -39,6 +40,7 @@ export const command: Command = {
         'change the saved spec of a virtual cluster that the restore creates, such as isolation.quota.pods=50',
       multiple: true,
     },
+    ...acceptVersionOption,
     'skip-oversized': { type: 'boolean', description: 'leave out objects beyond the limits on size and nesting' },
     identity: {
       type: 'string',
@@ -78,6 +80,7 @@ export const command: Command = {
       namespace,
       newVolumes: input.options['new-volumes'] === true,
       changeSpec: input.options['set'] === undefined ? undefined : (saved: object) => applySetFlags(input, saved),
+      acceptVersion: readVersion(input, 'accept-version'),
       skipOversized: input.options['skip-oversized'] === true,
       timeoutSeconds: readSeconds(input, 'timeout') ?? 120,
     }

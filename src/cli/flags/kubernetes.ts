@@ -22,15 +22,30 @@ export const kubernetesVersionOption: Command['options'] = {
   },
 }
 
-/** Returns the fields of a spec that `--kubernetes-version` changes. @throws CliError */
-export function readKubernetesVersion(input: Input, current: unknown): { readonly kubernetes?: object } {
-  const text = readString(input, 'kubernetes-version')
-  if (text === undefined) return {}
+export const acceptVersionOption: Command['options'] = {
+  'accept-version': {
+    type: 'string',
+    value: 'VERSION',
+    description:
+      'allow kube-apiserver of this version to get the data, although that is a downgrade or skips a minor version',
+  },
+}
+
+/** @throws CliError */
+export function readVersion(input: Input, flag: 'kubernetes-version' | 'accept-version'): string | undefined {
+  const text = readString(input, flag)
+  if (text === undefined) return undefined
   const version = text && normalizeVersion(text)
   if (version === undefined || /[-+]/.test(text))
     throw new CliError(
-      `--kubernetes-version must be a release from ${ACCEPTED_VERSIONS}, such as v1.36 or v1.36.7, not ${JSON.stringify(text)}`,
+      `--${flag} must be a release from ${ACCEPTED_VERSIONS}, such as v1.36 or v1.36.7, not ${JSON.stringify(text)}`,
       exitCodes.usage,
     )
-  return { kubernetes: { ...(current as object | undefined), version } }
+  return version
+}
+
+/** Returns the fields of a spec that `--kubernetes-version` changes. @throws CliError */
+export function readKubernetesVersion(input: Input, current: unknown): { readonly kubernetes?: object } {
+  const version = readVersion(input, 'kubernetes-version')
+  return version === undefined ? {} : { kubernetes: { ...(current as object | undefined), version } }
 }

@@ -10,7 +10,9 @@ import { formatTrailer, formatHeader, formatItem, type BackupHeader } from './fo
 import { isStrayInternalKey } from './stray-entries.ts'
 
 /** The fields of a backup header that only the manager knows. */
-export type BackupMetadata = Pick<BackupHeader, 'taken' | 'dataId' | 'virtualCluster'> & { readonly id: string }
+export type BackupMetadata = Pick<BackupHeader, 'taken' | 'dataId' | 'kubernetesVersion' | 'virtualCluster'> & {
+  readonly id: string
+}
 
 /** The size of an output chunk in bytes. A chunk always ends after a whole object. */
 const CHUNK_BYTES = 256 << 10

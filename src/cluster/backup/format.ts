@@ -18,6 +18,8 @@ export interface BackupHeader {
   readonly taken: string
   /** The identity of the data, which changes when lost data is discarded. @default `state.id` */
   readonly dataId?: string
+  /** The release of Kubernetes that has written the data, such as `v1.36.7`. @default 1.37 */
+  readonly kubernetesVersion?: string
   /** Fields of the VirtualCluster object. */
   readonly virtualCluster: {
     readonly namespace: string
@@ -152,12 +154,13 @@ function parseHeader(value: unknown): BackupHeader {
       `the backup has format version ${String(version)}, but this release reads only up to version ${VERSION}`,
       'Restore it with the release that created it, or a later one.',
     )
-  const { virtualCluster: of, state, taken } = head
+  const { virtualCluster: of, state, taken, kubernetesVersion } = head
   const isValid =
     isNonEmptyString(of?.namespace) &&
     isNonEmptyString(of.name) &&
     typeof of.spec === 'object' &&
     isNonEmptyString(taken) &&
+    (kubernetesVersion === undefined || isRelease(kubernetesVersion)) &&
     isNonEmptyString(state?.id) &&
     /^[0-9a-f]{32}$/.test(state.seed) &&
     Number.isSafeInteger(state.createdAt) &&
@@ -167,6 +170,7 @@ function parseHeader(value: unknown): BackupHeader {
   return head as BackupHeader
 }
 
+const isRelease = (value: unknown): boolean => typeof value === 'string' && /^v1\.\d{1,3}\.\d{1,3}$/.test(value)
 const isNonEmptyString = (value: unknown): value is string => typeof value === 'string' && value !== ''
 
 /** Parses an item's line of a file that has been validated. */

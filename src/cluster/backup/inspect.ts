@@ -12,6 +12,8 @@ const MAX_LINE_BYTES = 13 << 20
 const PROGRESS_BYTES = 16 << 20
 /** Messages quote the file. */
 const MAX_MESSAGE_LENGTH = 2000
+/** The only version of the releases whose backups record none. */
+const UNRECORDED_VERSION = 'v1.37.1'
 
 export interface InspectionRequest {
   readonly file: string
@@ -21,7 +23,7 @@ export interface InspectionRequest {
 }
 
 export type Inspection =
-  | { readonly usage: Usage; readonly isCopy: boolean }
+  | { readonly usage: Usage; readonly isCopy: boolean; readonly kubernetesVersion: string }
   /** Only a BackupError has a hint. */
   | { readonly rejection: string; readonly hint?: string }
 
@@ -48,6 +50,7 @@ async function inspectLines(
   const garbage = new GarbageLimit()
   const { usage } = check
   let saved: string | undefined
+  let kubernetesVersion = UNRECORDED_VERSION
   let reportedBytes = 0
   const inspectLine = (line: Buffer): void => {
     garbage.makeRoom(line.length)
@@ -57,6 +60,7 @@ async function inspectLines(
     if ('head' in record) {
       if (saved !== undefined) throw corruptBackupError('it contains more than one virtual cluster')
       saved = `${record.head.virtualCluster.namespace}/${record.head.virtualCluster.name}`
+      kubernetesVersion = record.head.kubernetesVersion ?? kubernetesVersion
     }
     if (!('item' in record)) return
     const { key, object, bytes } = record.item
@@ -74,5 +78,5 @@ async function inspectLines(
   }
   parser.finish()
   check.finish()
-  return { usage, isCopy: saved !== cluster }
+  return { usage, isCopy: saved !== cluster, kubernetesVersion }
 }

@@ -241,6 +241,11 @@ export const virtualClusterCrd: KubeObject = {
                   lifecycle: LIFECYCLE_SCHEMA,
                   version: { type: 'string', description: 'The Kubernetes version of the API server.' },
                   kubernetes: KUBERNETES_STATUS_SCHEMA,
+                  dataVersion: {
+                    type: 'string',
+                    description:
+                      'The Kubernetes version that has written the data of a fork or a backup, until the first start.',
+                  },
                   isolation: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KUBERNETES_VERSION } from '../../cluster/version.ts'
-import { applyMinimumVersion, KNOWN_VERSIONS, resolveServer, validateMove } from './kubernetes.ts'
+import { applyMinimumVersion, KNOWN_VERSIONS, resolveServer, validateMove, validateRestore } from './kubernetes.ts'
 
 const resolve = (kubernetes, nodes?) => resolveServer({ kubernetes, nodes })
 const annotate = (key, value) => ({ metadata: { annotations: { [`tenantry.dev/${key}`]: value } } })
@@ -38,6 +38,21 @@ test('validateMove needs a decision for a downgrade and for a skipped minor vers
   for (const accepted of ['true', 'v1.32']) assert.throws(() => move('v1.33.6', accepted), /downgrade/)
   move('v1.33.6', 'v1.33')
   move('v1.36.1', 'v1.36.1')
+})
+
+test('validateRestore needs a decision for the server of the spec, and for an older one that may serve again', () => {
+  const restore = (wanted, previous?, accepted?) => () =>
+    validateRestore(
+      { ...annotate('accept-version', accepted), status: { kubernetes: previous && { version: previous } } },
+      'v1.34.3',
+      wanted && { version: wanted },
+    )
+  for (const allowed of [restore(undefined), restore('v1.35.1', 'v1.34.0'), restore('v1.33.6', 'v1.33.6', 'v1.33')])
+    allowed()
+  restore(undefined, 'v1.36.1')()
+  assert.throws(restore('v1.33.6'), /of Kubernetes v1\.34\.3, so kube-apiserver v1\.33\.6 is a downgrade/)
+  assert.throws(restore('v1.34.3', 'v1.33.6'), /--accept-version v1\.33,/)
+  assert.throws(restore('v1.36.1'), /skips a minor version/)
 })
 
 test('applyMinimumVersion overrides neither a spec nor the own server of a running cluster', () => {

@@ -20,7 +20,9 @@ export interface UpstreamServer {
 /** The part of a VirtualCluster that decides about a move. */
 interface Movable {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
-  readonly status?: { readonly version?: string; readonly kubernetes?: UpstreamServer } | undefined
+  readonly status?:
+    | { readonly version?: string; readonly kubernetes?: UpstreamServer; readonly dataVersion?: string }
+    | undefined
 }
 
 /**
@@ -103,20 +105,46 @@ export function isVersionAccepted({ metadata }: Movable, version: string | undef
   return accepted !== undefined && version !== undefined && getMinor(accepted) === getMinor(version)
 }
 
+/** Returns the version that has written the data of a cluster, if it has any. */
+export const getDataVersion = ({ status }: Movable): string | undefined => status?.version ?? status?.dataVersion
+
+/** Whether a server may get the data of the version `from`. */
+function allowsMove(object: Movable, from: string, to: UpstreamServer): boolean {
+  const steps = getMinor(to.version) - getMinor(from)
+  return steps === 0 || steps === 1 || isVersionAccepted(object, to.version)
+}
+
 /**
  * The own API server reads the data of every accepted version, so a move to it is always allowed.
  * @param from the version that has last served the data
  * @throws InvalidSpecError
  */
 export function validateMove(object: Movable, from: string | undefined, to: UpstreamServer | undefined): void {
-  if (from === undefined || to === undefined || isVersionAccepted(object, to.version)) return
-  const steps = getMinor(to.version) - getMinor(from)
-  if (steps === 0 || steps === 1) return
+  if (from === undefined || to === undefined || allowsMove(object, from, to)) return
   const decision = `annotate the virtual cluster with ${ACCEPT_VERSION_ANNOTATION}=${formatMinor(to.version)}`
   throw new InvalidSpecError(
-    steps < 0
+    getMinor(to.version) < getMinor(from)
       ? `spec.kubernetes.version ${to.version} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, take a backup and ${decision}`
       : `spec.kubernetes.version ${to.version} skips a minor version after ${from}. Upgrade to v1.${getMinor(from) + 1} first, or ${decision}`,
+  )
+}
+
+/**
+ * The API server that has last served counts too, because it serves again if that of the spec does not start.
+ * @param from the version that has written the backup
+ * @throws InvalidSpecError
+ */
+export function validateRestore(object: Movable, from: string, wanted: UpstreamServer | undefined): void {
+  const previous = object.status?.kubernetes
+  const fallback = previous && getMinor(previous.version) < getMinor(from) ? previous : undefined
+  const to = [wanted, fallback].find((server) => server !== undefined && !allowsMove(object, from, server))
+  if (to === undefined) return
+  const problem =
+    getMinor(to.version) < getMinor(from)
+      ? 'is a downgrade, and drops the fields and kinds that it does not know'
+      : 'skips a minor version'
+  throw new InvalidSpecError(
+    `the backup is of Kubernetes ${from}, so ${describeServer(to)} ${problem}. Run the version of the backup, or accept that with --accept-version ${formatMinor(to.version)}, which sets the annotation ${ACCEPT_VERSION_ANNOTATION}`,
   )
 }
 

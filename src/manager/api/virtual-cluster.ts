@@ -185,6 +185,8 @@ export interface VirtualClusterStatus {
   readonly version?: string
   /** The kube-apiserver that has last served the cluster. Absent with the own API server. */
   readonly kubernetes?: UpstreamServer
+  /** The Kubernetes version that has written the data of a fork or a backup, until the first start. */
+  readonly dataVersion?: string
   /** The Secret in the same namespace that holds the admin kubeconfig under the key `kubeconfig`. */
   readonly kubeconfigSecret?: string
   readonly state?: {

@@ -122,7 +122,7 @@ export class CopyAdmission {
     target: CopyTarget,
     upload: Omit<InspectionRequest, 'rules'>,
     stopped: AbortSignal,
-  ): Promise<{ readonly usage: Usage; readonly isCopy: boolean }> {
+  ): Promise<Exclude<Inspection, { readonly rejection: string }>> {
     const { store, budget, measureFreeBytes } = this.#options
     const signal = AbortSignal.any([this.#options.signal, stopped])
     return this.#decide(target, async () => {

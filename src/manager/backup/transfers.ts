@@ -14,6 +14,7 @@ import type { Usage } from '../../store/usage.ts'
 import type { ControlPlane } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
 import { InvalidSpecError } from '../api/errors.ts'
+import { getDataVersion, resolveServer, validateRestore } from '../api/kubernetes.ts'
 import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
@@ -60,6 +61,11 @@ export interface TransfersOptions extends BackupServerOptions {
   readonly uploads?: SharedUploads | undefined
   /** Enqueues the VirtualCluster for reconciliation. */
   enqueue(object: VirtualCluster): void
+}
+
+export interface RestoreTarget extends CopyTarget {
+  /** Has the effective spec. */
+  readonly object: VirtualCluster
 }
 
 export interface SpoolOptions {
@@ -207,7 +213,7 @@ export class Transfers {
   async acceptRequest(
     object: VirtualCluster,
     state: IdentifiedState,
-    findTarget: () => Promise<CopyTarget>,
+    findTarget: () => Promise<RestoreTarget>,
   ): Promise<void> {
     const request = parseRequest(object)
     if (request === undefined || this.#server.expects(request.hash)) return
@@ -349,13 +355,20 @@ export class Transfers {
       spec: object.spec,
     }
     const dataId = this.#options.getStates().getDataId(id)
-    return { id, ...(dataId !== id && { dataId }), taken: new Date(this.#options.now()).toISOString(), virtualCluster }
+    const kubernetesVersion = getDataVersion(object)
+    return {
+      id,
+      ...(dataId !== id && { dataId }),
+      taken: new Date(this.#options.now()).toISOString(),
+      ...(kubernetesVersion !== undefined && { kubernetesVersion }),
+      virtualCluster,
+    }
   }
 
   async #upload(
     object: VirtualCluster,
     id: StateId,
-    findTarget: () => Promise<CopyTarget>,
+    findTarget: () => Promise<RestoreTarget>,
     file: AsyncIterable<Uint8Array>,
     newVolumes: boolean,
   ) {
@@ -369,17 +382,18 @@ export class Transfers {
       )
       const { copies, markers } = this.#options
       const target = await findTarget()
-      const { isCopy, usage } = await copies.admitBackup(
+      const { isCopy, usage, kubernetesVersion } = await copies.admitBackup(
         target,
         { file: place, cluster: keyOf(object) },
         transfer.stopped.signal,
       )
-      await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage).catch(
-        (error: unknown) => {
-          copies.release(id)
-          throw error
-        },
-      )
+      try {
+        await this.#admitVersion(target.object, kubernetesVersion)
+        await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage)
+      } catch (error) {
+        copies.release(id)
+        throw error
+      }
       if (markers !== undefined && target.spec.paused !== true) this.#uploaded.set(id, keyOf(object))
     } catch (error) {
       if (!(error instanceof InvalidSpecError)) throw error
@@ -388,6 +402,19 @@ export class Transfers {
       await rm(place, { force: true })
     }
     this.#options.enqueue(object)
+  }
+
+  /** Until a cluster has run, only the status can tell a later edit of the spec that it is a downgrade. @throws InvalidSpecError */
+  async #admitVersion(object: VirtualCluster, dataVersion: string): Promise<void> {
+    const { metadata, spec, status } = object
+    validateRestore(object, dataVersion, spec.kubernetes?.version ? resolveServer(spec) : undefined)
+    if (status?.version !== undefined) return
+    const body = {
+      metadata: { uid: metadata.uid },
+      status: { ...(status === undefined && { phase: 'Pending' }), dataVersion },
+    }
+    const where = { namespace: metadata.namespace!, subresource: 'status' }
+    await this.#options.host.patch(resources.virtualclusters, metadata.name!, { type: 'merge', body }, where)
   }
 
   async #commit(id: StateId, kind: RestoreKind, place: string, usage: Usage): Promise<void> {

@@ -163,7 +163,8 @@ export class Pass {
     runtime.isWakeRequested = runtime.isDataReplaced = false
     // Not before the status has the new version, or the spec would be a downgrade again.
     const hasMoved = isVersionAccepted(object, outcome.fields?.kubernetes?.version)
-    const fulfilled = [WAKE_ANNOTATION, ...(hasMoved ? [ACCEPT_VERSION_ANNOTATION] : [])]
+    const awaitsBackup = carriedOut.state !== 'Restoring' && this.#context.transfers.isRestoreRequested(object)
+    const fulfilled = [WAKE_ANNOTATION, ...(hasMoved && !awaitsBackup ? [ACCEPT_VERSION_ANNOTATION] : [])]
     await this.#context.statusWriter.removeAnnotations(object, fulfilled)
   }
 

@@ -2,7 +2,7 @@
  * Writes the status and the finalizer of VirtualClusters, and the annotations that name their manager and their state.
  * A status update is one patch with the changed fields, and is skipped if nothing has changed.
  *
- * backup/transfers.ts writes the backup endpoint annotation itself, and the Cluster API provider applies the
+ * backup/transfers.ts writes the backup endpoint annotation and `status.dataVersion` itself, and the Cluster API provider applies the
  * VirtualClusters of its control planes.
  */
 import type { Client, Informer } from '../../client/contract.ts'
@@ -155,8 +155,9 @@ export class StatusWriter {
       await this.#write(object, { ...status!, state })
   }
 
-  async updateFork(object: VirtualCluster, fork: ForkStatus): Promise<void> {
-    await this.#write(object, { phase: 'Pending', ...this.getLatest(object).status, fork })
+  async updateFork(object: VirtualCluster, fork: ForkStatus, dataVersion?: string): Promise<void> {
+    const { status } = this.getLatest(object)
+    await this.#write(object, { phase: 'Pending', ...status, fork, ...(dataVersion !== undefined && { dataVersion }) })
   }
 
   /** Sets fields of the spec. @throws a Conflict if another writer was faster */

@@ -28,10 +28,11 @@ export interface Ticket {
   readonly annotations: Readonly<Record<string, string>>
 }
 
-export function createTicket(verb: 'backup' | 'restore'): Ticket {
+/** @param others annotations that the request needs */
+export function createTicket(verb: 'backup' | 'restore', others: Ticket['annotations'] = {}): Ticket {
   const token = randomBytes(32).toString('base64url')
   const hash = sha256Hex(token)
-  return { token, hash, annotations: { [TRANSFER_ANNOTATION]: `${verb}:${hash}` } }
+  return { token, hash, annotations: { ...others, [TRANSFER_ANNOTATION]: `${verb}:${hash}` } }
 }
 
 /** Removes the transfer request from the VirtualCluster, unless another request has replaced it. */
@@ -39,7 +40,11 @@ export async function cancelTransfer(host: Host, object: VirtualCluster, { annot
   const { name, namespace } = object.metadata
   const now = await host.client.get(resources.virtualclusters, name!, { namespace: namespace! })
   if (now.metadata.annotations?.[TRANSFER_ANNOTATION] === annotations[TRANSFER_ANNOTATION])
-    await annotate(host, object, { [TRANSFER_ANNOTATION]: null, [BACKUP_ENDPOINT_ANNOTATION]: null })
+    await annotate(
+      host,
+      object,
+      Object.fromEntries([...Object.keys(annotations), BACKUP_ENDPOINT_ANNOTATION].map((key) => [key, null])),
+    )
 }
 
 async function annotate(

@@ -5,6 +5,7 @@ import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
 import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
 import { isReason } from '../../machinery/status.ts'
 import { selectFields } from '../../manager/api/fields.ts'
+import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
@@ -67,6 +68,8 @@ export interface RestoreSettings {
   readonly newVolumes?: boolean | undefined
   /** The caller's name of `newVolumes`. @default '--new-volumes' */
   readonly newVolumesOption?: string
+  /** Allows a downgrade, or a skipped minor version, to this Kubernetes version. */
+  readonly acceptVersion?: string | undefined
   /** Changes the saved spec, from which the restore creates the VirtualCluster. */
   readonly changeSpec?: ((saved: object) => object) | undefined
   /** Leaves out the objects of `oversizedKeys`. @default false */
@@ -83,7 +86,10 @@ export async function restoreBackup(
   const from = head.virtualCluster
   const { as: name = from.name, namespace = from.namespace, newVolumes = false, timeoutSeconds } = settings
   const copy = name !== from.name || namespace !== from.namespace
-  const own = createTicket('restore')
+  const own = createTicket(
+    'restore',
+    settings.acceptVersion ? { [ACCEPT_VERSION_ANNOTATION]: settings.acceptVersion } : {},
+  )
   const skipped = new Set(settings.skipOversized === true ? oversizedKeys : [])
   let target: Target | undefined
   try {

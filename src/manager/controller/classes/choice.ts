@@ -22,7 +22,8 @@ import type { IdentifiedState } from '../../state/identify.ts'
 import { explainUnusableClass } from './validation.ts'
 import type { ClassProblem } from '../../runtime/context.ts'
 import { resources } from '../../../client/resources.ts'
-import type { CopyTarget } from '../../backup/copy-admission.ts'
+import { applyMinimumVersion } from '../../api/kubernetes.ts'
+import type { RestoreTarget } from '../../backup/transfers.ts'
 import { describeTarget } from '../../runtime/actions/copy.ts'
 import type { ControllerContext } from '../context.ts'
 
@@ -83,19 +84,23 @@ export async function findRestoreTarget(
   context: ControllerContext,
   requested: VirtualCluster,
   id: StateId,
-): Promise<CopyTarget> {
+): Promise<RestoreTarget> {
   const { namespace = '', name = '' } = requested.metadata
   const object = await context.host.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
   if (object.metadata.uid !== requested.metadata.uid)
     throw new InvalidSpecError('the virtual cluster was recreated during the upload; restore again')
   const { className = '' } = object.spec
-  if (className === '') return describeTarget(context, object, id)
+  const describe = (spec: VirtualCluster['spec']): RestoreTarget => ({
+    ...describeTarget(context, { ...object, spec }, id),
+    object: { ...object, spec: applyMinimumVersion(object, spec) },
+  })
+  if (className === '') return describe(object.spec)
   let version = await findVersion(context, object, className, false)
   if ('reason' in version) {
     if (object.status?.class?.name !== className) throw new InvalidSpecError(`spec.className: ${version.message}`)
     version = object.status.class
   }
-  return describeTarget(context, { ...object, spec: getEffectiveSpec(object, version.defaults) }, id)
+  return describe(getEffectiveSpec(object, version.defaults))
 }
 
 async function findVersion(

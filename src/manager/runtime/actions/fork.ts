@@ -10,7 +10,7 @@ import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { MAX_FORKED_VOLUMES, type ForkedVolume, type ForkSource } from '../../api/fork.ts'
 import type { StateId } from '../../api/ids.ts'
-import { resolveServer, validateMove } from '../../api/kubernetes.ts'
+import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { CopyRejectedError, NoRoomError } from '../../backup/copy-admission.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
@@ -109,7 +109,8 @@ async function copySource(
   if (isQuarantined(source.object)) return wait('is quarantined; see its condition Quarantined')
   if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
   checkServiceRange(object.spec, getEffectiveSpec(source.object))
-  validateMove(object, source.object.status?.version, resolveServer(object.spec))
+  const dataVersion = getDataVersion(source.object)
+  validateMove(object, dataVersion, resolveServer(applyMinimumVersion(object, object.spec)))
   const rules = resolveRules(context, object.spec)
   const claims = await listBoundClaims(host, source.id, getPlacement(source.object, source.id))
   const clones = from.volumes === true
@@ -129,12 +130,13 @@ async function copySource(
   }
   // Once the status has the fork, a state that is not stored counts as lost.
   states.markStored(id)
-  await statusWriter.updateFork(object, {
+  const fork = {
     source: keyOf(source.object),
     time: timestamp(context.now()),
     claims: claims.length,
     ...(clones && { volumes: await createCloner(context, object, id).takeSnapshots(claims, rules) }),
-  })
+  }
+  await statusWriter.updateFork(object, fork, dataVersion)
   await states.record(object, id)
   context.event(object, 'Normal', 'Forked', `the objects of ${keyOf(source.object)} were copied`)
   return undefined

@@ -61,6 +61,7 @@ export async function describeServing(
       localEndpoint: context.services.reachable || endpoint === internal ? undefined : internal,
       version: running.server?.version ?? KUBERNETES_VERSION,
       kubernetes: running.server,
+      dataVersion: undefined,
       kubeconfigSecret: secret.name,
       ...(credentialsVersion !== undefined && { credentialsVersion }),
       ...(!isKnown && { state: observed }),

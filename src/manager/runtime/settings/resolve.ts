@@ -4,7 +4,7 @@ import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { checkTenantRules, mergeRules } from '../../../syncer/policy/tenant-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
-import { resolveServer, validateMove } from '../../api/kubernetes.ts'
+import { getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
@@ -51,7 +51,7 @@ export async function resolveSettings(
   const { spec, status } = object
   validateSpec(context, subject)
   const server = resolveServer(spec)
-  validateMove(object, status?.version, server)
+  validateMove(object, getDataVersion(object), server)
   const text = await readAuthenticationText(context, subject, references)
   const rules = resolveRules(context, spec)
   const isolation = resolveClusterIsolation(context, object)
