@@ -15,17 +15,26 @@ export async function settle(model: Model, system: System): Promise<void> {
     if (cluster === undefined)
       return assert.deepEqual([view.object, view.hostPods], [undefined, []], `${name} is not deleted`)
     assert.ok(view.object, `${name} has disappeared`)
+    followMove(cluster, view.object)
     cluster.reached = findExpectation(name, cluster, view)
     ports.set(cluster, readPort(view.object))
     if (cluster.override !== undefined) return
     checkData(name, cluster, view)
     checkStatus(name, cluster, view.object)
+    checkServer(name, cluster, view)
   })
   for (const [cluster, port] of ports) {
     cluster.port ??= port
     cluster.confirm(cluster.reached!)
   }
   model.isSettled = true
+}
+
+function followMove(cluster: ClusterModel, { status }: VirtualCluster): void {
+  const { move } = cluster
+  if (move === undefined || (move.mayRollBack && status?.kubernetes?.version !== move.to)) return
+  cluster.server = move.to
+  cluster.move = undefined
 }
 
 function findExpectation(name: Name, cluster: ClusterModel, { object, running }: View): Expectation {
@@ -58,6 +67,15 @@ function checkStatus(name: Name, cluster: ClusterModel, object: VirtualCluster):
   }
   for (const [fact, [actual, expected]] of Object.entries(facts))
     if (actual !== expected) assert.fail(`${fact} of ${name} is ${actual} instead of ${expected}`)
+}
+
+function checkServer(name: Name, cluster: ClusterModel, { object, running }: View): void {
+  assert.equal(object!.status!.kubernetes?.version, cluster.server, `the status of ${name} has another API server`)
+  if (running !== undefined)
+    assert.equal(running.kubernetes?.version, cluster.server, `${name} runs another API server`)
+  if (cluster.reached!.state !== 'Serving' || !cluster.isValid) return
+  const expected = cluster.hasBrokenServer || cluster.move !== undefined ? 'RolledBack' : cluster.server && 'Applied'
+  assert.equal(findCondition(object!, 'VersionApplied')?.reason, expected, `VersionApplied of ${name} is wrong`)
 }
 
 function checkData(name: Name, cluster: ClusterModel, { keys, hostPods }: View): void {

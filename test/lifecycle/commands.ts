@@ -56,6 +56,7 @@ class Command implements fc.AsyncCommand<Model, System> {
     model.isSettled = false
     for (const cluster of fault === undefined ? [] : model.clusters.values()) {
       cluster.isIdle = false
+      if (cluster.move !== undefined) cluster.move.mayRollBack = true
       // Only a process knows of requests and of the idle time.
       if (cluster.sleepChange === 'activity') cluster.isSleepUncertain = true
       if (fault === 'fillMemory') cluster.asked.add('Blocked')

@@ -35,6 +35,12 @@ export const COMMON_EXAMPLES: Examples = {
 
 export const EXAMPLES: Examples = {
   ...COMMON_EXAMPLES,
+  'a move that a fault has rolled back is finished by the next manager': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['addPod', 'a'],
+    ['moveServer', 'a', { fault: 'loseCommitResponse', after: 5 }],
+    ['moveServer', 'a', { fault: 'failHost' }],
+  ],
   'a suspicion does not wake a cluster with an invalid edit': [
     ['create', 'a', { traits: ['sleep'] }],
     ['idle', 'a'],

@@ -25,6 +25,9 @@ const TRANSITIONS = [
   'idle! write',
   'idle write! pause',
   'changeEngine! invalidate',
+  'moveServer! write',
+  'moveServer moveServer! write',
+  'moveToBrokenServer! write',
   'strike! liftQuarantine',
 ]
 

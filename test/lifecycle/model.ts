@@ -22,6 +22,12 @@ export const isReachable = ({ state }: Expectation): boolean => state === 'Servi
 
 export class ClusterModel {
   engine = 'packed'
+  /** The version of the kube-apiserver that must serve. @default the own API server */
+  server: string | undefined
+  /** A move that no check has seen finished. A fault may roll it back, and the next manager then tries again. */
+  move: { readonly to: string | undefined; mayRollBack: boolean } | undefined
+  /** Whether `spec.kubernetes` names another server, which does not start. */
+  hasBrokenServer = false
   isPaused = false
   maySleep = false
   hasClass = false
@@ -95,7 +101,8 @@ export class ClusterModel {
     return (this.isValid ? [this.#settings] : this.#lastValid).flatMap((valid): Expectation[] => {
       const { storeLimit } = this.#model
       if (valid === undefined || (valid.storeLimit ?? storeLimit) !== storeLimit) return [blocked('Failed/Invalid')]
-      const settings = this.quarantine === 'none' ? valid : { ...valid, engine: 'dedicated' }
+      const settings =
+        this.quarantine === 'none' && this.server === undefined ? valid : { ...valid, engine: 'dedicated' }
       const awake = { state: 'Serving', status: this.isValid ? 'Running/Serving' : 'Failed/Invalid', settings } as const
       const asleep = { state: 'Asleep', status: 'Sleeping/Sleeping' } as const
       return this.isSleepUncertain ? [awake, asleep] : [this.isAsleep ? asleep : awake]

@@ -1,12 +1,15 @@
 /** What users and administrators do. Each operation changes the model first, and then the system. */
 import assert from 'node:assert/strict'
+import { KNOWN_VERSIONS } from '../../src/manager/api/kubernetes.ts'
 import { settle } from './check.ts'
 import { blocked, ClusterModel, type Expectation, type Model } from './model.ts'
-import { CLASS_NAME, NAMES, type Name, type SimulatedSystem, type System } from './system.ts'
+import { BROKEN_GATE, CLASS_NAME, NAMES, type Name, type SimulatedSystem, type System } from './system.ts'
 
 export const TRAITS = ['sleep', 'config', 'class', 'dedicated', 'paused'] as const
 export type Trait = (typeof TRAITS)[number]
 const DAY_MS = 86_400_000
+/** The own API server, and kube-apiserver in its minor version and in the one before. */
+const SERVERS = [undefined, ...KNOWN_VERSIONS.slice(-2).toReversed()]
 
 interface Target<S = System> {
   readonly model: Model
@@ -111,6 +114,21 @@ const findSource = ({ clusters }: Model): Name | undefined =>
 const isHealthy = (cluster: ClusterModel): boolean => cluster.isValid && cluster.quarantine === 'none'
 const isPlain = (cluster: ClusterModel): boolean =>
   isHealthy(cluster) && cluster.hasData && !cluster.isPaused && !cluster.maySleep
+
+const mayMove = (cluster: ClusterModel): boolean => isHealthy(cluster) && cluster.hasData && !cluster.isPaused
+
+/** Chooses one of the other API servers. Only a downgrade gets the decision that it needs. */
+function move(target: Target, isBroken: boolean): Promise<void> {
+  const { model, system, name, cluster } = target
+  const others = SERVERS.filter((one) => one !== cluster.server && (!isBroken || one !== undefined))
+  const version = others[model.steps % others.length]
+  const annotations = { 'tenantry.dev/accept-version': version === SERVERS[2] ? version : null }
+  const kubernetes = version === undefined ? null : { version, featureGates: { [BROKEN_GATE]: isBroken || null } }
+  const next =
+    cluster.move !== undefined && cluster.move.to === version ? cluster.move : { to: version, mayRollBack: false }
+  change(target, { hasBrokenServer: isBroken, isEditedInSleep: true, move: isBroken ? undefined : next })
+  return system.patch(name, { metadata: { annotations }, spec: { kubernetes } })
+}
 
 export const COMMON_OPERATIONS = {
   create: { weight: 12, target: 'absent', run: (target) => create(target) },
@@ -293,6 +311,13 @@ export const OPERATIONS = {
       return system.patch(name, { status: { quarantine: { suspicion } } }, 'status')
     },
   },
+  moveServer: { weight: 3, settles: 'around', applies: mayMove, run: (target) => move(target, false) },
+  moveToBrokenServer: {
+    weight: 2,
+    settles: 'before',
+    applies: (cluster) => mayMove(cluster) && !cluster.hasBrokenServer,
+    run: (target) => move(target, true),
+  },
   outdateState: {
     settles: 'before',
     applies: (cluster) => cluster.hasData,
@@ -304,7 +329,11 @@ export const OPERATIONS = {
   orphanAndAdopt: {
     weight: 3,
     settles: 'around',
-    applies: (cluster) => isPlain(cluster) && !cluster.keys.keys().some((key) => key.startsWith('pod-')),
+    applies: (cluster) =>
+      isPlain(cluster) &&
+      !cluster.hasBrokenServer &&
+      cluster.move === undefined &&
+      !cluster.keys.keys().some((key) => key.startsWith('pod-')),
     async run(target) {
       const id = await visit(target, blocked('Waiting/StateOrphaned'), () => target.system.orphan(target.name))
       await annotate(target, 'state', id)

@@ -4,6 +4,8 @@ import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 export const NAMES = ['a', 'b', 'c'] as const
 export type Name = (typeof NAMES)[number]
 export const CLASS_NAME = 'standard'
+/** In the simulation, a kube-apiserver with this feature gate does not start. */
+export const BROKEN_GATE = 'Broken'
 export const AUTHENTICATION = '{"apiVersion":"apiserver.config.k8s.io/v1","kind":"AuthenticationConfiguration"}'
 
 export const FAULTS = [
@@ -27,7 +29,13 @@ export interface View {
   /** The names of the tenant's ConfigMaps and Pods. */
   readonly keys?: readonly string[] | undefined
   readonly hostPods: readonly { readonly name: string; readonly isTerminating: boolean }[]
-  readonly running?: { readonly engine: string; readonly storeLimit?: string | undefined } | undefined
+  readonly running?:
+    | {
+        readonly engine: string
+        readonly storeLimit?: string | undefined
+        readonly kubernetes?: { readonly version: string } | undefined
+      }
+    | undefined
 }
 
 export interface System {

@@ -4,7 +4,7 @@ import type { Activity, ControlPlaneSpec, StartSpec } from '../../../src/manager
 import type { StandbySettings } from '../../../src/manager/ports/standby.ts'
 import { RecoveryRequiredError } from '../../../src/manager/state/recovery.ts'
 import type { Owner } from '../../../src/syncer/host/control-plane-services.ts'
-import type { Name } from '../system.ts'
+import { BROKEN_GATE, type Name } from '../system.ts'
 import type { Process } from './process.ts'
 import type { Keyspace } from './world.ts'
 
@@ -146,7 +146,10 @@ export function createEngines(process: Process, enqueue: (owner: Owner) => void)
       if (spec.pausedAt !== undefined) for (const key of keyspace.keys.keys()) keyspace.keys.set(key, false)
     })
     signal.throwIfAborted()
+    if (spec.kubernetes?.featureGates?.[BROKEN_GATE] === true) throw new Error('injected: kube-apiserver has exited')
     world.require(world.writers.get(id)?.isDead !== false, `${name} has two control planes`)
+    // The next reconciliation deletes the pod that this one replaces.
+    if (pods.get(id)?.size === 2) enqueue(spec)
     return new FakePlane(process, spec)
   }
 
@@ -157,10 +160,14 @@ export function createEngines(process: Process, enqueue: (owner: Owner) => void)
   async function place(spec: ControlPlaneSpec, current: FakePlane | undefined): Promise<object | undefined> {
     const id = spec.stateId
     if (spec.engine === 'packed') return current?.pod === undefined ? vacate(id) : undefined
-    if (!pods.has(id)) await process.write('host', () => pods.set(id, clock.steady() + POD_START_MS))
-    if (pods.get(id)! <= clock.steady()) return { pod: id, condition: ['ControlPlanePod', 'True', 'Running', id] }
+    const [wanted, serving] = [JSON.stringify(spec.kubernetes ?? {}), current?.pod]
+    const kept = new Map([...(pods.get(id) ?? [])].filter(([pod]) => pod === wanted || pod === serving))
+    const readyAt = kept.get(wanted) ?? clock.steady() + POD_START_MS
+    if (!kept.has(wanted) || kept.size < pods.get(id)!.size)
+      await process.write('host', () => pods.set(id, kept.set(wanted, readyAt)))
+    if (readyAt <= clock.steady()) return { pod: wanted, condition: ['ControlPlanePod', 'True', 'Running', id] }
     clock.after(POD_START_MS, () => enqueue(spec))
-    return { condition: ['ControlPlanePod', 'False', 'Starting', id] }
+    return { pod: serving, condition: ['ControlPlanePod', 'False', 'Starting', id] }
   }
 
   return {

@@ -33,8 +33,8 @@ export class World {
   /** By state id, like the next four. */
   readonly keyspaces = new Map<string, Keyspace>()
   readonly uploads = new Map<string, readonly string[]>()
-  /** When each pod is ready. */
-  readonly controlPlanePods = new Map<string, number>()
+  /** When each pod is ready, by its name. A move between API servers has two pods. */
+  readonly controlPlanePods = new Map<string, Map<string, number>>()
   /** The process that may commit, and the one that syncs. */
   readonly writers = new Map<string, { readonly isDead: boolean }>()
   readonly syncers = new Map<string, { readonly isDead: boolean }>()
