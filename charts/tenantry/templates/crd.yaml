@@ -1062,6 +1062,9 @@ spec:
                       additionalProperties:
                         type: boolean
                       description: Its feature gates.
+                dataVersion:
+                  type: string
+                  description: The Kubernetes version that has written the data of a fork or a backup, until the first start.
                 isolation:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
