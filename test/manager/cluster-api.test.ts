@@ -143,6 +143,16 @@ suite('a provider of the Cluster API', () => {
     assert.equal(await readAfter('v1.36.0'), undefined)
   })
 
+  test('a control plane that has served a newer version gives none to a recreated virtual cluster', async () => {
+    const { uid } = (await virtualCluster('old')).metadata
+    await host.client.delete(resources.virtualclusters, 'old', at)
+    const { metadata } = await eventually('the virtual cluster is recreated', async () => {
+      const now = await virtualCluster('old')
+      return now.metadata.uid !== uid && now
+    })
+    assert.equal(metadata.annotations!['tenantry.dev/minimum-version'], undefined)
+  })
+
   test('a foreign virtual cluster is left unchanged until it is handed over', async () => {
     const object = {
       apiVersion: 'tenantry.dev/v1alpha1',

@@ -29,7 +29,7 @@ import {
 } from './contract.ts'
 import type { RemoteHosts } from './hosts.ts'
 import { writeKubeconfig } from './secret.ts'
-import { describeAvailability, getEndpoint, describeRollout, buildStatus } from './status.ts'
+import { describeAvailability, getEndpoint, describeRollout, buildStatus, isOlder } from './status.ts'
 
 const FIELD_MANAGER = 'tenantry-cluster-api'
 
@@ -144,7 +144,8 @@ export class ControlPlaneReconciler {
   }
 
   /** Creates or updates the VirtualCluster. @throws ControlPlaneError */
-  async #applyVirtualCluster({ metadata, spec }: ControlPlane, cluster: string, host: Client): Promise<VirtualCluster> {
+  async #applyVirtualCluster(object: ControlPlane, cluster: string, host: Client): Promise<VirtualCluster> {
+    const { metadata, spec } = object
     const where = { namespace: metadata.namespace! }
     const id = metadata.annotations![CONTROL_PLANE_ANNOTATION]!
     if (cluster.length > MAX_NAME_LENGTH)
@@ -165,7 +166,7 @@ export class ControlPlaneReconciler {
       )
     if (existing?.metadata.deletionTimestamp !== undefined) return existing
     const checked = excludeDefaultClass(spec.virtualCluster ?? {}, existing)
-    const minimum = chooseMinimumVersion(spec.version, existing)
+    const minimum = chooseMinimumVersion(object, existing)
     const apply = (dryRun: boolean, resourceVersion?: string): Promise<VirtualCluster> => {
       const body = {
         apiVersion: 'tenantry.dev/v1alpha1',
@@ -268,8 +269,15 @@ export class ControlPlaneReconciler {
 }
 
 /** A virtual cluster that was adopted, or created by an earlier release, gets no version and so keeps its API server. */
-function chooseMinimumVersion(version: string, existing: VirtualCluster | undefined): string | undefined {
-  if (existing === undefined) return normalizeVersion(version)
+function chooseMinimumVersion(
+  { spec: { version }, status }: ControlPlane,
+  existing: VirtualCluster | undefined,
+): string | undefined {
+  if (existing === undefined) {
+    // A VirtualCluster that was lost continues with its data, which must not get an older server.
+    const served = status?.versions?.[0]?.version
+    return served !== undefined && isOlder(version, served) ? undefined : normalizeVersion(version)
+  }
   const before = existing.metadata.annotations?.[MINIMUM_VERSION_ANNOTATION]
   return before && (normalizeVersion(version) ?? before)
 }
