@@ -82,7 +82,7 @@ async function assertServed(items, options): Promise<void> {
   ]) {
     const { metadata } = await client.patch(owner, name, { type: 'merge', body: { spec: { replicas: 3 } } }, where)
     await eventually(
-      `${name} is reconciled`,
+      'the controller has seen the change',
       async () => (await client.get(owner, name, where)).status.observedGeneration === metadata.generation,
     )
     assert.equal((await client.list(revisions, where)).items.length, 1)
