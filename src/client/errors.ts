@@ -48,6 +48,17 @@ export class NotKubernetesError extends Error {
   }
 }
 
+/** A 404 response. Its Status names no resource if the server lacks the whole resource, so only the path tells which. */
+export class NotFoundError extends StatusError {
+  /** Without the query. */
+  readonly path: string
+
+  constructor(status: Status, path: string) {
+    super(status)
+    this.path = path.split('?')[0]!
+  }
+}
+
 /** Whether the server or a proxy is temporarily unavailable, so that a retry may succeed. */
 export function isUnavailable(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof StatusError && [429, 502, 503, 504].includes(error.code))
@@ -85,7 +96,7 @@ function isStatus(value: unknown): value is Status {
 }
 
 /** Returns the error of a failed response: the server's Status, or one that is derived from the status code. */
-export function toStatusError(code: number, body: string, retryAfter: number | undefined): StatusError {
+export function toStatusError(code: number, body: string, retryAfter: number | undefined, path?: string): StatusError {
   let parsed: unknown
   try {
     parsed = parseJson(body)
@@ -107,7 +118,7 @@ export function toStatusError(code: number, body: string, retryAfter: number | u
   if (retryAfter !== undefined && status.details?.retryAfterSeconds === undefined) {
     status.details = { ...status.details, retryAfterSeconds: retryAfter }
   }
-  return new StatusError(status)
+  return code === 404 && path !== undefined ? new NotFoundError(status, path) : new StatusError(status)
 }
 
 /** Parses a `Retry-After` header, a number or a date, into seconds. `now` is in milliseconds since the epoch. */

@@ -181,7 +181,8 @@ export class Transport implements Wire {
       const shouldRetry = hasRetryAfter
         ? retryAfter <= MAX_RETRY_AFTER_SECONDS
         : repeatable && TRANSIENT_CODES.has(code)
-      if (!shouldRetry || repeated >= this.#retries) throw toStatusError(code, await toJsonError(text), retryAfter)
+      if (!shouldRetry || repeated >= this.#retries)
+        throw toStatusError(code, await toJsonError(text), retryAfter, call.path)
       maybeApplied ||= code !== 429
       await this.#pause(hasRetryAfter ? retryAfter * 1000 : INITIAL_BACKOFF_MS * 3 ** repeated, signal)
     }
@@ -207,7 +208,7 @@ export class Transport implements Wire {
       if (statusCode === 200) return body
       const text = await toJsonError(decodeBody(Buffer.from(await body.arrayBuffer())))
       if (statusCode === 401 && !wasUnauthorized && (await this.#credentials.renewAfterRejection(credential))) continue
-      throw toStatusError(statusCode, text, parseRetryAfter(headers['retry-after'], this.#clock.now()))
+      throw toStatusError(statusCode, text, parseRetryAfter(headers['retry-after'], this.#clock.now()), call.path)
     }
   }
 

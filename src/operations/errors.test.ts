@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ConnectionError } from '../client/errors.ts'
+import { ConnectionError, toStatusError } from '../client/errors.ts'
 import { invalid } from '../machinery/field.ts'
 import { errors } from '../machinery/status.ts'
 import { toCliError } from './errors.ts'
@@ -17,4 +17,11 @@ test('toCliError prints the message of an object-level validation rule without a
 test('toCliError reports a server that accepts connections but never responds', () => {
   const silent = new ConnectionError('https://x', { code: 'UND_ERR_HEADERS_TIMEOUT', message: 'Headers Timeout Error' })
   assert.equal(toCliError(silent).message, 'https://x does not answer: it accepted the connection but sent no response')
+})
+
+test('toCliError takes only a 404 for a resource of Tenantry for a missing installation', () => {
+  const describe = (path) => toCliError(toStatusError(404, '', undefined, path)).message
+  assert.match(describe('/apis/tenantry.dev/v1alpha1/virtualclusters'), /^Tenantry is not installed/)
+  const path = '/apis/storage.k8s.io/v1/volumeattributesclasses'
+  assert.equal(describe(`${path}?limit=1`), `the API server does not serve ${path}`)
 })

@@ -1,6 +1,6 @@
 /** How a command fails: with a message for a person and an exit code for a script. */
 import { STALE_STATE_EXIT_CODE } from '../cluster/storage/revision-check.ts'
-import { ConnectionError, NotKubernetesError } from '../client/errors.ts'
+import { ConnectionError, NotFoundError, NotKubernetesError } from '../client/errors.ts'
 import { StatusError, type Status } from '../machinery/status.ts'
 
 /** Exit codes. {@link exitCodeDescriptions} documents them. */
@@ -53,6 +53,10 @@ export function isUnserved(error: unknown): boolean {
   return error instanceof StatusError && error.code === 404 && error.status.details?.name === undefined
 }
 
+/** Whether a server lacks the resources of Tenantry. Any other resource may be missing because of the server's version. */
+export const isTenantryUnserved = (error: unknown): boolean =>
+  error instanceof NotFoundError && isUnserved(error) && error.path.startsWith('/apis/tenantry.dev/')
+
 /** Converts any error to a CliError. `action` names the failed action and its object: `cannot create virtual cluster "a"`. */
 export function toCliError(error: unknown, action?: string): CliError {
   if (error instanceof CliError) return error
@@ -69,11 +73,17 @@ export function toCliError(error: unknown, action?: string): CliError {
       exitCodes.failed,
       'This is a virtual cluster. Select the host cluster with --kubeconfig FILE or --host-context NAME.',
     )
-  if (isUnserved(error))
+  if (isTenantryUnserved(error))
     return new CliError(
       why('Tenantry is not installed on this host: it has no VirtualCluster CRD'),
       exitCodes.failed,
       'Start a manager with "tenantry install" or "tenantry manager --kubeconfig FILE", or choose another host.',
+    )
+  if (error instanceof NotFoundError && isUnserved(error))
+    return new CliError(
+      why(`the API server does not serve ${error.path}`),
+      exitCodes.failed,
+      'Its Kubernetes version may lack this resource; "kubectl api-resources" lists those that it has.',
     )
   if (error instanceof StatusError)
     return new CliError(

@@ -5,7 +5,7 @@ import type { Connection } from '../client/connection.ts'
 import type { Call, Wire } from '../client/transport.ts'
 import { hostOf } from '../client/url-host.ts'
 import type { StatusError } from '../machinery/status.ts'
-import { isUnserved, NotAHostError } from './errors.ts'
+import { isTenantryUnserved, NotAHostError } from './errors.ts'
 
 const HANDSHAKE_TIMEOUT_MS = 10_000
 
@@ -27,7 +27,7 @@ export class TenantCheckWire implements Wire {
     try {
       return await this.#wire.call(call)
     } catch (error) {
-      if (!isUnserved(error) || !call.path.startsWith('/apis/tenantry.dev/')) throw error
+      if (!isTenantryUnserved(error)) throw error
       const cluster = await identifyVirtualCluster(this.#connection)
       throw cluster === undefined ? error : new NotAHostError((error as StatusError).status, cluster)
     }

@@ -145,6 +145,7 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     )
     await assertServer(OLDEST)
     await assertNothingChanged()
+    assert.match(await run('explain deployment/web --cluster red'), /web-/)
     const restore = `restore ${host.path('newer')} --timeout 300`
     assert.match((await tryRun(restore)).stderr, /is a downgrade/)
     await run(`${restore} --accept-version ${OLDEST}`)

@@ -2,10 +2,16 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { Cache } from '../informer/cache.ts'
 import type { Client, Informer, InformerOptions, Resource, WriteQuery } from '../contract.ts'
+import { ignoreNotFound } from '../errors.ts'
 import { ClientMiddleware } from './base.ts'
 
-export function snapshotClient(client: Client): Client {
-  return new SnapshotClient(client)
+export interface SnapshotOptions {
+  /** Whether the informer of a resource that the server does not serve is empty. @default it fails */
+  readonly ignoresUnserved?: boolean
+}
+
+export function snapshotClient(client: Client, options: SnapshotOptions = {}): Client {
+  return new SnapshotClient(client, options)
 }
 
 const rejectWrite = (): Promise<never> => Promise.reject(new Error('this client is read-only'))
@@ -14,9 +20,11 @@ class SnapshotClient extends ClientMiddleware {
   readonly namespaces?: readonly string[]
   protected readonly inner: Client
   readonly #informers = new Map<string, Informer>()
+  readonly #options: SnapshotOptions
 
-  constructor(client: Client) {
+  constructor(client: Client, options: SnapshotOptions) {
     super()
+    this.#options = options
     this.inner = client
     if (client.namespaces !== undefined) this.namespaces = client.namespaces
   }
@@ -25,7 +33,8 @@ class SnapshotClient extends ClientMiddleware {
     const { group, version, resource: plural } = resource
     const key = JSON.stringify([group, version, plural, { ...selection, signal: undefined }])
     let informer = this.#informers.get(key)
-    if (informer === undefined) this.#informers.set(key, (informer = listOnce(this.inner, resource, selection)))
+    if (informer === undefined)
+      this.#informers.set(key, (informer = listOnce(this.inner, resource, selection, this.#options)))
     return informer as unknown as Informer<T>
   }
 
@@ -48,14 +57,15 @@ class SnapshotClient extends ClientMiddleware {
 }
 
 /** Returns an informer that holds the result of one list request. */
-function listOnce(client: Client, resource: Resource, selection: InformerOptions): Informer {
+function listOnce(client: Client, resource: Resource, selection: InformerOptions, options: SnapshotOptions): Informer {
   const cache = new Cache<KubeObject>((error) => {
     throw error
   })
   let synced = false
-  const filled = client.list(resource, selection).then(({ items }) => {
+  const request = client.list(resource, selection)
+  const filled = (options.ignoresUnserved === true ? ignoreNotFound(request) : request).then((list) => {
     synced = true
-    cache.replace(items)
+    cache.replace(list?.items ?? [])
   })
   // Avoids an unhandled rejection if `ready` is never called.
   filled.catch(() => undefined)

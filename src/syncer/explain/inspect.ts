@@ -61,7 +61,8 @@ export async function inspectTenant<T>(
 ): Promise<T> {
   const { steady } = systemClock
   const client = snapshotClient(options.host)
-  const tenant = { ...options.tenant, client: snapshotClient(options.tenant.client) }
+  // The syncer watches kinds that an older kube-apiserver does not serve.
+  const tenant = { ...options.tenant, client: snapshotClient(options.tenant.client, { ignoresUnserved: true }) }
   const rules = { ...defaultRules, ...options.rules }
   const host = new Host({
     client,
