@@ -2,11 +2,12 @@
 import { SetError, type Values } from '../install/set.ts'
 import { mergeSources } from '../install/values.ts'
 import { isObject } from '../machinery/json-value.ts'
+import { ACCEPT_VERSION_ANNOTATION } from '../manager/api/kubernetes.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readInteger, readString, readStrings, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
-import { readKubernetesVersion } from './flags/kubernetes.ts'
+import { readKubernetesVersion, readVersion } from './flags/kubernetes.ts'
 import { readLabels } from './flags/labels.ts'
 import { readTtl } from './flags/ttl.ts'
 import { addInitFiles } from './init-files.ts'
@@ -44,11 +45,13 @@ export function readManifest(
     )
   const namespace = choose('namespace', readString(given, 'namespace'), identity.namespace)
   const input = { ...given, words: [name], options: { ...given.options, namespace } }
+  const accepted = readVersion(given, 'accept-version')
   const metadata = {
     name,
     namespace: readNamespace(input),
     ...(labels && { labels }),
     ...(annotations && { annotations }),
+    ...(accepted && { annotations: { ...annotations, [ACCEPT_VERSION_ANNOTATION]: accepted } }),
   }
   const spec = quoteQuantities(buildSpec(given, files['spec'] as Values | undefined))
   return { manifest: { apiVersion: API_VERSION, kind: KIND, metadata, spec } as VirtualCluster, input }

@@ -7,6 +7,7 @@ import { isReason } from '../machinery/status.ts'
 import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
 import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
+import { isDecisionPending } from '../manager/api/kubernetes.ts'
 import {
   findUnappliedInit,
   findUnappliedVersion,
@@ -106,6 +107,7 @@ async function waitUntilUsable(client: Client, metadata: ObjectMeta, isUpgrade: 
   const select = (object: VirtualCluster | undefined, isDeleted: boolean): VirtualCluster | undefined => {
     if (isDeleted) throw new Error(`virtual cluster "${metadata.name!}" was deleted before it became ready`)
     if (object === undefined || (object.status?.observedGeneration ?? 0) < metadata.generation!) return undefined
+    if (isDecisionPending(object)) return undefined
     if (object.status?.phase === 'Failed' || hasInitFailed(object))
       throw new Error(
         `virtual cluster "${metadata.name!}" failed: ${object.status?.conditions?.find((c) => c.type === 'Ready')?.message ?? ''}`,

@@ -1,5 +1,6 @@
 /** Waits until a new or upgraded virtual cluster is usable. */
 import { confirmSource, isSourceUnconfirmed } from '../manager/api/class-source.ts'
+import { isDecisionPending } from '../manager/api/kubernetes.ts'
 import {
   findUnappliedInit,
   findUnappliedVersion,
@@ -42,6 +43,7 @@ export function waitUntilSettled(host: Host, which: WaitTarget, isConfirmed = fa
     subject: `virtual cluster "${name}"`,
     done(now) {
       if ((now?.status?.observedGeneration ?? 0) < (generation ?? 0)) return undefined
+      if (now !== undefined && isDecisionPending(now)) return undefined
       const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
       const init = findUnappliedInit(now)
       if (init?.reason === 'Initializing') return undefined

@@ -138,12 +138,12 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
   test('a downgrade to the oldest version needs a decision, and keeps the same', { skip: skipOldest }, async () => {
     await run(`backup red -o ${host.path('newer')}`)
     assert.match((await tryRun(upgrade(`--kubernetes-version ${OLDEST}`))).stderr, /is a downgrade/)
-    await patch({ metadata: { annotations: { 'tenantry.dev/accept-version': OLDEST } } })
+    await run(upgrade(`--kubernetes-version ${OLDEST} --accept-version ${OLDEST}`))
+    await assertServer(OLDEST)
     await eventually(
       'the decision is used up',
       async () => (await host.get('red')).metadata.annotations['tenantry.dev/accept-version'] === undefined,
     )
-    await assertServer(OLDEST)
     await assertNothingChanged()
     assert.match(await run('explain deployment/web --cluster red'), /web-/)
     const restore = `restore ${host.path('newer')} --timeout 300`

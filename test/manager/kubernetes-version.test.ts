@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { KUBERNETES_VERSION } from '../../src/cluster/version.ts'
+import { waitUntilRunning } from '../../src/operations/readiness.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 
@@ -24,6 +25,8 @@ suite('spec.kubernetes', () => {
       assert.deepEqual([found?.reason, status.observedGeneration], [reason, metadata.generation])
       return { ...status, message: found?.message }
     })
+  const waitLikeCreate = (name) =>
+    waitUntilRunning({ client: host.client, again: String, notify() {} }, { ...at, name, seconds: 600 })
   const assertServes = async (name) => {
     const { metadata, status } = await host.get(name)
     assert.deepEqual([status.version, status.kubernetes], [KUBERNETES_VERSION, undefined])
@@ -53,7 +56,12 @@ suite('spec.kubernetes', () => {
     await patch('red', { spec: { kubernetes } })
     assert.match((await waitForCondition('red', 'SpecValid', 'PreviousInForce')).message, /accept-version=v1\.36/)
     await assertServes('red')
+    const reasons = new Set()
+    const informer = host.client.informer(resources.virtualclusters)
+    await informer.ready()
+    const stop = informer.onEvent(({ object }) => object.status?.conditions?.forEach((one) => reasons.add(one.reason)))
     await patch('red', { metadata: { annotations: { 'tenantry.dev/accept-version': 'v1.36' } } })
+    const upgrade = waitLikeCreate('red').catch((error) => error.message)
     await host.create('new', { spec: { kubernetes } })
     await host.create('minimum', { metadata: { annotations: { 'tenantry.dev/minimum-version': 'v1.36' } } })
     for (const name of ['new', 'minimum']) await waitForCondition(name, 'Ready', 'Downloading')
@@ -62,6 +70,9 @@ suite('spec.kubernetes', () => {
     released.resolve()
     assert.match((await waitForCondition('new', 'Ready', 'VersionUnavailable')).message, /v1\.36\.\d+ failed: .*404/)
     await waitForCondition('red', 'VersionApplied', 'VersionUnavailable')
+    assert.match(await upgrade, /the download of Kubernetes v1\.36\.\d+ failed/)
+    assert.ok(reasons.has('Moving'))
+    stop()
     await host.phase('minimum', 'Running')
     for (const name of ['red', 'minimum']) await assertServes(name)
 
@@ -73,7 +84,7 @@ suite('spec.kubernetes', () => {
   test('a fork into an older version needs the same decision', async () => {
     await host.create('copy', { spec: { from: { name: 'red' }, kubernetes: { version: 'v1.36' } } })
     const { message, fork } = await waitForCondition('copy', 'Ready', 'Invalid')
-    assert.deepEqual([/is a downgrade/.test(message), fork], [true, undefined])
+    assert.deepEqual([/is a downgrade.* fork with --accept-version v1\.36/.test(message), fork], [true, undefined])
   })
 
   test('a copy that has never run keeps the version of its data, for its own edits and for its forks', async () => {

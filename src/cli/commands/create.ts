@@ -9,7 +9,7 @@ import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { ttlOption } from '../flags/ttl.ts'
 import { openHost } from '../host.ts'
-import { kubernetesVersionOption } from '../flags/kubernetes.ts'
+import { acceptVersionOption, kubernetesVersionOption } from '../flags/kubernetes.ts'
 import { labelsOption } from '../flags/labels.ts'
 import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
@@ -41,6 +41,7 @@ export const command: Command = {
       choices: ['packed', 'dedicated'],
     },
     ...kubernetesVersionOption,
+    ...acceptVersionOption,
     placement: {
       type: 'string',
       value: 'MODE',

@@ -8,8 +8,7 @@ import { hostOptions, outputOption, readSeconds, readString, type Command, type 
 import { exitCodes, toCliError } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
-import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
-import { acceptVersionOption, readVersion } from '../flags/kubernetes.ts'
+import { acceptVersionOption } from '../flags/kubernetes.ts'
 import { openHost } from '../host.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { resolveNamespace } from '../namespace.ts'
@@ -105,9 +104,5 @@ export function buildFork(input: Input, source: VirtualCluster, namespace: strin
     ...(options['paused'] === true && { paused: true }),
   }
   const { manifest } = readManifest({ ...input, words: words.slice(1) }, { spec })
-  const accepted = readVersion(input, 'accept-version')
-  const decision = accepted && {
-    annotations: { ...manifest.metadata.annotations, [ACCEPT_VERSION_ANNOTATION]: accepted },
-  }
-  return markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace, ...decision } })
+  return markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace } })
 }

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KUBERNETES_VERSION } from '../../cluster/version.ts'
-import { applyMinimumVersion, KNOWN_VERSIONS, resolveServer, validateMove, validateRestore } from './kubernetes.ts'
+import {
+  applyMinimumVersion,
+  isDecisionPending,
+  KNOWN_VERSIONS,
+  resolveServer,
+  validateMove,
+  validateRestore,
+} from './kubernetes.ts'
 
 const resolve = (kubernetes, nodes?) => resolveServer({ kubernetes, nodes })
 const annotate = (key, value) => ({ metadata: { annotations: { [`tenantry.dev/${key}`]: value } } })
@@ -38,6 +45,29 @@ test('validateMove needs a decision for a downgrade and for a skipped minor vers
   for (const accepted of ['true', 'v1.32']) assert.throws(() => move('v1.33.6', accepted), /downgrade/)
   move('v1.33.6', 'v1.33')
   move('v1.36.1', 'v1.36.1')
+})
+
+test('validateMove names the flag of fork for a fork, which is deleted when it is rejected', () => {
+  const fork = (version) => () => validateMove({ metadata: {} }, 'v1.34.3', { version }, true)
+  assert.throws(fork('v1.33.6'), /To accept that, fork with --accept-version v1\.33, which sets/)
+  assert.throws(fork('v1.36.1'), /Fork into v1\.35 first, or fork with --accept-version v1\.36,/)
+})
+
+test('isDecisionPending recognizes a rejection that the annotation has answered', () => {
+  let message
+  assert.throws(
+    () => validateMove({ metadata: {} }, 'v1.34.3', { version: 'v1.33.6' }),
+    (error) => Boolean((message = error.message)),
+  )
+  const isPending = (accepted, text = message) =>
+    isDecisionPending({
+      ...annotate('accept-version', accepted),
+      status: { conditions: [{ type: 'Ready', reason: 'Invalid', message: text }] },
+    })
+  assert.deepEqual(
+    [isPending('1.33.6'), isPending('v1.32'), isPending(undefined), isPending('v1.33', 'spec.sleep is invalid')],
+    [true, false, false, false],
+  )
 })
 
 test('validateRestore needs a decision for the server of the spec, and for an older one that may serve again', () => {

@@ -21,7 +21,12 @@ export interface UpstreamServer {
 interface Movable {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
   readonly status?:
-    | { readonly version?: string; readonly kubernetes?: UpstreamServer; readonly dataVersion?: string }
+    | {
+        readonly version?: string
+        readonly kubernetes?: UpstreamServer
+        readonly dataVersion?: string
+        readonly conditions?: readonly { readonly type: string; readonly reason: string; readonly message: string }[]
+      }
     | undefined
 }
 
@@ -105,6 +110,18 @@ export function isVersionAccepted({ metadata }: Movable, version: string | undef
   return accepted !== undefined && version !== undefined && getMinor(accepted) === getMinor(version)
 }
 
+const formatDecision = (version: string): string => `${ACCEPT_VERSION_ANNOTATION}=${formatMinor(version)}`
+
+/**
+ * Whether the status still asks for a decision that has been made. An annotation does not change the generation, so
+ * nothing else shows that such a status is outdated.
+ */
+export function isDecisionPending({ metadata, status }: Movable): boolean {
+  const accepted = normalizeVersion(metadata.annotations?.[ACCEPT_VERSION_ANNOTATION] ?? '')
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready')
+  return accepted !== undefined && ready?.reason === 'Invalid' && ready.message.endsWith(formatDecision(accepted))
+}
+
 /** Returns the version that has written the data of a cluster, if it has any. */
 export const getDataVersion = ({ status }: Movable): string | undefined => status?.version ?? status?.dataVersion
 
@@ -117,15 +134,24 @@ function allowsMove(object: Movable, from: string, to: UpstreamServer): boolean 
 /**
  * The own API server reads the data of every accepted version, so a move to it is always allowed.
  * @param from the version that has last served the data
+ * @param isFork whether the data is yet to be copied from another cluster
  * @throws InvalidSpecError
  */
-export function validateMove(object: Movable, from: string | undefined, to: UpstreamServer | undefined): void {
+export function validateMove(
+  object: Movable,
+  from: string | undefined,
+  to: UpstreamServer | undefined,
+  isFork = false,
+): void {
   if (from === undefined || to === undefined || allowsMove(object, from, to)) return
-  const decision = `annotate the virtual cluster with ${ACCEPT_VERSION_ANNOTATION}=${formatMinor(to.version)}`
+  const [flag, annotation] = [`--accept-version ${formatMinor(to.version)}`, formatDecision(to.version)]
+  const decision = isFork
+    ? `fork with ${flag}, which sets the annotation ${annotation}`
+    : `run "tenantry create --upgrade" with ${flag}, or annotate the virtual cluster with ${annotation}`
   throw new InvalidSpecError(
     getMinor(to.version) < getMinor(from)
-      ? `spec.kubernetes.version ${to.version} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, take a backup and ${decision}`
-      : `spec.kubernetes.version ${to.version} skips a minor version after ${from}. Upgrade to v1.${getMinor(from) + 1} first, or ${decision}`,
+      ? `spec.kubernetes.version ${to.version} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, ${isFork ? '' : 'take a backup and '}${decision}`
+      : `spec.kubernetes.version ${to.version} skips a minor version after ${from}. ${isFork ? 'Fork into' : 'Upgrade to'} v1.${getMinor(from) + 1} first, or ${decision}`,
   )
 }
 

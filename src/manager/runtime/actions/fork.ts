@@ -110,7 +110,7 @@ async function copySource(
   if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
   checkServiceRange(object.spec, getEffectiveSpec(source.object))
   const dataVersion = getDataVersion(source.object)
-  validateMove(object, dataVersion, resolveServer(applyMinimumVersion(object, object.spec)))
+  validateMove(object, dataVersion, resolveServer(applyMinimumVersion(object, object.spec)), true)
   const rules = resolveRules(context, object.spec)
   const claims = await listBoundClaims(host, source.id, getPlacement(source.object, source.id))
   const clones = from.volumes === true

@@ -1,6 +1,6 @@
 /** Moves a cluster between API servers. The previous one serves until the next one can start, and again if that fails. */
 import { equalJson } from '../../../machinery/equality.ts'
-import { describeServer, type UpstreamServer } from '../../api/kubernetes.ts'
+import { describeServer, isDecisionPending, type UpstreamServer } from '../../api/kubernetes.ts'
 import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { Blocker } from '../../lifecycle/states.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
@@ -53,6 +53,12 @@ export async function ensureServer(
 
   if (runtime.failedMove !== undefined)
     return keepPrevious({ reason: 'RolledBack', message: runtime.failedMove.message })
+  // The status would otherwise say throughout the move that the move is rejected.
+  if (previous !== undefined && isDecisionPending(context.statusWriter.getLatest(current.object))) {
+    const message = `${describeServer(wanted)} is replacing ${describeServer(previous.server)}`
+    const conditions = [['VersionApplied', 'False', 'Moving', message] as const]
+    await current.reportProgress({ state: 'Starting', blocker: { reason: 'Moving', message }, conditions })
+  }
   let placed: Placed
   try {
     placed = await attempt(wanted)
