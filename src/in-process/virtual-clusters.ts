@@ -10,6 +10,7 @@ import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
 import { buildForkOptions } from '../manager/api/fork.ts'
+import { revertUnappliedEdits } from '../manager/api/spec-in-force.ts'
 import {
   createLimitedKubeconfig as createUnchecked,
   readCurrent,
@@ -114,7 +115,7 @@ export type ForkOptions = Omit<CreateVirtualClusterOptions, 'host' | 'from' | 'u
 export async function forkVirtualCluster(source: ClusterReference, options: ForkOptions): Promise<TestVirtualCluster> {
   const current = await readCurrent(source)
   const fork = await createVirtualCluster({
-    ...buildForkOptions({ ...current, spec: selectOwnSpec(current) }, options),
+    ...buildForkOptions({ ...current, spec: selectOwnSpec(revertUnappliedEdits(current)) }, options),
     host: source.host,
   })
   const { describeFork } = await import('../operations/fork-notes.ts')

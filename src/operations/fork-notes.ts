@@ -1,9 +1,11 @@
-/** Describes what needs attention in a new fork: empty claims, and host names that the source claims too. */
+/** Describes what needs attention in a new fork: unapplied edits of the source, empty claims, and host names that the source claims too. */
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { discoverKind } from '../controllers/discovery.ts'
+import { equalJson } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import type { ForkStatus } from '../manager/api/fork.ts'
+import { selectInheritedFields, type ForkStatus } from '../manager/api/fork.ts'
+import { revertUnappliedEdits } from '../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { openTenant } from './connect/tenant.ts'
 import type { Host } from './virtual-clusters.ts'
@@ -25,9 +27,18 @@ export async function describeFork(
 ): Promise<string[]> {
   const status = fork.status?.fork
   return [
+    ...describeUnappliedEdits(source),
     ...(status === undefined ? [] : describeVolumes(status, volumesOption)),
     ...(await describeCopiedHostNames(host, fork, source)),
   ]
+}
+
+function describeUnappliedEdits(source: VirtualCluster): string[] {
+  const written = selectInheritedFields(source.spec)
+  const inForce = selectInheritedFields(revertUnappliedEdits(source).spec)
+  return Object.keys({ ...written, ...inForce })
+    .filter((name) => !equalJson(written[name], inForce[name]))
+    .map((name) => `note: the source has not applied a change of spec.${name}, so the fork inherits the value in force`)
 }
 
 function describeVolumes({ claims, volumes }: ForkStatus, volumesOption: string): string[] {

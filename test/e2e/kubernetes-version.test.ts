@@ -132,6 +132,11 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     assert.match(stderr, /kube-apiserver v1\S+ stays in use: .*unrecognized feature gate: Unheard/s)
     await assertServer(KUBERNETES_VERSION)
     await assertNothingChanged()
+    assert.match(await run('list'), /unrecognized feature gate: Unheard/)
+    await run(`backup red -o ${host.path('rolled-back')}`)
+    await run(`restore ${host.path('rolled-back')} --as copy --set paused=true`)
+    assert.deepEqual((await host.get('copy')).spec.kubernetes.featureGates, {})
+    await run('delete copy')
     await patch({ spec: { kubernetes: { featureGates: null } } })
   })
 

@@ -5,8 +5,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
+import { buildFork } from '../../src/cli/commands/fork.ts'
 import { resources } from '../../src/client/resources.ts'
 import { KUBERNETES_VERSION } from '../../src/cluster/version.ts'
+import { waitUntilForked } from '../../src/operations/fork.ts'
 import { waitUntilRunning } from '../../src/operations/readiness.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
@@ -25,8 +27,12 @@ suite('spec.kubernetes', () => {
       assert.deepEqual([found?.reason, status.observedGeneration], [reason, metadata.generation])
       return { ...status, message: found?.message }
     })
-  const waitLikeCreate = (name) =>
-    waitUntilRunning({ client: host.client, again: String, notify() {} }, { ...at, name, seconds: 600 })
+  const asCommand = () => ({ client: host.client, again: String, notify() {} })
+  const waitLikeCreate = (name) => waitUntilRunning(asCommand(), { ...at, name, seconds: 600 })
+  const forkRed = async (name, options = {}) => {
+    const object = buildFork({ words: ['red', name], options, rest: [] }, await host.get('red'), at.namespace)
+    return waitUntilForked(asCommand(), await host.client.create(resources.virtualclusters, object, at), 600)
+  }
   const assertServes = async (name) => {
     const { metadata, status } = await host.get(name)
     assert.deepEqual([status.version, status.kubernetes], [KUBERNETES_VERSION, undefined])
@@ -81,6 +87,11 @@ suite('spec.kubernetes', () => {
     await assertServes('red')
   })
 
+  test('a fork takes no field of a rejected edit', async () => {
+    const { spec, status } = await forkRed('previous')
+    assert.deepEqual([status.phase, spec.weight, spec.kubernetes?.version], ['Running', 1, ''])
+  })
+
   test('a fork into an older version needs the same decision', async () => {
     await host.create('copy', { spec: { from: { name: 'red' }, kubernetes: { version: 'v1.36' } } })
     const { message, fork } = await waitForCondition('copy', 'Ready', 'Invalid')
@@ -111,7 +122,8 @@ suite('spec.kubernetes', () => {
     await patch('red', { spec: { weight: 3 } })
     await waitForCondition('red', 'VersionApplied', 'RolledBack')
     assert.equal(readFileSync(host.path('starts'), 'utf8'), starts)
+    assert.equal((await forkRed('serving')).status.phase, 'Running')
     await patch('red', { spec: { kubernetes: null } })
-    await waitForCondition('red', 'VersionApplied', undefined)
+    assert.equal((await waitForCondition('red', 'VersionApplied', undefined)).unappliedFields, undefined)
   })
 })

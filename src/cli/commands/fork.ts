@@ -1,5 +1,6 @@
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectInheritedFields } from '../../manager/api/fork.ts'
+import { revertUnappliedEdits } from '../../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { waitUntilForked } from '../../operations/fork.ts'
 import { readManifest } from '../cluster-manifest.ts'
@@ -99,7 +100,7 @@ export function buildFork(input: Input, source: VirtualCluster, namespace: strin
     ...(options['volumes'] === true && { volumes: true }),
   }
   const spec = {
-    ...selectInheritedFields(selectOwnSpec(source)),
+    ...selectInheritedFields(selectOwnSpec(revertUnappliedEdits(source))),
     from,
     ...(options['paused'] === true && { paused: true }),
   }

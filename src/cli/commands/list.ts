@@ -2,6 +2,7 @@ import { getShownEngine } from '../../manager/api/engine-name.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
+import { findUnappliedVersion } from '../../manager/api/readiness.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { annotations, labels } from '../../syncer/identity.ts'
 import { age, summarizeCluster } from '../cluster-output.ts'
@@ -108,11 +109,12 @@ function formatClusterTable(items: readonly VirtualCluster[], wideCells: WideCel
   return formatTable(troubled ? [...header, 'REASON'] : header, rows)
 }
 
-/** Returns why a virtual cluster is not running, or an empty string. */
-function describeReason({ status }: VirtualCluster): string {
+/** Returns why a virtual cluster is not running as its spec says, or an empty string. */
+function describeReason(object: VirtualCluster): string {
+  const { status } = object
   if (status === undefined) return 'no manager has reconciled it yet'
   const ready = status.conditions?.find(({ type }) => type === 'Ready')
-  return ready === undefined || ready.status === 'True' ? '' : ready.message
+  return (ready?.status === 'False' ? ready : findUnappliedVersion(object))?.message.replaceAll('\n', ' ') ?? ''
 }
 
 async function countPods(host: Client): Promise<PodCounter> {

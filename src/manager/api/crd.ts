@@ -181,6 +181,23 @@ const rules = [
   FROM_RULE,
 ]
 
+const UNAPPLIED_FIELDS_SCHEMA = {
+  type: 'array',
+  description:
+    'While the last valid spec stays in force: the fields in which it differs from the spec. Forks and backups take these values.',
+  items: {
+    type: 'object',
+    required: ['name'],
+    properties: {
+      name: { type: 'string', description: 'The field of the spec.' },
+      inForce: {
+        'x-kubernetes-preserve-unknown-fields': true,
+        description: 'Its value. Absent if the field is in force as if the spec left it out.',
+      },
+    },
+  },
+}
+
 /** The CustomResourceDefinition that the manager installs on the host. */
 export const virtualClusterCrd: KubeObject = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -246,6 +263,7 @@ export const virtualClusterCrd: KubeObject = {
                     description:
                       'The Kubernetes version that has written the data of a fork or a backup, until the first start.',
                   },
+                  unappliedFields: UNAPPLIED_FIELDS_SCHEMA,
                   isolation: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,

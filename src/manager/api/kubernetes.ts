@@ -1,6 +1,7 @@
 /** `spec.kubernetes`: which API server a virtual cluster runs, and between which versions it may move. */
 import { findGateProblem } from '../../cluster/upstream/flags.ts'
 import { KUBERNETES_VERSION } from '../../cluster/version.ts'
+import { equalJson } from '../../machinery/equality.ts'
 import { InvalidSpecError } from './errors.ts'
 
 export interface KubernetesSpec {
@@ -99,6 +100,23 @@ export function resolveServer(spec: {
   throw new InvalidSpecError(
     'spec.kubernetes.featureGates needs spec.kubernetes.version, because the own API server has no feature gates; set a version, or remove the gates',
   )
+}
+
+/**
+ * Lists the keys in which a spec does not describe a server.
+ * @param isExact whether a minor version stands only for the known patch release, or for any
+ */
+export function findDifferences(
+  { version = '', featureGates = {} }: KubernetesSpec = {},
+  server: UpstreamServer | undefined,
+  isExact: boolean,
+): (keyof KubernetesSpec)[] {
+  const isSameMinor = server !== undefined && version === formatMinor(server.version)
+  const isSameVersion = (findRelease(version) ?? version) === (server?.version ?? '') || (isSameMinor && !isExact)
+  return [
+    ...(isSameVersion ? [] : ['version' as const]),
+    ...(equalJson(featureGates, server?.featureGates ?? {}) ? [] : ['featureGates' as const]),
+  ]
 }
 
 export const describeServer = (server: UpstreamServer | undefined): string =>

@@ -173,6 +173,13 @@ export interface Condition {
 /** `Waiting`: for a backup, for memory, or for a decision of the host administrator (see LOST_STATE_ANNOTATION). */
 export type Phase = 'Pending' | 'Running' | 'Pausing' | 'Paused' | 'Sleeping' | 'Waiting' | 'Failed' | 'Terminating'
 
+/** A field of the spec whose edit has no effect, because the spec is invalid. */
+export interface UnappliedField {
+  readonly name: string
+  /** Absent if the field is in force as if the spec left it out. */
+  readonly inForce?: unknown
+}
+
 export interface VirtualClusterStatus {
   readonly phase: Phase
   /** The URL of the API server, such as `https://127.0.0.1:40123`. */
@@ -187,6 +194,8 @@ export interface VirtualClusterStatus {
   readonly kubernetes?: UpstreamServer
   /** The Kubernetes version that has written the data of a fork or a backup, until the first start. */
   readonly dataVersion?: string
+  /** While the last valid spec stays in force: the fields in which it differs from the spec. */
+  readonly unappliedFields?: readonly UnappliedField[]
   /** The Secret in the same namespace that holds the admin kubeconfig under the key `kubeconfig`. */
   readonly kubeconfigSecret?: string
   readonly state?: {

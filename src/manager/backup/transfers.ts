@@ -33,6 +33,7 @@ import { PendingRestores, type PendingRestore, type RestoreKind } from './pendin
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import { OWN_FIELDS_ANNOTATION } from '../api/effective-spec.ts'
+import { revertUnappliedEdits } from '../api/spec-in-force.ts'
 import { BackupServer, sha256Hex, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
 import { getUid, type StateId } from '../api/ids.ts'
 import { getQuarantineLevel, type QuarantineLevel } from '../api/quarantine.ts'
@@ -352,7 +353,7 @@ export class Transfers {
       name,
       ...(labels && { labels }),
       ...(own.length > 0 && { annotations: Object.fromEntries(own) }),
-      spec: object.spec,
+      spec: revertUnappliedEdits(object).spec,
     }
     const dataId = this.#options.getStates().getDataId(id)
     const kubernetesVersion = getDataVersion(object)

@@ -8,7 +8,8 @@ import { collectClassDefaults } from '../api/class.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { applyMinimumVersion } from '../api/kubernetes.ts'
-import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { listUnappliedFields } from '../api/spec-in-force.ts'
+import type { UnappliedField, VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { Desired } from '../lifecycle/plan.ts'
 import type { ClassProblem, ResolvedSettings, Subject } from '../runtime/context.ts'
 import { ConfigReferenceError } from '../runtime/settings/config-references.ts'
@@ -25,6 +26,7 @@ export interface SettingsChoice extends Pick<Desired, 'spec' | 'problem'> {
   readonly classReport?: ClassReport
   /** What to fall back to after a later edit. */
   readonly valid?: ValidSpec
+  readonly unappliedFields?: readonly UnappliedField[]
 }
 
 type Resolve = (spec: VirtualClusterSpec) => Promise<ResolvedSettings | InvalidSpecError>
@@ -116,5 +118,6 @@ async function resolvePrevious(
     settings = await resolve({ ...spec, authentication: { ...valid.authentication, ...revoked } })
   }
   if (settings instanceof Error) return { spec: 'none', problem }
-  return { spec: 'previous', problem, settings: { ...settings, isPrevious: true }, valid }
+  const unappliedFields = listUnappliedFields(object, valid.spec)
+  return { spec: 'previous', problem, settings: { ...settings, isPrevious: true }, valid, unappliedFields }
 }

@@ -188,7 +188,8 @@ export class Pass {
     const now = context.now()
     const conditions = [describeQuarantine(latest)].filter((one) => one !== undefined)
     const facts = { ...describeDesired(object, this.choice), now, replica: coordinator.name, conditions }
-    const status = computeStatus(latest.status, carriedOut, facts, outcome)
+    const fields = { ...outcome.fields, unappliedFields: this.choice.unappliedFields }
+    const status = computeStatus(latest.status, carriedOut, facts, { ...outcome, fields })
     runtime.isStatusUncertain = true
     await statusWriter.updateStatus(object, status)
     runtime.isStatusUncertain = false
