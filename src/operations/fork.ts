@@ -1,4 +1,5 @@
 /** Waits for the manager to finish a fork. */
+import { findUnappliedVersion, hasVersionFailed } from '../manager/api/readiness.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from './errors.ts'
 import { hasAdoptedState } from './orphans.ts'
@@ -18,20 +19,22 @@ export async function waitUntilForked(
   const findReady = (now: VirtualCluster) => now.status?.conditions?.find(({ type }) => type === 'Ready')
   const rejections = ['Invalid', 'InitFailed', 'StateOrphaned']
   const isSettled = (now: VirtualCluster): boolean =>
+    hasVersionFailed(findUnappliedVersion(now)) ||
     ['Serving', 'Paused', 'Sleeping', ...rejections].includes(findReady(now)?.reason ?? '')
   const subject = `virtual cluster "${name}"`
   const done = (now: VirtualCluster | undefined) => (now !== undefined && isSettled(now) ? now : undefined)
   const fork = await waitFor(host, { namespace, name, seconds, subject, done }).finally(cancelNotice)
   // The condition Ready of a paused fork does not show an invalid spec.
   const invalid = fork.status?.conditions?.find(({ type, reason }) => type === 'SpecValid' && reason === 'Invalid')
-  const { reason, message } = invalid ?? findReady(fork)!
+  const version = findUnappliedVersion(fork)
+  const { reason, message } = invalid ?? version ?? findReady(fork)!
   if (hasAdoptedState(fork))
     throw new CliError(
       `virtual cluster "${name}" is not a fork: it continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
       exitCodes.failed,
       `Choose another name, or delete that data with "${host.again(`delete ${name}`)}" and fork again.`,
     )
-  if (!rejections.includes(reason)) return fork
+  if (!rejections.includes(reason) && !hasVersionFailed(version)) return fork
   const isDeleted = await undoCreation(host, fork)
   const hint = isDeleted ? 'The fork was deleted.' : `To remove it, run "${host.again(`delete ${name}`)}".`
   throw new CliError(`virtual cluster "${name}" failed: ${message}`, exitCodes.failed, hint)

@@ -18,6 +18,8 @@ suite('spec.kubernetes', () => {
   const released = Promise.withResolvers<void>()
   let host: ManagedHost
   let manager
+  let startManager
+  let running
 
   const patch = (name, body) => host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, at)
   const waitForCondition = (name, type, reason) =>
@@ -51,7 +53,9 @@ suite('spec.kubernetes', () => {
     parts.defer(() => server.close().closeAllConnections())
     const downloadUrl = `http://127.0.0.1:${server.address().port}`
     const programs = { directory, downloadUrl, platform: { os: 'linux', arch: 'x64' } }
-    manager = parts.use(await host.manager('data', { programs })).manager
+    startManager = async () => ({ manager } = running = await host.manager('data', { programs }))
+    await startManager()
+    parts.defer(() => running[Symbol.asyncDispose]())
     await host.create('red')
     await host.phase('red', 'Running')
   })
@@ -112,7 +116,22 @@ suite('spec.kubernetes', () => {
     })
   })
 
-  test('the previous server serves again when the next one fails, which is not tried a second time', async () => {
+  test('a new cluster and a fork fail at once if kube-apiserver rejects their settings', async () => {
+    await host.create('broken', { spec: { kubernetes: { version: KUBERNETES_VERSION } } })
+    await assert.rejects(waitLikeCreate('broken'), /this program is broken\. Correct spec\.kubernetes/)
+    assert.equal((await waitForCondition('broken', 'VersionApplied', 'StartFailed')).phase, 'Pending')
+    await patch('broken', { spec: { kubernetes: null } })
+    await host.phase('broken', 'Running')
+    await assert.rejects(forkRed('failing', { set: [`kubernetes.version=${KUBERNETES_VERSION}`] }), /is broken/)
+    await eventually('the fork is deleted', () =>
+      host.get('failing').then(
+        () => false,
+        () => true,
+      ),
+    )
+  })
+
+  test('the previous server serves again when the next one fails, which only the next manager tries again', async () => {
     await patch('red', { spec: { kubernetes: { version: KUBERNETES_VERSION } } })
     const { phase, message } = await waitForCondition('red', 'VersionApplied', 'RolledBack')
     assert.equal(phase, 'Running')
@@ -123,6 +142,9 @@ suite('spec.kubernetes', () => {
     await waitForCondition('red', 'VersionApplied', 'RolledBack')
     assert.equal(readFileSync(host.path('starts'), 'utf8'), starts)
     assert.equal((await forkRed('serving')).status.phase, 'Running')
+    await running[Symbol.asyncDispose]()
+    await startManager()
+    await eventually('the next manager has tried', async () => readFileSync(host.path('starts'), 'utf8') !== starts)
     await patch('red', { spec: { kubernetes: null } })
     assert.equal((await waitForCondition('red', 'VersionApplied', undefined)).unappliedFields, undefined)
   })

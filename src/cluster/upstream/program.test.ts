@@ -36,6 +36,12 @@ test('Program does not restart a program when that cannot help', { skip }, async
   ])
 })
 
+test('Program reports a log without deprecated flags, times and process ids', { skip }, async () => {
+  const log = 'Flag --a has been deprecated, and more\nE1228 07:40:48.123456   28707 run.go:72] bad gate'
+  const [message] = await fail(`echo '${log}' >&2; exit 1`, { onExit: () => false })
+  assert.equal(message, 'sh exited with code 1; its log ends with: bad gate')
+})
+
 test('a program and its folder do not outlive a parent that is killed', { skip }, async () => {
   await using server = createServer()
   await once(server.listen(0, '127.0.0.1'), 'listening')

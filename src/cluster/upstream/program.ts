@@ -24,6 +24,8 @@ const STABLE_MS = 60_000
 const RESTART_DELAY_MS = 100
 const TAIL_CHARACTERS = 1500
 const TAIL_LINES = 5
+/** Every start logs the deprecated flags. The time and the process id would make each repetition of an error look new. */
+const LOG_NOISE = /^Flag --\S+ has been deprecated.*\n?|^[IWEF]\d{4} [\d:.]+ +\d+ \S+\] /gm
 
 /**
  * The shell becomes the program, and leaves a watcher in its process group. The watcher's input closes when this process
@@ -72,7 +74,7 @@ export class Program implements AsyncDisposable {
 
   /** The last lines that the current or last process has logged. */
   get logTail(): string {
-    return this.#output.trim().split('\n').slice(-TAIL_LINES).join('\n')
+    return this.#output.replaceAll(LOG_NOISE, '').trim().split('\n').slice(-TAIL_LINES).join('\n')
   }
 
   /** The programs keep no state, so they need no graceful shutdown. */

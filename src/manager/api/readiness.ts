@@ -27,4 +27,4 @@ export const findUnappliedVersion = (object: VirtualCluster | undefined): Condit
 
 /** Whether the condition of {@link findUnappliedVersion} lasts until somebody acts. */
 export const hasVersionFailed = (condition: Condition | undefined): boolean =>
-  condition?.reason === 'VersionUnavailable' || condition?.reason === 'RolledBack'
+  ['VersionUnavailable', 'StartFailed', 'RolledBack'].includes(condition?.reason ?? '')

@@ -1,5 +1,6 @@
 /** Derives the events of a VirtualCluster from a change of its status, so that a repeated reconciliation records none. Pure. */
 import { isAsleep } from '../api/lifecycle.ts'
+import { hasVersionFailed } from '../api/readiness.ts'
 import type { Condition, VirtualClusterStatus } from '../api/virtual-cluster.ts'
 
 export type LifecycleEvent = readonly [type: 'Normal' | 'Warning', reason: string, message: string]
@@ -47,8 +48,7 @@ export function* listEvents(
   const [pod, applied] = [findChanged('ControlPlanePod'), findChanged('ClassApplied')]
   if (pod?.reason === 'Blocked') yield ['Warning', 'PodBlocked', pod.message]
   const version = findChanged('VersionApplied')
-  if (version?.reason === 'RolledBack' || version?.reason === 'VersionUnavailable')
-    yield ['Warning', 'VersionNotApplied', version.message]
+  if (version !== undefined && hasVersionFailed(version)) yield ['Warning', 'VersionNotApplied', version.message]
   if (applied?.status === 'False') yield ['Warning', 'ClassNotApplied', applied.message]
   if (credentialsVersion !== before?.credentialsVersion)
     yield ['Normal', 'CredentialsRotated', `only the admin kubeconfig in the Secret ${kubeconfigSecret!} is valid`]

@@ -6,6 +6,7 @@ import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader
 import { isReason } from '../../machinery/status.ts'
 import { selectFields } from '../../manager/api/fields.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
+import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
@@ -259,7 +260,11 @@ function waitUntilRestored(
       const ready = conditions.find(({ type }) => type === 'Ready')
       const isServing = phase === 'Running' || (now !== undefined && isServingPreviousSpec(now))
       // The manager retries every other failure, which may also be the reason for the restore.
-      if (!isServing && ready?.reason === 'Invalid')
+      if (
+        !isServing &&
+        ready !== undefined &&
+        (ready.reason === 'Invalid' || hasVersionFailed(findUnappliedVersion(now)))
+      )
         throw new CliError(
           `virtual cluster "${name}" failed: ${ready.message}`,
           exitCodes.failed,

@@ -17,6 +17,11 @@ type Server = UpstreamServer | undefined
 type Cause = { readonly reason: Reason<'VersionApplied'>; readonly message: string }
 
 const MAX_CAUSE_LENGTH = 1000
+/** The programs exit with 1 for their flags, and with 255 or by a signal for causes that may pass. */
+const REJECTED_FLAGS = /kube-(apiserver|controller-manager) exited with code 1\b/
+const RETRY_START_MS = 60_000
+
+const shorten = (cause: string): string => cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')
 
 /** @param run makes the control plane run with one API server */
 export async function ensureServer(
@@ -42,7 +47,7 @@ export async function ensureServer(
     return addCondition(placed, 'False', reason, `${describeServer(previous!.server)} stays in use: ${message}`)
   }
   const rollBack = (cause: string): Promise<Placed> => {
-    const message = `${describeServer(wanted)} has not become ready: ${cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')}. To try again, change spec.kubernetes`
+    const message = `${describeServer(wanted)} has not become ready: ${shorten(cause)}. To try again, change spec.kubernetes`
     runtime.failedMove = { server: wanted, message }
     return keepPrevious({ reason: 'RolledBack', message }).catch((error: unknown) => {
       // Both have failed, so the cause may lie elsewhere.
@@ -50,6 +55,9 @@ export async function ensureServer(
       throw error
     })
   }
+  // Settings that have served before are not the cause of a failure.
+  const isRejected = (cause: string): boolean =>
+    previous === undefined && current.object.status?.version === undefined && REJECTED_FLAGS.test(cause)
 
   if (runtime.failedMove !== undefined)
     return keepPrevious({ reason: 'RolledBack', message: runtime.failedMove.message })
@@ -65,8 +73,13 @@ export async function ensureServer(
   } catch (error) {
     const isOutdated = error instanceof RecoveryRequiredError && error.reason === 'StateOutdated'
     // While the previous control plane runs, the next one has not been tried.
-    if (previous === undefined || isOutdated || runtime.running || signal.aborted || runtime.isClosed) throw error
-    return rollBack((error as Error).message)
+    if (isOutdated || runtime.running || signal.aborted || runtime.isClosed) throw error
+    const cause = (error as Error).message
+    if (previous !== undefined) return rollBack(cause)
+    if (!isRejected(cause)) throw error
+    runtime.enqueue(RETRY_START_MS)
+    const blocker = { reason: 'StartFailed', message: `${shorten(cause)}. Correct spec.kubernetes` } as const
+    return addCondition({ running: undefined, blocker, conditions: [] }, 'False', blocker.reason, blocker.message)
   }
   const pod = placed.conditions.find(([type]) => type === 'ControlPlanePod')
   if (placed.running !== undefined) {
@@ -77,6 +90,7 @@ export async function ensureServer(
   }
   const { reason, message } = placed.blocker
   if (previous !== undefined && pod?.[2] === 'Blocked') return rollBack(message)
+  if (isRejected(message)) return addCondition(placed, 'False', 'StartFailed', message)
   if (reason !== 'Downloading' && reason !== 'VersionUnavailable') return placed
   // A cluster that starts with the own API server could only leave it by a downgrade.
   if (previous === undefined || (previous.isSubstitute && reason === 'Downloading'))
