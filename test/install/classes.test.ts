@@ -54,6 +54,7 @@ const CLASSES = {
       kubeconfigSecrets: [{ name: '{name}', namespace: 'argocd', labels: { a: 'b' } }],
     },
   },
+  gated: { defaults: { kubernetes: { version: 'v1.36', featureGates: { SomeGate: false } } } },
   pinned: { defaults: { kubernetes: { version: 'v1.36', featureGates: {} } } },
   admins: {
     namespaceSelector: { matchExpressions: [{ key: 'tier', operator: 'NotIn', values: ['teams'] }] },
@@ -195,6 +196,13 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
         if (field === undefined) await create(spec)
         else await denied(create(spec), field)
       }
+    })
+
+    test('the denial of another API server names the values of the class', async () => {
+      await assert.rejects(
+        create({ className: 'gated', kubernetes: { featureGates: {} } }),
+        /kubernetes: different from what the class "gated" allows; it fixes kubernetes\.version "v1\.36" and kubernetes\.featureGates \{SomeGate: false\}\./,
+      )
     })
 
     test('an invalid class is rejected with the field named', async () => {

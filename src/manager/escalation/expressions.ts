@@ -169,11 +169,12 @@ const COMPARISON_VARIABLES: readonly NamedExpression[] = [
   ...SIDES.flatMap(resolveSpec),
   named('weakerThanDefault', confinementFailures('default')),
   named('weakerThanOld', confinementFailures('old')),
+  named('replacedFields', REPLACED_FIELDS),
   named(
     'escalatingFields',
     `(size(variables.weakerThanDefault) == 0 || size(variables.weakerThanOld) == 0 ? []
       : (variables.newProfile == variables.oldProfile ? [] : ['isolation.profile']) + variables.weakerThanOld)
-    + ${listFailures(Object.entries(AMOUNTS))} + ${REPLACED_FIELDS}`,
+    + ${listFailures(Object.entries(AMOUNTS))} + variables.replacedFields`,
   ),
 ]
 
@@ -226,7 +227,18 @@ const patchesTemplate = (object: string): string => `
       .exists(c, c.?templateRef.or(c.?ref).orValue({}).?kind.orValue('') == '${TEMPLATE_KIND}'))`
 
 const TOO_MUCH = `weaker or larger than the defaults of the Tenantry manager allow. Keep to the defaults, or ${ESCALATE_HINT}`
-const BEYOND_CLASS = `'weaker or larger than the class "' + variables.newClassName + '" allows. Keep to the class, or ${ESCALATE_HINT}'`
+const CLASS_SERVER = 'variables.defaultSpec.kubernetes'
+/** The keys of `kubernetes` have no order from weak to strict, so the message names the only allowed values. */
+const FIXED_SERVER = `(
+  (has(${CLASS_SERVER}.version) ? ['kubernetes.version "' + string(${CLASS_SERVER}.version) + '"'] : [])
+  + (has(${CLASS_SERVER}.featureGates) ? ['kubernetes.featureGates {' + ${CLASS_SERVER}.featureGates
+    .map(g, string(g) + ': ' + string(${CLASS_SERVER}.featureGates[g])).join(', ') + '}'] : [])
+).join(' and ')`
+const BEYOND_CLASS = `
+  (size(variables.escalatingFields) == size(variables.replacedFields) ? 'different from what' : 'weaker or larger than')
+  + ' the class "' + variables.newClassName + '" allows'
+  + ('kubernetes' in variables.replacedFields ? '; it fixes ' + ${FIXED_SERVER} : '')
+  + '. Keep to the class, or ${ESCALATE_HINT}'`
 const hostSecret = (side: Side): string => `variables.${side}ControlPlane.?host.?kubeconfigSecret.orValue('')`
 
 export const VALIDATIONS: readonly Validation[] = [
