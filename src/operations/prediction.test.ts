@@ -4,6 +4,7 @@ import { createCluster, resources } from '../index.ts'
 import { IMPORT_ANNOTATION } from '../manager/api/import.ts'
 import { rehearseStart } from './import/steps.ts'
 import { validateOnHost } from './new-cluster.ts'
+import { checkSpec } from './prediction.ts'
 import { upgradeOnHost } from './upgrade.ts'
 
 let cluster
@@ -45,6 +46,9 @@ test('the dry runs of create and import fail for a spec that the manager rejects
       /\[0\]\.serviceAccount: write/,
     ]),
     [{ dns: { hosts: [{ ip: 'none', hostnames: ['a.example'] }] } }, /spec\.dns\.hosts/],
+    [{ kubernetes: { version: 'v1.36', featureGates: { AllAlpha: true } } }, /gate AllAlpha is not supported/],
+    [{ kubernetes: { featureGates: { A: true } } }, /needs spec\.kubernetes\.version.*featureGates=\{\}/],
+    [{ className: 'own', kubernetes: { version: 'v1.36' } }, /cannot be used with spec\.nodes: own/],
     [{ from: { name: 'nope' } }, /spec\.from: there is no virtual cluster "nope"/],
   ])
     for (const dryRun of [validateOnHost, rehearseStart]) await assert.rejects(dryRun(host, build(spec)), problem)
@@ -74,4 +78,11 @@ test('the dry runs of an upgrade and of an import consider the existing virtual 
   assert.equal((await rehearseStart(host, build({}, metadata))).spec.paused, true)
   const other = build({}, { ...metadata, annotations: { [IMPORT_ANNOTATION]: 'other' } })
   await assert.rejects(rehearseStart(host, other), /already exists/)
+})
+
+test('the dry run of an upgrade fails for a downgrade without a decision', () => {
+  const check = (annotations) => () =>
+    checkSpec({ ...build({}, { annotations }), status: { version: 'v1.36.1' } }, { kubernetes: { version: 'v1.35' } })
+  assert.throws(check({}), /would fail: .* is a downgrade/)
+  check({ 'tenantry.dev/accept-version': 'v1.35' })()
 })

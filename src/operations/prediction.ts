@@ -30,8 +30,8 @@ export async function checkPrediction(host: Host, object: VirtualCluster): Promi
   const warnIfForbidden = (what: string) => (error: unknown) => {
     if (!isReason(error, 'Forbidden')) throw error
     host.notify(`warning: ${what} is not checked: ${(error as Error).message}`)
-    // A named class may supply the fields that these two need.
-    const { expose: _expose, serviceCIDR: _range, ...independent } = object.spec
+    // A named class may supply the fields that these need.
+    const { expose: _expose, serviceCIDR: _range, kubernetes: _kubernetes, ...independent } = object.spec
     return (object.spec.className ?? '') === '' ? object.spec : independent
   }
   const spec = await predictClass(host.client, object).then(
@@ -44,7 +44,7 @@ export async function checkPrediction(host: Host, object: VirtualCluster): Promi
 
 /** @throws PredictedFailureError */
 export function checkSpec(object: VirtualCluster, spec: VirtualClusterSpec): void {
-  const problem = predictSpecProblem({ metadata: object.metadata, spec }, Date.now())
+  const problem = predictSpecProblem({ ...object, spec }, Date.now())
   if (problem !== undefined) throw createFailure(object, problem)
 }
 

@@ -2,6 +2,7 @@
 import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { validateProxy } from '../../api/expose-proxy.ts'
+import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import { MAX_NAME_LENGTH, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { checkInit } from '../../init/content.ts'
 import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
@@ -12,7 +13,7 @@ import { resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
 import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
 import { resolveIssuer } from './issuer.ts'
 
-type NamedSpec = Pick<VirtualCluster, 'metadata' | 'spec'>
+type NamedSpec = Pick<VirtualCluster, 'metadata' | 'spec' | 'status'>
 
 /** A client cannot read the manager's options, and assumes those that allow the most. */
 export const ASSUMED_ISOLATION: IsolationDefaults = { sandbox: 'assumed', gate: 'assumed' }
@@ -44,6 +45,7 @@ export function predictSpecProblem(object: NamedSpec, now: number): string | und
   const { name = '', namespace = '' } = metadata
   try {
     validateFields(object, now)
+    validateMove(object, getDataVersion(object), resolveServer(applyMinimumVersion(object, spec)))
     checkTenantRules(spec.rules ?? {})
     const isolation = resolveIsolation(spec.isolation, { namespace, name }, ASSUMED_ISOLATION)
     resolveDns(spec.dns)
