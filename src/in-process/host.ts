@@ -14,7 +14,7 @@ import { openStore } from '../cluster/storage/store.ts'
 import type { Log } from '../controllers/contract.ts'
 import type { HostControllerSet } from '../controllers/controller-sets.ts'
 import type { Manager } from '../manager/manager.ts'
-import { choosePrograms } from '../serving/programs.ts'
+import { choosePrograms, findDirectoryProblem } from '../serving/programs.ts'
 import { checkPatches } from '../syncer/policy/patches/compile.ts'
 import { installDefinitions, readDefinitions } from '../client/definitions.ts'
 import { DefaultingClient } from './client.ts'
@@ -58,6 +58,8 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
     ((message: string) =>
       options.log === undefined ? process.emitWarning(message, 'TenantryWarning') : log.warn(message))
   for (const warning of listUnknownOptions(options, HOST_OPTIONS)) warn(warning)
+  const directoryProblem = findDirectoryProblem(options.kubernetesDir)
+  if (directoryProblem !== undefined) warn(`kubernetesDir ${directoryProblem}`)
   const definitions = await readDefinitions(options.crds, warn)
   const backend = existing === undefined ? await startEmbedded(options, log) : await connectExisting(existing, log)
   const host = new HostCluster(backend, { log, warn })

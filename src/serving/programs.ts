@@ -1,4 +1,5 @@
 /** Where a manager on the user's machine gets kube-apiserver and kube-controller-manager. */
+import { readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import {
   RELEASES_URL,
@@ -16,6 +17,19 @@ export function choosePrograms(directory: string | undefined, cacheDir = default
     directory: join(cacheDir, 'kubernetes'),
     downloadUrl: RELEASES_URL,
     onProgress: (progress) => void process.stderr.write(formatProgress(progress, process.stderr.isTTY)),
+  }
+}
+
+/** Returns why a folder of programs is of no use. That is no error, because clusters without a version need none. */
+export function findDirectoryProblem(directory: string | undefined): string | undefined {
+  if (directory === undefined) return undefined
+  const consequence =
+    'so no cluster with spec.kubernetes.version can start; it needs VERSION/kube-apiserver and VERSION/kube-controller-manager'
+  try {
+    if (readdirSync(directory).some((name) => name.startsWith('v1.'))) return undefined
+    return `${resolve(directory)} has no folder of a version, ${consequence}`
+  } catch (error) {
+    return `${resolve(directory)} cannot be read (${(error as NodeJS.ErrnoException).code!}), ${consequence}`
   }
 }
 

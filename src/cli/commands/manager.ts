@@ -9,7 +9,7 @@ import { defaultDataDir } from '../../operations/paths.ts'
 import { databaseOptions, takeStoreSettings } from '../flags/database.ts'
 import { dnsOptions, readDnsPortRange } from '../flags/dns.ts'
 import { choosePrograms } from '../../serving/programs.ts'
-import { kubernetesDirOption } from '../flags/kubernetes.ts'
+import { kubernetesDirOption, readKubernetesDir } from '../flags/kubernetes-dir.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
 import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../../serving/pod.ts'
 import { readOwnVersion } from '../../operations/version.ts'
@@ -154,7 +154,7 @@ async function readSettings(input: Input, pod: Pod | undefined): Promise<Manager
     ...(await readPolicyFlags(input)),
     ...readMemoryFlags(input),
     // In a pod, only the data directory is writable and kept.
-    programs: choosePrograms(readString(input, 'kubernetes-dir'), pod && dataDir),
+    programs: choosePrograms(readKubernetesDir(input), pod && dataDir),
     ...(leaseSeconds !== undefined && { leaseSeconds }),
     store: takeStoreSettings(input),
     dnsPodsNamespace: readString(input, 'dns-pods-namespace'),

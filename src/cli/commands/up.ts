@@ -7,7 +7,7 @@ import { ensureNamespace } from '../../operations/new-cluster.ts'
 import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../../operations/paths.ts'
 import { choosePrograms } from '../../serving/programs.ts'
-import { kubernetesDirOption } from '../flags/kubernetes.ts'
+import { kubernetesDirOption, readKubernetesDir } from '../flags/kubernetes-dir.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
 import { optimizeEarly } from '../../serving/early-optimization.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
@@ -37,6 +37,8 @@ export const command: Command = {
 
   async run(input) {
     if (input.options['detach'] === true) {
+      // The warning of the detached process goes to its log.
+      readKubernetesDir(input)
       const words = formatArguments(command, { ...input, options: { ...input.options, detach: undefined } })
       process.stdout.write(`${await runInBackground(words, getLogFile(resolveDataDir(input)))}\n`)
       printMessage('stop it with "tenantry down"')
@@ -99,7 +101,7 @@ export async function startUp(input: Input, dataDir = resolveDataDir(input)): Pr
       egress: readEgressFlags(input),
       ...rules,
       ...readMemoryFlags(input),
-      programs: choosePrograms(readString(input, 'kubernetes-dir')),
+      programs: choosePrograms(readKubernetesDir(input)),
       ...(port !== undefined && { port }),
       ...(nodes !== undefined && { nodes }),
     })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -88,7 +88,9 @@ test('Programs names a release that does not exist, a platform without releases,
   const mac = await setUp(t, { platform: { os: 'darwin', arch: 'arm64' } })
   await mac.waitFor(/no kube-apiserver for darwin\/arm64/)
   const offline = await setUp(t, { downloadUrl: undefined })
-  mkdirSync(join(offline.directory, 'v1.35.4'))
+  for (const version of ['v1.34.1', 'v1.35.4']) mkdirSync(join(offline.directory, version))
+  for (const name of ['kube-apiserver', 'kube-controller-manager'])
+    writeFileSync(join(offline.directory, 'v1.35.4', name), CONTENT, { mode: 0o755 })
   await offline.waitFor(/v1\.36\.7 has no executable kube-apiserver and kube-controller-manager.*one of v1\.35\.4$/)
   assert.deepEqual([...mac.requests, ...offline.requests], [])
 })

@@ -68,9 +68,9 @@ export class Programs {
     const missing = await this.#listMissing(version)
     if (missing.length === 0) return undefined
     if (downloadUrl === undefined) {
-      const others = (await readdir(directory).catch(() => [])).filter(
-        (name) => name.startsWith('v1.') && name !== version,
-      )
+      const others: string[] = []
+      for (const name of await readdir(directory).catch(() => []))
+        if (name.startsWith('v1.') && (await this.#listMissing(name)).length === 0) others.push(name)
       const choice = others.length === 0 ? '' : `, or choose one of ${others.toSorted().join(', ')}`
       return toUnavailable(
         `${this.getDirectory(version)} has no executable ${missing.join(' and ')}; add the programs${choice}`,
