@@ -7,7 +7,7 @@ import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readInteger, readString, readStrings, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
-import { readKubernetesVersion, readVersion } from './flags/kubernetes.ts'
+import { normalizeKubernetes, readKubernetesVersion, readVersion } from './flags/kubernetes.ts'
 import { readLabels } from './flags/labels.ts'
 import { readTtl } from './flags/ttl.ts'
 import { addInitFiles } from './init-files.ts'
@@ -95,7 +95,8 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
 export function applySetFlags(input: Input, spec: object): Values {
   try {
     // Nested keys are joined first, so that both spellings of a quota name override the file's value.
-    return quoteQuantities(mergeSources({ files: [quoteQuantities(spec as Values)], set: readStrings(input, 'set') }))
+    const merged = mergeSources({ files: [quoteQuantities(spec as Values)], set: readStrings(input, 'set') })
+    return normalizeKubernetes(quoteQuantities(merged))
   } catch (error) {
     if (!(error instanceof SetError)) throw error
     const hint = String.raw`Write KEY=VALUE. A dot within a key needs a backslash: --set 'isolation.quota.services\.nodeports=0'.`

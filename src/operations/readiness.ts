@@ -48,6 +48,8 @@ export function waitUntilSettled(host: Host, which: WaitTarget, isConfirmed = fa
       const init = findUnappliedInit(now)
       if (init?.reason === 'Initializing') return undefined
       const version = findUnappliedVersion(now)
+      // While the spec is invalid, a failure of the API server concerns the previous spec.
+      const invalid = now?.status?.conditions?.find(({ type, status }) => type === 'SpecValid' && status === 'False')
       // The manager retries every other failure.
       if (
         (now?.status?.phase === 'Failed' && ready?.reason === 'Invalid') ||
@@ -56,7 +58,7 @@ export function waitUntilSettled(host: Host, which: WaitTarget, isConfirmed = fa
         init?.reason === 'InitFailed'
       )
         throw new CliError(
-          `virtual cluster "${name}" failed: ${(hasVersionFailed(version) ? version : (init ?? ready))!.message}`,
+          `virtual cluster "${name}" failed: ${(hasVersionFailed(version) ? (invalid ?? version) : (init ?? ready))!.message}`,
           exitCodes.failed,
           generation === undefined
             ? `To remove it, run "${host.again(`delete ${name}`)}".`

@@ -49,3 +49,9 @@ test('buildUpgradePatch reads a stored record of applied keys', () => {
   const { removed } = buildUpgradePatch(existing, manifest({}), true)
   assert.deepEqual(removed, ['labels.pr', 'spec.weight', 'spec.isolation.quota.pods'])
 })
+
+test('buildUpgradePatch removes all feature gates for an empty featureGates', () => {
+  const existing = manifest({ kubernetes: { version: 'v1.36', featureGates: { A: true } } })
+  const { body } = buildUpgradePatch(existing, manifest({ kubernetes: { version: '', featureGates: {} } }), false)
+  assert.deepEqual(body.spec, { kubernetes: { version: '', featureGates: { A: null } } })
+})

@@ -1,5 +1,6 @@
 /** Computes what `create --upgrade` changes in an existing VirtualCluster. */
 import { parseJson } from '../machinery/codec/json.ts'
+import { equalJson } from '../machinery/equality.ts'
 import { isObject } from '../machinery/json-value.ts'
 import { listFields } from '../manager/api/fields.ts'
 import { OWN_FIELDS_ANNOTATION } from '../manager/api/effective-spec.ts'
@@ -47,7 +48,15 @@ export function buildUpgradePatch(existing: VirtualCluster, wanted: VirtualClust
   }
   const { uid, resourceVersion } = existing.metadata
   const metadata = { uid, resourceVersion, labels: changes['labels'], annotations }
-  return { body: { metadata, spec: changes['spec'] }, removed }
+  return { body: { metadata, spec: clearGates(changes['spec'] as Fields | undefined, existing, wanted) }, removed }
+}
+
+/** An empty `featureGates` means no gates, but would change nothing in a merge patch. */
+function clearGates(spec: Fields | undefined, existing: VirtualCluster, wanted: VirtualCluster): Fields | undefined {
+  if (!equalJson(wanted.spec.kubernetes?.featureGates, {})) return spec
+  const gates = Object.keys(existing.spec.kubernetes?.featureGates ?? {})
+  const featureGates = Object.fromEntries(gates.map((name) => [name, null]))
+  return { ...spec, kubernetes: { ...toFields(spec?.['kubernetes']), featureGates } }
 }
 
 function selectApplied({ metadata: { labels = {}, annotations = {} }, spec }: VirtualCluster): Fields {

@@ -1,17 +1,10 @@
 /** The flags for clusters that run kube-apiserver. */
+import type { Values } from '../../install/set.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import { ACCEPTED_VERSIONS, normalizeVersion } from '../../manager/api/kubernetes.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { readString, type Command, type Input } from '../command.ts'
-
-export const kubernetesDirOption: Command['options'] = {
-  'kubernetes-dir': {
-    type: 'string',
-    value: 'DIR',
-    description:
-      'take kube-apiserver and kube-controller-manager for spec.kubernetes.version from DIR/VERSION/, and download nothing',
-    default: 'they are downloaded once to $XDG_CACHE_HOME/tenantry/kubernetes or ~/.cache/tenantry/kubernetes',
-  },
-}
 
 export const kubernetesVersionOption: Command['options'] = {
   'kubernetes-version': {
@@ -31,16 +24,18 @@ export const acceptVersionOption: Command['options'] = {
   },
 }
 
+const createVersionError = (subject: string, value: unknown): CliError =>
+  new CliError(
+    `${subject} must be a release from ${ACCEPTED_VERSIONS}, such as v1.36 or v1.36.7, not ${JSON.stringify(value)}`,
+    exitCodes.usage,
+  )
+
 /** @throws CliError */
 export function readVersion(input: Input, flag: 'kubernetes-version' | 'accept-version'): string | undefined {
   const text = readString(input, flag)
   if (text === undefined) return undefined
   const version = text && normalizeVersion(text)
-  if (version === undefined || /[-+]/.test(text))
-    throw new CliError(
-      `--${flag} must be a release from ${ACCEPTED_VERSIONS}, such as v1.36 or v1.36.7, not ${JSON.stringify(text)}`,
-      exitCodes.usage,
-    )
+  if (version === undefined || /[-+]/.test(text)) throw createVersionError(`--${flag}`, text)
   return version
 }
 
@@ -48,4 +43,20 @@ export function readVersion(input: Input, flag: 'kubernetes-version' | 'accept-v
 export function readKubernetesVersion(input: Input, current: unknown): { readonly kubernetes?: object } {
   const version = readVersion(input, 'kubernetes-version')
   return version === undefined ? {} : { kubernetes: { ...(current as object | undefined), version } }
+}
+
+/** Rewrites `spec.kubernetes` from `--set` or a file into the form of the CRD. The manager judges the range. @throws CliError */
+export function normalizeKubernetes(spec: Values): Values {
+  if (!isObject(spec['kubernetes'])) return spec
+  const kubernetes = { ...spec['kubernetes'] } as Values
+  const { version = null, featureGates } = kubernetes
+  if (version !== null && version !== '') {
+    // YAML reads 1.36 as a number.
+    const text = typeof version === 'object' ? '' : String(version)
+    if (!/^v?1\.\d\d(\.\d\d?)?$/.test(text)) throw createVersionError('kubernetes.version', version)
+    kubernetes['version'] = text.replace(/^v?/, 'v')
+  }
+  // As in Helm, --set reads {} as a list.
+  if (equalJson(featureGates, [''])) kubernetes['featureGates'] = {}
+  return { ...spec, kubernetes }
 }

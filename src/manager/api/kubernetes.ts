@@ -98,7 +98,7 @@ export function resolveServer(spec: {
     return { version: findRelease(version)!, ...(gates.length > 0 && { featureGates: Object.fromEntries(gates) }) }
   if (gates.length === 0) return undefined
   throw new InvalidSpecError(
-    'spec.kubernetes.featureGates needs spec.kubernetes.version, because the own API server has no feature gates; set a version, or remove the gates',
+    `spec.kubernetes.featureGates needs spec.kubernetes.version, because the own API server has no feature gates. The spec or its class sets ${gates[0]![0]}; set a version, or no gates with --set 'kubernetes.featureGates={}'`,
   )
 }
 
