@@ -1,6 +1,6 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
-import { getShownEngine } from '../../manager/api/engine-name.ts'
+import { getShownEngine, getShownVersion } from '../../manager/api/engine-name.ts'
 import { describeServer } from '../../manager/api/kubernetes.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
@@ -38,6 +38,8 @@ export const command: Command = {
         object.metadata.annotations?.[STATE_ANNOTATION] ?? object.metadata.uid!,
       )
       const conditions = object.status?.conditions ?? []
+      const version = getShownVersion(object)
+      const unstarted = object.status?.version === undefined ? ' (not started yet)' : ''
       const quota = listQuotaUsage(object)
       print(readString(input, 'output'), { ...summarizeCluster(object), onHost }, () =>
         [
@@ -47,7 +49,7 @@ export const command: Command = {
           `Endpoint:   ${object.status?.endpoint ?? '<none>'}`,
           ...(object.spec.className ? [`Class:      ${object.spec.className}`] : []),
           `Engine:     ${getShownEngine(object)}`,
-          ...(object.status?.kubernetes ? [`API server: ${describeServer(object.status.kubernetes)}`] : []),
+          ...(version === undefined ? [] : [`API server: ${describeServer({ version })}${unstarted}`]),
           `Placement:  ${object.spec.placement}`,
           `Node view:  ${object.spec.nodeView}`,
           `Weight:     ${getEffectiveSpec(object).weight}`,

@@ -11,6 +11,12 @@ export function getEngineName(object: VirtualCluster, server: UpstreamServer | u
     : 'dedicated'
 }
 
+/** Returns the version of kube-apiserver that has last served or, until the first start, the one that is requested. */
+export function getShownVersion({ spec, status }: VirtualCluster): string | undefined {
+  if (status?.version !== undefined) return status.kubernetes?.version
+  return (spec.kubernetes?.version ?? status?.class?.defaults.kubernetes?.version) || undefined
+}
+
 /** Returns the engine to show to a user. A quarantine has a condition of its own. */
-export const getShownEngine = ({ spec, status }: VirtualCluster): EngineName =>
-  status?.kubernetes === undefined ? spec.engine : 'dedicated'
+export const getShownEngine = (object: VirtualCluster): EngineName =>
+  getShownVersion(object) === undefined ? object.spec.engine : 'dedicated'
