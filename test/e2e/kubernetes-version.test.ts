@@ -118,6 +118,15 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     await run('delete missing')
   })
 
+  test('create and fork name an unknown feature gate once, and fail', async () => {
+    for (const command of [`create wrong --kubernetes-version ${KUBERNETES_VERSION}`, 'fork red mistaken']) {
+      const { code, stderr } = await tryRun(`${command} --set kubernetes.featureGates.Unheard=true --timeout 300`)
+      assert.deepEqual([code, stderr.match(/unrecognized feature gate: Unheard/g)?.length], [1, 1], stderr)
+      assert.doesNotMatch(stderr, /deprecated/)
+    }
+    await run('delete wrong')
+  })
+
   test('moves to the own server and back keep uids, cluster IPs, the kubeconfig and the pods', async () => {
     await run(upgrade('--kubernetes-version='))
     await assertServer(undefined)

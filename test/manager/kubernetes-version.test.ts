@@ -31,8 +31,8 @@ suite('spec.kubernetes', () => {
     })
   const asCommand = () => ({ client: host.client, again: String, notify() {} })
   const waitLikeCreate = (name) => waitUntilRunning(asCommand(), { ...at, name, seconds: 600 })
-  const forkRed = async (name, options = {}) => {
-    const object = buildFork({ words: ['red', name], options, rest: [] }, await host.get('red'), at.namespace)
+  const forkRed = async (name) => {
+    const object = buildFork({ words: ['red', name], options: {}, rest: [] }, await host.get('red'), at.namespace)
     return waitUntilForked(asCommand(), await host.client.create(resources.virtualclusters, object, at), 600)
   }
   const assertServes = async (name) => {
@@ -116,19 +116,12 @@ suite('spec.kubernetes', () => {
     })
   })
 
-  test('a new cluster and a fork fail at once if kube-apiserver rejects their settings', async () => {
+  test('a new cluster fails at once if kube-apiserver rejects its settings', async () => {
     await host.create('broken', { spec: { kubernetes: { version: KUBERNETES_VERSION } } })
     await assert.rejects(waitLikeCreate('broken'), /this program is broken\. Correct spec\.kubernetes/)
     assert.equal((await waitForCondition('broken', 'VersionApplied', 'StartFailed')).phase, 'Pending')
     await patch('broken', { spec: { kubernetes: null } })
     await host.phase('broken', 'Running')
-    await assert.rejects(forkRed('failing', { set: [`kubernetes.version=${KUBERNETES_VERSION}`] }), /is broken/)
-    await eventually('the fork is deleted', () =>
-      host.get('failing').then(
-        () => false,
-        () => true,
-      ),
-    )
   })
 
   test('the previous server serves again when the next one fails, which only the next manager tries again', async () => {

@@ -1065,6 +1065,20 @@ spec:
                 dataVersion:
                   type: string
                   description: The Kubernetes version that has written the data of a fork or a backup, until the first start.
+                unappliedFields:
+                  type: array
+                  description: 'While the last valid spec stays in force: the fields in which it differs from the spec. Forks and backups take these values.'
+                  items:
+                    type: object
+                    required:
+                      - name
+                    properties:
+                      name:
+                        type: string
+                        description: The field of the spec.
+                      inForce:
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: Its value. Absent if the field is in force as if the spec left it out.
                 isolation:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
