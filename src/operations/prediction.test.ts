@@ -6,6 +6,7 @@ import { rehearseStart } from './import/steps.ts'
 import { validateOnHost } from './new-cluster.ts'
 import { checkSpec } from './prediction.ts'
 import { upgradeOnHost } from './upgrade.ts'
+import { waitFor } from './virtual-clusters.ts'
 
 let cluster
 let host
@@ -72,6 +73,9 @@ test('the dry run of an import applies the schema, also before the namespace exi
 test('the dry runs of an upgrade and of an import consider the existing virtual cluster', async () => {
   const metadata = { name: 'existing' }
   await cluster.client.create(resources.virtualclusters, build({ paused: true }, metadata), { namespace: 'default' })
+  // Each write of the manager during the start would cost the upgrade one of its attempts.
+  const done = (now) => now?.status?.phase === 'Paused' || undefined
+  await waitFor(host, { namespace: 'default', name: 'existing', seconds: 600, subject: 'the pause', done })
   const upgrade = (spec) => upgradeOnHost(host, build(spec, metadata), { prunes: false, dryRun: true, seconds: 1 })
   await upgrade(withSecret({ clusterRole: 'view' }))
   await assert.rejects(upgrade(withSecret({ clusterRole: 'a/b' })), /clusterRole: write/)
