@@ -1,4 +1,4 @@
-// Compares on-disk layouts for the keyspaces of a process, and measures the chosen store. docs/development/store.md
+// Compares on-disk layouts for the keyspaces of a process, and measures the chosen store. docs/development/internals.md#store
 // describes the resulting design.
 // Usage: node bench/store-layout.ts [directory]
 import { randomBytes } from 'node:crypto'

@@ -17,7 +17,7 @@ import { buildArchive } from './release/archive.ts'
 import { listComponents } from './release/components.ts'
 import { formatFormula, stampInstallScript } from './release/installers.ts'
 import { buildChart, buildManifests } from './release/manifests.ts'
-import { formatArchiveName, locateRelease, PLATFORMS, type Release } from './release/names.ts'
+import { formatArchiveName, formatImageName, locateRepository, PLATFORMS, type Release } from './release/names.ts'
 import { buildPackageFiles, packPackage } from './release/package.ts'
 import { formatNotices, formatSbom, NOTICES_FILE } from './release/sbom.ts'
 
@@ -39,7 +39,8 @@ async function main(): Promise<void> {
   }).values
   if (repository === undefined || out === undefined) throw new Error(USAGE)
   const version = readOwnVersion()
-  const { url, imageName } = locateRelease(repository, registry, version)
+  const addresses = locateRepository(repository, version)
+  const imageName = formatImageName(repository, registry, version)
   if (existsSync(out) && readdirSync(out).length > 0) throw new Error(`--out ${out} is not empty; name a new directory`)
   if (readOwnCommit()?.endsWith('-changed') !== false)
     process.stderr.write('release: warning: this is not a clean checkout, so the files are only for tests\n')
@@ -52,9 +53,10 @@ async function main(): Promise<void> {
   }
 
   // The image is first, because the other files contain its digest.
-  const images = ARCHITECTURES.map((architecture) => buildImage({ architecture, mirror, released: imageName }, url))
+  const released = { image: imageName, sources: addresses.sources }
+  const images = ARCHITECTURES.map((architecture) => buildImage({ architecture, mirror, released }, addresses.url))
   const index = writeIndex(await Promise.all(images), imageName)
-  const release: Release = { repository, url, version, image: `${imageName}@${index.digest}` }
+  const release: Release = { ...addresses, repository, version, image: `${imageName}@${index.digest}` }
   write(`tenantry_${version}_image.tar`, index.file)
   write('image.txt', `${release.image}\n`)
   write(`tenantry-chart-${version}.tgz`, buildChart(release))

@@ -1,12 +1,15 @@
 /** The facts about the source that a build records. They come from the commit, so that builds are reproducible. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { readOwnCommit, type BuildInfo } from '../../src/operations/version.ts'
+import type { BuildInfo } from '../../src/build/info.ts'
+import { readOwnCommit } from '../../src/operations/version.ts'
+
+export type ReleaseInfo = Required<Pick<BuildInfo, 'image' | 'sources'>>
 
 /** Returns the content of `dist/build.json`. */
-export function formatBuildInfo(image?: string): string {
+export function formatBuildInfo(release?: ReleaseInfo): string {
   const commit = readOwnCommit()
-  const info: BuildInfo = { ...(commit !== undefined && { commit }), ...(image !== undefined && { image }) }
+  const info: BuildInfo = { ...(commit !== undefined && { commit }), ...release }
   return `${JSON.stringify(info, null, 2)}\n`
 }
 

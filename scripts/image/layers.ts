@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { build } from 'esbuild'
-import { formatBuildInfo } from '../build/info.ts'
+import { formatBuildInfo, type ReleaseInfo } from '../build/info.ts'
 import { programs } from '../build/program.ts'
 import { debianPackages, pins, type Architecture, type DebianPackage } from './debian.ts'
 import { resolveLibraries } from './libraries.ts'
@@ -27,8 +27,8 @@ export interface LayerOptions {
   readonly architecture: Architecture
   /** See debianPackages. */
   readonly mirror?: string | undefined
-  /** The name of a released image, which its `tenantry install` defaults to. */
-  readonly released?: string | undefined
+  /** The addresses of a release. `tenantry install` in the image defaults to `image`. */
+  readonly released?: ReleaseInfo | undefined
 }
 
 export async function layers({ architecture, mirror, released }: LayerOptions): Promise<Layer[]> {
@@ -108,7 +108,7 @@ export function certificatesIn(node: Uint8Array): string[] {
 }
 
 /** The program, and the command that starts it. */
-async function own(released: string | undefined): Promise<Entry[]> {
+async function own(released: ReleaseInfo | undefined): Promise<Entry[]> {
   const built = await Promise.all(programs(root).map((one) => build({ ...one, write: false })))
   return [
     ...built

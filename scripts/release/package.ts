@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import { gzip } from 'pako'
 import manifest from '../../package.json' with { type: 'json' }
 import { formatBuildInfo } from '../build/info.ts'
+import { formatRepositoryLink, rewriteLinks } from '../site/links.ts'
 import type { Release } from './names.ts'
 import { NOTICES_FILE } from './sbom.ts'
 
@@ -19,7 +20,7 @@ export interface PackageFile {
 }
 
 /** Builds `dist/`, and returns the files of the package with the release's addresses. */
-export function buildPackageFiles({ url, image }: Release, notices: string): PackageFile[] {
+export function buildPackageFiles({ url, sources, site, image }: Release, notices: string): PackageFile[] {
   execFileSync(process.execPath, [join(root, 'scripts/build.ts')], { stdio: ['ignore', 2, 2] })
   const patterns = manifest.files.flatMap((name) => [name, `${name}/**`])
   const paths = globSync(patterns, { cwd: root }).filter((path) => statSync(join(root, path)).isFile())
@@ -29,13 +30,16 @@ export function buildPackageFiles({ url, image }: Release, notices: string): Pac
     ...published,
     files: [...manifest.files, NOTICES_FILE],
     repository: { type: 'git', url: `git+${url}.git` },
-    homepage: `${url}#readme`,
+    homepage: site,
     bugs: { url: `${url}/issues` },
   }
   const contents = new Map<string, Buffer | string>([
     ...paths.map((path) => [path, readFileSync(join(root, path))] as const),
+    ...paths
+      .filter((path) => path.endsWith('.md'))
+      .map((page) => [page, rewriteLinks(page, (link) => formatRepositoryLink(link, sources))] as const),
     ['package.json', `${JSON.stringify(stamped, null, 2)}\n`],
-    ['dist/build.json', formatBuildInfo(image)],
+    ['dist/build.json', formatBuildInfo({ image, sources })],
     [NOTICES_FILE, notices],
   ])
   return [...contents].map(([path, content]) => ({

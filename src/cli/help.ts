@@ -1,4 +1,5 @@
 /** Formats "tenantry help" and "tenantry help COMMAND". */
+import { formatDocsLink } from '../build/links.ts'
 import { listVisibleOptions, type Command, type Option } from './command.ts'
 import { listAliases } from './aliases.ts'
 import { commandGroups } from './commands.ts'
@@ -27,6 +28,7 @@ Examples:
   tenantry connect team-a -- kubectl get namespaces
 
 Run "tenantry help COMMAND" for the options and examples of a command.
+The manual starts at ${formatDocsLink('getting-started/local.md')}
 
 Exit codes: ${Object.entries(publicExitCodes)
     .map(([name, code]) => `${code} ${exitCodeDescriptions[name as keyof typeof publicExitCodes]}`)

@@ -1,4 +1,5 @@
 /** The options that `install` and `uninstall` share: the cluster, the namespace and the values. */
+import { readBuildInfo } from '../build/info.ts'
 import { parseImage, withReleasedImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
@@ -6,7 +7,6 @@ import { resolveOptions, mergeSources, OptionError, type Options } from '../inst
 import { isObject } from '../machinery/json-value.ts'
 import { readString, readStrings, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
-import { readReleasedImage } from '../operations/version.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {
@@ -63,7 +63,7 @@ export function readInstallOptions(input: Input): Options {
       setString: readStrings(input, 'set-string'),
     })
     const all = image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] })
-    return resolveOptions(withReleasedImage(all, readReleasedImage()))
+    return resolveOptions(withReleasedImage(all, readBuildInfo().image))
   } catch (error) {
     if (error instanceof OptionError || error instanceof SetError)
       throw new CliError(error.message, exitCodes.usage, 'Run "tenantry help install" to list all options.')

@@ -1,4 +1,5 @@
 /** The optional alert rules for the Prometheus Operator. */
+import { formatDocsLink } from '../build/links.ts'
 import { MANAGER_SERVICE_NAME } from '../manager/networking/installation.ts'
 import { SHARD_COUNT } from '../manager/replicas/shards.ts'
 import { hasDatabase } from './database.ts'
@@ -227,7 +228,7 @@ const rules = ALERTS.map(({ name, severity, pending, expr, summary, advice }) =>
   expr,
   for: pending,
   labels: { severity },
-  annotations: { summary, description: advice },
+  annotations: { summary, description: advice, runbook_url: formatDocsLink('operations/monitoring.md#alerts') },
 }))
 
 export const prometheusRule = when(given('prometheusRule.enabled'), {

@@ -1,45 +1,24 @@
 /** Which version and build of Tenantry this is, and which version the managers of a host have. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
+import { isClone, locatePackageFile, readBuildInfo } from '../build/info.ts'
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
-import { ownFile } from '../machinery/own-file.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 import { MANAGER_LEASE_NAME, VERSION_ANNOTATION, type Lease } from '../manager/leader-election/elector.ts'
 import { isLeaseActive } from './manager-liveness.ts'
 
-/** The content of `dist/build.json`. */
-export interface BuildInfo {
-  /** Ends with `-changed` if the working tree differed from the commit. Absent in a build without git. */
-  readonly commit?: string
-  /** The published image, `REPOSITORY:VERSION@DIGEST`. Only a release has one, and the image itself lacks the digest. */
-  readonly image?: string
-}
-
-const locate = (path: string): URL => new URL(`../../${path}`, ownFile(import.meta.url, 'cli/main'))
-const isClone = (): boolean => import.meta.url.endsWith('.ts')
-
 export function readOwnVersion(): string {
-  return (parseJson(readFileSync(locate('package.json'), 'utf8')) as { version: string }).version
+  return (parseJson(readFileSync(locatePackageFile('package.json'), 'utf8')) as { version: string }).version
 }
 
 export function readOwnCommit(): string | undefined {
   if (!isClone()) return readBuildInfo().commit
   // Without this check, git would report the commit of an enclosing repository.
-  if (!existsSync(locate('.git'))) return undefined
+  if (!existsSync(locatePackageFile('.git'))) return undefined
   const args = ['describe', '--always', '--abbrev=40', '--exclude=*', '--dirty=-changed']
-  const { status, stdout } = spawnSync('git', args, { cwd: locate(''), encoding: 'utf8' })
+  const { status, stdout } = spawnSync('git', args, { cwd: locatePackageFile(''), encoding: 'utf8' })
   return status === 0 ? stdout.trim() : undefined
-}
-
-export function readReleasedImage(): string | undefined {
-  return readBuildInfo().image
-}
-
-/** A clone runs from its sources, so a `dist` beside them does not describe it. */
-function readBuildInfo(): BuildInfo {
-  const file = locate('dist/build.json')
-  return isClone() || !existsSync(file) ? {} : (parseJson(readFileSync(file, 'utf8')) as BuildInfo)
 }
 
 /** Returns the distinct versions of the running managers. A manager that reports no version counts as `unknown`. */

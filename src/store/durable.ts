@@ -1,6 +1,6 @@
 /**
  * The committer that all durable stores share. Keyspaces are served from memory, one commit runs at a time, and all
- * writes that arrive during a commit are grouped into the next one. docs/development/store.md explains the design.
+ * writes that arrive during a commit are grouped into the next one. docs/development/internals.md#store explains the design.
  */
 import { Semaphore } from '../machinery/semaphore.ts'
 import type { Entry, OpenOptions, Range, RangeSummary, Scan, Store } from './contract.ts'

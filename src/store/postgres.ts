@@ -1,4 +1,4 @@
-/** The PostgreSQL backend of a durable store. docs/development/store.md explains the design. */
+/** The PostgreSQL backend of a durable store. docs/development/internals.md#store explains the design. */
 import type { Backend, Commit, Committed, CopyRequest, CopyResult, Page, RangeRecord } from './backend.ts'
 import { StoreError } from './error.ts'
 import { encodeRows, tombstone } from './frame.ts'

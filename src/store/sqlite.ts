@@ -30,7 +30,7 @@ export interface SqliteOptions extends StoreOptions {
 
 /**
  * Opens a store that keeps all keyspaces in one SQLite file. One thread owns the file, and all writes that arrive
- * during a commit are grouped into the next one. docs/development/store.md explains the design.
+ * during a commit are grouped into the next one. docs/development/internals.md#store explains the design.
  *
  * @throws StoreError (`locked`, `format`, `full`, `failed`)
  */

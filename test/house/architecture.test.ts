@@ -26,6 +26,7 @@ const LAYERS = [
   'apiserver',
   'client',
   'store',
+  'build',
   'machinery',
 ]
 /** The same order for the files and folders directly inside these layers. */

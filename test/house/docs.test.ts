@@ -1,31 +1,36 @@
-/** Checks that links between pages resolve. */
+/** Checks that links between pages, and from the program to pages, resolve. */
 import assert from 'node:assert/strict'
-import { existsSync, globSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { isBroken, rewriteLinks } from '../../scripts/site/links.ts'
 
 const root = join(import.meta.dirname, '../..')
-
-/** The anchors that GitHub generates from headings. */
-const anchors = (page: string): Set<string> =>
-  new Set(
-    [...readFileSync(page, 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, title]) =>
-      title!
-        .toLowerCase()
-        .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-        .replaceAll(' ', '-'),
-    ),
-  )
 
 test('each link points to an existing file and heading', () => {
   const lost: string[] = []
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
-    for (const [, link] of readFileSync(join(root, page), 'utf8').matchAll(/\]\(([^)\s]+)\)/g)) {
-      if (/^[a-z]+:/.test(link!)) continue
-      const [path = '', anchor] = link!.split('#')
-      const file = path === '' ? join(root, page) : join(root, dirname(page), path)
-      if (!existsSync(file) || (anchor !== undefined && !anchors(file).has(anchor))) lost.push(`${page}: ${link}`)
+    try {
+      rewriteLinks(page, (link) => link)
+    } catch (error) {
+      lost.push(error.message)
     }
   }
   assert.deepEqual(lost, [])
+})
+
+test('the program links to existing pages and headings, and only through formatDocsLink', () => {
+  const exclude = ['**/*.test.ts', '**/testdata/**', 'src/build/links.ts']
+  const patterns = ['src/**/*.ts', 'page/*.{ts,tsx}', 'bin/*.js', 'scripts/chart/*.ts']
+  const problems: string[] = []
+  for (const file of globSync(patterns, { cwd: root, exclude })) {
+    const text = readFileSync(join(root, file), 'utf8')
+    const calls = [...text.matchAll(/formatDocsLink\(\s*'([^']+)'/g)].map(([, page]) => `docs/${page}`)
+    const paths = text.match(/(?<![\w/-])docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []
+    for (const link of [...calls, ...paths]) if (isBroken(link)) problems.push(`${file}: ${link} does not exist`)
+    if (paths.length === 0) continue
+    const code = text.replaceAll(/^\s*(\/\/|\/\*\*|\*).*/gm, '')
+    for (const path of paths) if (code.includes(path)) problems.push(`${file}: an installed program lacks ${path}`)
+  }
+  assert.deepEqual(problems, [])
 })

@@ -87,6 +87,26 @@ suite('a release', { skip: SKIP_WITHOUT_RELEASE }, () => {
     assert.equal(repository.url, 'git+https://github.com/Example/Tenantry.git')
   })
 
+  test('the program, the image and the packed pages link to the repository at the tag', async () => {
+    const sources = `https://github.com/Example/Tenantry/blob/v${version}`
+    const { stderr } = await execute(program, ['up', '--rules', '{unknown: 1}'], user.env)
+    assert.ok(stderr.includes(`See ${sources}/docs/reference/host-rules.md for`), stderr)
+
+    const blobs = readTar(readFileSync(join(RELEASE, `tenantry_${version}_image.tar`)))
+    const layers = blobs.filter(({ content }) => content?.[0] === 0x1f && content.length < 10e6)
+    const records = layers
+      .flatMap(({ content }) => readTar(gunzipSync(content)))
+      .filter(({ path }) => path.endsWith('dist/build.json'))
+    assert.deepEqual([...new Set(records.map(({ content }) => JSON.parse(content.toString()).sources))], [sources])
+
+    const pages = unpack(`tenantry-${version}.tgz`).filter(({ path }) => path.endsWith('.md'))
+    const text = pages.map(({ content }) => content.toString()).join('\n')
+    assert.ok(text.includes(`](${sources}/docs/limitations.md`))
+    assert.equal(text.match(/(\]\(|src=")(?!https:|#)\S+/g), null)
+    for (const name of readdirSync(RELEASE).filter((one) => one.endsWith('.yaml')))
+      assert.equal(read(name).match(/(?<!\/)docs\/\S+\.md/g), null, name)
+  })
+
   test('the SBOM and the notices include bundled packages, Node and the libraries of the image', () => {
     const { packages } = JSON.parse(read(`tenantry_${version}.spdx.json`))
     const names = packages.map(({ name }) => name)

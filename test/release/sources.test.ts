@@ -5,19 +5,32 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { load } from 'js-yaml'
 import manifest from '../../package.json' with { type: 'json' }
+import { chartFiles } from '../../scripts/chart/files.ts'
 import { locked, NODE_PACKAGES, packageOf } from '../../scripts/image/npm.ts'
-import { locateRelease } from '../../scripts/release/names.ts'
+import { formatImageName, locateRepository } from '../../scripts/release/names.ts'
 
 const cwd = join(import.meta.dirname, '../..')
 const read = (file: string) => load(readFileSync(join(cwd, file), 'utf8'))
 
-test('locateRelease uses lower case for the image, and rejects other names than OWNER/NAME', () => {
-  assert.deepEqual(locateRelease('Some-One/Tenantry', 'ghcr.io', '1.0.0'), {
+test('the addresses of a release use lower case for the image and the host of the site', () => {
+  assert.equal(formatImageName('Some-One/Tenantry', 'ghcr.io', '1.0.0'), 'ghcr.io/some-one/tenantry:1.0.0')
+  assert.deepEqual(locateRepository('Some-One/Tenantry', '1.0.0'), {
     url: 'https://github.com/Some-One/Tenantry',
-    imageName: 'ghcr.io/some-one/tenantry:1.0.0',
+    sources: 'https://github.com/Some-One/Tenantry/blob/v1.0.0',
+    site: 'https://some-one.github.io/Tenantry/',
   })
+})
+
+test('locateRepository rejects other names than OWNER/NAME', () => {
   for (const name of ['tenantry', 'a/b/c', 'a/$(b)', 'a/b"', 'https://github.com/a/b'])
-    assert.throws(() => locateRelease(name, 'ghcr.io', '1.0.0'), /must be OWNER\/NAME/)
+    assert.throws(() => locateRepository(name, '1.0.0'), /must be OWNER\/NAME/)
+})
+
+test('the released chart links to the pages of its tag', () => {
+  const image = `ghcr.io/a/b:1.0.0@sha256:${'0'.repeat(64)}`
+  const release = { ...locateRepository('a/b', '1.0.0'), repository: 'a/b', version: '1.0.0', image }
+  const text = Object.values(chartFiles('1.0.0', release)).join('\n')
+  assert.deepEqual([...new Set(text.match(/\S*docs\/(?=\S+\.md)/g))], ['https://github.com/a/b/blob/v1.0.0/docs/'])
 })
 
 test('the archives have the Node that the npm package downloads', () => {

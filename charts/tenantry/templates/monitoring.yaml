@@ -35,6 +35,7 @@ spec:
             {{- else }}
             description: Read the log and the events of the manager's pod. The pod needs its data volume, which a lost node may still hold.
             {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryReplicaMissing
           expr: {{ printf "max(tenantry_replicas{job=\"tenantry-manager\",namespace=\"%v\"}) < %v" .Release.Namespace .Values.replicas | toJson }}
           for: 10m
@@ -43,6 +44,7 @@ spec:
           annotations:
             summary: Fewer replicas are running than are configured.
             description: Check for a lost node.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryShardsUnassigned
           expr: {{ printf "sum(tenantry_replica_shards{job=\"tenantry-manager\",namespace=\"%v\"}) < 64" .Release.Namespace | toJson }}
           for: 2m
@@ -51,6 +53,7 @@ spec:
           annotations:
             summary: Some virtual clusters are served by no replica.
             description: Read the logs of the replicas.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryDatabaseUnreachable
           expr: {{ printf "tenantry_replica_reaches_database{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace | toJson }}
           for: 1m
@@ -59,6 +62,7 @@ spec:
           annotations:
             summary: A replica cannot write to PostgreSQL, so writes to its virtual clusters fail.
             description: The log names the cause. After a change of the password or the CA, update the Secret of the database. The manager needs no restart.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryHostUnreachable
           expr: {{ printf "tenantry_host_reachable{job=\"tenantry-manager\",namespace=\"%v\"} == 0 or tenantry_replica_reaches_host{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace .Release.Namespace | toJson }}
           for: 5m
@@ -67,6 +71,7 @@ spec:
           annotations:
             summary: A manager cannot reach the API server of the host, so it syncs nothing.
             description: Repair the host or the network. Do not restart the manager, which still serves the virtual clusters.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryStoreNotWritable
           expr: {{ printf "tenantry_store_writable{job=\"tenantry-manager\",namespace=\"%v\"} == 0" .Release.Namespace | toJson }}
           for: 1m
@@ -75,6 +80,7 @@ spec:
           annotations:
             summary: The manager's volume is full or failing, so writes to all virtual clusters fail.
             description: The log names the cause. Enlarge a full volume, or delete a virtual cluster. The manager needs no restart.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVolumeAlmostFull
           expr: {{ printf "tenantry_data_volume_available_bytes{job=\"tenantry-manager\",namespace=\"%v\"} / tenantry_data_volume_size_bytes{job=\"tenantry-manager\",namespace=\"%v\"} < 0.15" .Release.Namespace .Release.Namespace | toJson }}
           for: 5m
@@ -87,6 +93,7 @@ spec:
             {{- else }}
             description: Enlarge the claim of the data volume, remove audit logs, or delete a virtual cluster.
             {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryStateLost
           expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",reason=~\"StateLost|StateOutdated\"})" .Release.Namespace | toJson }}
           for: 1m
@@ -99,6 +106,7 @@ spec:
             {{- else }}
             description: Start the manager with the right volume or a newer snapshot, or run "tenantry restore" with a backup.
             {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVirtualClusterNotServed
           expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",phase=~\"Failed|Waiting|Pending\",reason!~\"StateLost|StateOutdated|InsufficientMemory|Snapshotting\"})" .Release.Namespace | toJson }}
           for: 10m
@@ -107,6 +115,7 @@ spec:
           annotations:
             summary: A virtual cluster has failed or cannot start.
             description: '"tenantry status NAME" shows the cause and the fix.'
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVirtualClusterStuck
           expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",phase=~\"Pausing|Terminating\"})" .Release.Namespace | toJson }}
           for: 15m
@@ -115,6 +124,7 @@ spec:
           annotations:
             summary: A virtual cluster does not finish pausing or terminating.
             description: Run "tenantry status NAME", and check the host pods for finalizers and lost nodes.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryDeletionBlocked
           expr: {{ printf "tenantry_blocked_deletions{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 1m
@@ -123,6 +133,7 @@ spec:
           annotations:
             summary: A VirtualCluster was deleted, perhaps by accident, and the manager keeps its data.
             description: Follow status.deletionBlocked.message of the VirtualCluster.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryStoreRestored
           expr: {{ printf "time() - tenantry_store_restore_timestamp_seconds{job=\"tenantry-manager\",namespace=\"%v\"} < 86400" .Release.Namespace | toJson }}
           for: 1m
@@ -135,6 +146,7 @@ spec:
             {{- else }}
             description: The log has the period that the volume lacks. Use a newer snapshot, or run "tenantry restore" with newer backups, and notify the tenants.
             {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryHostRestored
           expr: {{ printf "time() - tenantry_host_restore_timestamp_seconds{job=\"tenantry-manager\",namespace=\"%v\"} < 86400" .Release.Namespace | toJson }}
           for: 1m
@@ -143,6 +155,7 @@ spec:
           annotations:
             summary: The host was restored from a snapshot, so VirtualClusters may be missing or have earlier specs.
             description: Apply the lost changes again, and review the suspended times to live.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryOrphanedData
           expr: {{ printf "max by (namespace) (tenantry_orphaned_states{job=\"tenantry-manager\",namespace=\"%v\"}) > 0" .Release.Namespace | toJson }}
           for: 30m
@@ -151,6 +164,7 @@ spec:
           annotations:
             summary: The store has data without a VirtualCluster.
             description: Run "tenantry orphans". Recreate the VirtualCluster, or delete the data with --delete.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryMemoryBudgetHigh
           expr: {{ printf "tenantry_memory_budget_used_bytes{job=\"tenantry-manager\",namespace=\"%v\"} / tenantry_memory_budget_bytes{job=\"tenantry-manager\",namespace=\"%v\"} > 0.8" .Release.Namespace .Release.Namespace | toJson }}
           for: 15m
@@ -163,6 +177,7 @@ spec:
             {{- else }}
             description: Raise the manager's memory limit.
             {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVirtualClustersWaiting
           expr: {{ printf "tenantry_memory_waiting_virtual_clusters{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 5m
@@ -175,6 +190,7 @@ spec:
             {{- else }}
             description: Raise the manager's memory limit.
             {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVirtualClusterQuarantined
           expr: {{ printf "tenantry_quarantined{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 1m
@@ -183,6 +199,7 @@ spec:
           annotations:
             summary: A virtual cluster has crashed or stalled the manager twice.
             description: See its condition Quarantined.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryBackupFailing
           expr: {{ printf "tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 30m
@@ -191,6 +208,7 @@ spec:
           annotations:
             summary: The scheduled backups of a virtual cluster fail or are overdue.
             description: See its condition BackedUp.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryBackupTurnedOff
           expr: {{ printf "max by (namespace, virtual_cluster) (tenantry_virtual_cluster_status{job=\"tenantry-manager\",namespace=\"%v\",phase!=\"Terminating\"}) and on (virtual_cluster) max_over_time(tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"}[86400s]) unless on (virtual_cluster) tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"}" .Release.Namespace .Release.Namespace .Release.Namespace | toJson }}
           for: 15m
@@ -199,6 +217,7 @@ spec:
           annotations:
             summary: A virtual cluster has lost its backup schedule.
             description: Unless that was intended, set spec.backup again, in the VirtualCluster or in its class.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryStoreAlmostFull
           expr: {{ printf "tenantry_store_used_bytes{job=\"tenantry-manager\",namespace=\"%v\"} / tenantry_store_limit_bytes{job=\"tenantry-manager\",namespace=\"%v\"} > 0.9" .Release.Namespace .Release.Namespace | toJson }}
           for: 15m
@@ -207,6 +226,7 @@ spec:
           annotations:
             summary: A virtual cluster uses over 90 % of its store limit.
             description: Raise spec.storeLimit, or have the tenant delete objects.
+            runbook_url: docs/operations/monitoring.md#alerts
 {{- end }}
 {{- if .Values.grafanaDashboard.enabled }}
 ---

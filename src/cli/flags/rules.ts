@@ -1,17 +1,19 @@
 /** The flags of commands that run a manager: the sync policy and the default isolation. */
 import { existsSync } from 'node:fs'
+import { formatDocsLink } from '../../build/links.ts'
 import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import type { IsolationDefaults } from '../../manager/isolation/profiles.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
 
+const RULES_LINK = formatDocsLink('reference/host-rules.md')
+
 export const rulesOptions: Command['options'] = {
   rules: {
     type: 'string',
     value: 'FILE|{…}',
-    description:
-      'policy for what is synced to the host, as YAML: {ingressClasses: [public]}; see docs/reference/host-rules.md',
+    description: `policy for what is synced to the host, as YAML: {ingressClasses: [public]}; see ${RULES_LINK}`,
   },
   isolation: {
     type: 'string',
@@ -53,7 +55,7 @@ async function readIsolationDefaults(given = 'shared'): Promise<IsolationDefault
   ])
   const isFile = !PROFILE_NAMES.includes(given) && (existsSync(given) || /^[^:{]*[./][^:]*$/.test(given))
   const check = (value: unknown): IsolationDefaults => validateIsolationDefaults(quoteIsolation(value))
-  return readFlag('isolation', given, isFile, check, 'See docs/concepts/isolation.md for all settings.')
+  return readFlag('isolation', given, isFile, check, `See ${formatDocsLink('concepts/isolation.md')} for all settings.`)
 }
 
 async function readHostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
@@ -69,7 +71,7 @@ async function readHostRules(given: string | undefined): Promise<{ readonly rule
   }
   const isFile = !given.trimStart().startsWith('{')
   return {
-    rules: await readFlag('rules', given, isFile, check, 'See docs/reference/host-rules.md for all rules.'),
+    rules: await readFlag('rules', given, isFile, check, `See ${RULES_LINK} for all rules.`),
   }
 }
 

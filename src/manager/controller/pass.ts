@@ -1,4 +1,5 @@
 /** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
+import { formatDocsLink } from '../../build/links.ts'
 import { isTerminating, messageOf } from '../../controllers/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isStoreFull } from '../../store/error.ts'
@@ -102,7 +103,7 @@ export class Pass {
     const stop = readStop(status)
     const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), incident: readIncident(status) }
     const message = isTerminating(error)
-      ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see docs/operations/disaster-recovery.md`
+      ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#disaster-recovery')}`
       : messageOf(error)
     await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
   }

@@ -156,7 +156,8 @@ function denyClass(expression: string, variable: string, message: string): Valid
 
 /** A CRD can only prune unknown keys, or keep them. */
 const UNKNOWN_RULES = `dyn(object).?spec.?rules.orValue({}).filter(k, !(k in ${listOf(Object.keys(RULE_TYPES))}))`
-const UNKNOWN_RULE = 'unknown rule; docs/reference/host-rules.md lists the rules'
+/** A link would depend on the build, and the manager compares the installed policy with its own. */
+const UNKNOWN_RULE = `unknown rule; the rules are ${Object.keys(RULE_TYPES).join(', ')}`
 
 export const CLASS_VALIDATIONS: readonly Validation[] = [
   {

@@ -1,6 +1,6 @@
 /**
  * One of the managers that share a database. It serves the virtual clusters of the shards that it holds, takes free shards,
- * and hands shards over until all replicas have equal shares. docs/development/replicas.md explains the design.
+ * and hands shards over until all replicas have equal shares. docs/development/internals.md#replicas explains the design.
  */
 import type { Socket } from 'node:net'
 import { every, pause, type Clock } from '../../client/clock.ts'

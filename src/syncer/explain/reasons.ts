@@ -2,6 +2,7 @@
  * Explains why a field of the host object differs from the tenant's. Specific reasons take precedence over those from
  * the field tables.
  */
+import { formatDocsLink } from '../../build/links.ts'
 import { findFieldType, shortName, type Columns, type FieldTable } from '../policy/fields.ts'
 import { RENAMED_REASON } from '../policy/kind-explanation.ts'
 import type { Descriptor } from '../types.ts'
@@ -11,7 +12,7 @@ const COLUMN_REASONS: Readonly<Record<Exclude<keyof Columns, 'rejected'>, string
   copied: RENAMED_REASON,
   hostAssigned: 'the host assigns this field',
   served: 'the virtual cluster implements this field itself',
-  allowedByRules: 'the host administrator decides which values are allowed (docs/reference/host-rules.md)',
+  allowedByRules: `the host administrator decides which values are allowed; see ${formatDocsLink('reference/host-rules.md')}`,
 }
 
 /** Returns why the syncer changes the field at a path. */

@@ -3,6 +3,7 @@
  * manager at the time of the deletion. A blocked cluster keeps its finalizer, because the rescue needs its spec.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { formatDocsLink } from '../../../build/links.ts'
 import type { Client, Resource } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { Log } from '../../../controllers/contract.ts'
@@ -68,7 +69,7 @@ function explainBlock(reason: DeletionBlock['reason'], { name, namespace, deleti
     CrdDeleted: ['it was deleted together with a CRD', confirm],
     NamespaceDeleted: [`it was deleted together with the namespace ${namespace!}`, confirm],
   }[reason]
-  return `the virtual cluster and its data are kept, because ${cause!}. To undo the deletion, see docs/operations/disaster-recovery.md. To delete the data, ${action!}`
+  return `the virtual cluster and its data are kept, because ${cause!}. See ${formatDocsLink('operations/backup-and-restore.md#disaster-recovery')} to undo the deletion. To delete the data, ${action!}`
 }
 
 /**

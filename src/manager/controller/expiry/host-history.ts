@@ -3,6 +3,7 @@
  * extended since. Each change of a VirtualCluster increases a counter, first on the host and then in the manager's store,
  * so the host's value is lower only after a restore. Resource versions cannot show that, because a restore can raise them.
  */
+import { formatDocsLink } from '../../../build/links.ts'
 import type { Clock } from '../../../client/clock.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
@@ -116,7 +117,7 @@ export class HostHistory {
       [RESTORED_KEY, String(this.#options.clock.now())],
     ])
     log.warn(
-      `the host was restored to an earlier state, or has lost the ConfigMap ${namespace}/${CONFIG_MAP_NAME}: VirtualClusters may be missing or have earlier specs, and their expiry is suspended; see docs/operations/disaster-recovery.md`,
+      `the host was restored to an earlier state, or has lost the ConfigMap ${namespace}/${CONFIG_MAP_NAME}: VirtualClusters may be missing or have earlier specs, and their expiry is suspended; see ${formatDocsLink('operations/backup-and-restore.md#disaster-recovery')}`,
       { suspended: expiring.length },
     )
   }

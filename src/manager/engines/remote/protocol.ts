@@ -1,6 +1,6 @@
 /**
  * The calls between a manager and the pod or child process of a dedicated control plane. The same link has the messages of
- * host-messages.ts and of a remote store. docs/development/engines.md explains the design.
+ * host-messages.ts and of a remote store. docs/development/internals.md#engines explains the design.
  *
  * During an upgrade a manager and a pod are of different releases, so fields and methods may only be added.
  */
