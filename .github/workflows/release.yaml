@@ -36,8 +36,26 @@ jobs:
           path: ${{ runner.temp }}/release
           if-no-files-found: error
 
+  # The generator runs in a job of its own, where it cannot change the release's files.
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: node bin/run.js scripts/site.ts --repository "$GITHUB_REPOSITORY" --out "$RUNNER_TEMP/site"
+      - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
+        with:
+          path: ${{ runner.temp }}/site
+          retention-days: 30
+
   publish:
-    needs: [gate, build]
+    needs: [gate, build, site]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
@@ -78,6 +96,22 @@ jobs:
           GH_REPO: ${{ github.repository }}
           HOMEBREW_TAP: ${{ vars.HOMEBREW_TAP }}
           HOMEBREW_TAP_TOKEN: ${{ secrets.HOMEBREW_TAP_TOKEN }}
+
+  publish-site:
+    needs: publish
+    # The site describes the newest release that is no prerelease.
+    if: ${{ !contains(github.ref_name, '-') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment:
+      name: github-pages
+      url: ${{ steps.pages.outputs.page_url }}
+    permissions:
+      pages: write
+      id-token: write # Pages checks the origin of a deployment
+    steps:
+      - id: pages
+        uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
 
   verify:
     needs: publish

@@ -8,6 +8,9 @@ import manifest from '../../package.json' with { type: 'json' }
 import { chartFiles } from '../../scripts/chart/files.ts'
 import { locked, NODE_PACKAGES, packageOf } from '../../scripts/image/npm.ts'
 import { formatImageName, locateRepository } from '../../scripts/release/names.ts'
+import { formatRepositoryLink } from '../../scripts/site/links.ts'
+import { buildNavigation } from '../../scripts/site/navigation.ts'
+import { readPages } from '../../scripts/site/pages.ts'
 
 const cwd = join(import.meta.dirname, '../..')
 const read = (file: string) => load(readFileSync(join(cwd, file), 'utf8'))
@@ -33,12 +36,40 @@ test('the released chart links to the pages of its tag', () => {
   assert.deepEqual([...new Set(text.match(/\S*docs\/(?=\S+\.md)/g))], ['https://github.com/a/b/blob/v1.0.0/docs/'])
 })
 
+test('formatRepositoryLink leads to the page of a file, and to the bytes of an image', () => {
+  const sources = 'https://github.com/a/blob/blob/v1.0.0'
+  assert.equal(formatRepositoryLink('docs/a.md#b', sources), `${sources}/docs/a.md#b`)
+  assert.equal(formatRepositoryLink('docs/a.svg', sources), 'https://github.com/a/blob/raw/v1.0.0/docs/a.svg')
+})
+
+test('the site starts with the README, and links to the repository for files outside docs', () => {
+  const pages = readPages('https://sources.example')
+  assert.match(pages.get('index.md'), /\]\(limitations\.md[)#]/)
+  assert.match(pages.get('reference/version-policy.md'), /\]\(https:\/\/sources\.example\/CHANGELOG\.md[)#]/)
+})
+
+test('buildNavigation puts listed pages first, and keeps the other pages and folders', () => {
+  const pages = {
+    'new-folder/a.md': '# A',
+    'guides/a.md': '# Zones',
+    'guides/z.md': '# Audit',
+    'guides/install-and-upgrade.md': '# Install',
+    'index.md': '# Start',
+  }
+  assert.deepEqual(buildNavigation(new Map(Object.entries(pages))), [
+    { Overview: [{ Start: 'index.md' }] },
+    { Guides: [{ Install: 'guides/install-and-upgrade.md' }, { Audit: 'guides/z.md' }, { Zones: 'guides/a.md' }] },
+    { 'New folder': [{ A: 'new-folder/a.md' }] },
+  ])
+  assert.throws(() => buildNavigation(new Map([['a.md', 'text']])), /a\.md has no title/)
+})
+
 test('the archives have the Node that the npm package downloads', () => {
   const paths = Object.values(NODE_PACKAGES).flatMap(Object.values)
   assert.deepEqual(Object.fromEntries(paths.map((path) => [packageOf(path), locked[path].version])), manifest.runtime)
 })
 
-test('the workflows pin actions to commits, and only the job that publishes may write', () => {
+test('the workflows pin actions to commits, and only the jobs that publish may write', () => {
   const workflows = globSync('.github/workflows/*', { cwd }).map(read)
   const jobs = workflows.flatMap((one) => Object.entries(one.jobs))
   const actions = globSync(['action.yml', '.github/actions/*/action.yml'], { cwd }).map((file) => read(file).runs)
@@ -53,6 +84,6 @@ test('the workflows pin actions to commits, and only the job that publishes may 
   const writers = jobs.filter(([, job]) => JSON.stringify(job.permissions ?? '').includes('write'))
   assert.deepEqual(
     writers.map(([name]) => name),
-    ['publish'],
+    ['publish', 'publish-site'],
   )
 })
