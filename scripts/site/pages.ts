@@ -10,6 +10,18 @@ function findInSite(link: string): string | undefined {
   return /^docs\/(.+\.\w+(#.*)?)$/.exec(link)?.[1]
 }
 
+/** Converts GitHub's Markdown where MkDocs reads it differently. */
+export function adaptMarkdown(text: string): string {
+  // A fenced block comes first, so that YAML in it is no list.
+  const blocks = /^```[^]*?^```|^(- |\d\. ).*(?:\n+ {2}.*)+|^\|.*/gm
+  return text.replaceAll(blocks, (block, marker?: string) => {
+    // MkDocs ends a list at a block that is indented by less than four spaces.
+    if (marker !== undefined) return block.replaceAll('\n ', '\n'.padEnd(6 - marker.length))
+    // Code in a table needs no escape, and would show the backslash.
+    return block.startsWith('|') ? block.replaceAll(/`[^`]+`/g, (code) => code.replaceAll('\\|', '|')) : block
+  })
+}
+
 /**
  * Returns the text of each page by its path in the site. Links to other files lead to the repository.
  * @param sources see `Addresses`
@@ -23,7 +35,7 @@ export function readPages(sources: string): Map<string, string> {
         const target = findInSite(link)
         return target === undefined ? formatRepositoryLink(link, sources) : posix.relative(posix.dirname(path), target)
       })
-      return [path, text]
+      return [path, adaptMarkdown(text)]
     }),
   )
 }

@@ -16,7 +16,7 @@ test('MkDocs renders every list and table that GitHub renders', { skip }, () => 
     const html = readFileSync(join(SITE, file), 'utf8').replaceAll(/<pre[^]*?<\/pre>/g, '')
     return (html.match(/^ *(- |\d+\. |\|-|```).*/gm) ?? []).map((line) => `${file}: ${line}`)
   })
-  assert.deepEqual(problems, [], 'put an empty line before the block, and indent by four spaces inside a list')
+  assert.deepEqual(problems, [], `put an empty line before each list and table:\n${problems.join('\n')}`)
 })
 
 for (const width of [1280, 375])

@@ -10,7 +10,7 @@ import { locked, NODE_PACKAGES, packageOf } from '../../scripts/image/npm.ts'
 import { formatImageName, locateRepository } from '../../scripts/release/names.ts'
 import { formatRepositoryLink } from '../../scripts/site/links.ts'
 import { buildNavigation } from '../../scripts/site/navigation.ts'
-import { readPages } from '../../scripts/site/pages.ts'
+import { adaptMarkdown, readPages } from '../../scripts/site/pages.ts'
 
 const cwd = join(import.meta.dirname, '../..')
 const read = (file: string) => load(readFileSync(join(cwd, file), 'utf8'))
@@ -46,6 +46,13 @@ test('the site starts with the README, and links to the repository for files out
   const pages = readPages('https://sources.example')
   assert.match(pages.get('index.md'), /\]\(limitations\.md[)#]/)
   assert.match(pages.get('reference/version-policy.md'), /\]\(https:\/\/sources\.example\/CHANGELOG\.md[)#]/)
+})
+
+test('adaptMarkdown indents blocks in lists and unescapes code in tables, but leaves fenced blocks', () => {
+  assert.equal(adaptMarkdown('1. a\n\n   b\n- c\n  - d\n\ne\n'), '1. a\n\n    b\n- c\n    - d\n\ne\n')
+  assert.equal(adaptMarkdown('| `a\\|b` | c\\|d |'), '| `a|b` | c\\|d |')
+  const fenced = '```yaml\n- a: 1\n  b: 2\n```\n'
+  assert.equal(adaptMarkdown(fenced), fenced)
 })
 
 test('buildNavigation puts listed pages first, and keeps the other pages and folders', () => {

@@ -17,12 +17,19 @@ theme:
     - navigation.footer
     - navigation.tabs
     - search.highlight
+    - toc.follow
+    - toc.integrate
   palette:
     - media: '(prefers-color-scheme: light)'
       scheme: default
     - media: '(prefers-color-scheme: dark)'
       scheme: slate
 extra_css: [site.css]
+
+plugins:
+  - search:
+      # Each part of a field's path, a label or a flag is a word. A version number stays whole.
+      separator: '[\s\-,:=\[\]()"`/]+|\.(?!\d)'
 
 markdown_extensions:
   - toc:
