@@ -6,7 +6,8 @@ import { formatRepositoryLink, rewriteLinks } from './links.ts'
 /** Returns the path in the site of a file of the repository, if the site has that file. */
 function findInSite(link: string): string | undefined {
   if (/^README\.md(#|$)/.test(link)) return link.replace('README', 'index')
-  // A folder has no page.
+  if (/^docs\/?$/.test(link)) return 'index.md'
+  // Any other folder has no page.
   return /^docs\/(.+\.\w+(#.*)?)$/.exec(link)?.[1]
 }
 
