@@ -1,5 +1,6 @@
 /** Selects and opens the host cluster that a command acts on. */
 import { delimiter, resolve } from 'node:path'
+import { quoteShellWord } from '../machinery/shell-word.ts'
 import { trustSystemCas } from '../client/credentials/system-cas.ts'
 import type { Connection, ContextSource } from '../client/connection.ts'
 import { isUnavailable } from '../client/errors.ts'
@@ -170,7 +171,7 @@ function choose(input: Input): Choice {
     throw new CliError(
       `"tenantry up" is not running in ${dataDir}`,
       exitCodes.unreachable,
-      `Start it with "tenantry up --data-dir ${dataDir}".`,
+      `Start it with "tenantry up --data-dir ${quoteShellWord(dataDir)}".`,
     )
   }
   return chooseKubeconfig(undefined, undefined)

@@ -1,6 +1,7 @@
 /** The state files by which other commands find a running `up`. */
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { quoteShellWord } from '../machinery/shell-word.ts'
 import { printMessage } from './output.ts'
 import { pointerFile, stateFile } from '../operations/paths.ts'
 import { parseJson } from '../machinery/codec/json.ts'
@@ -37,7 +38,9 @@ function writePointer(state: UpState, others: readonly UpState[]): void {
     write(pointerFile(), pointer)
   } catch (error) {
     // A container's user may have no writable home directory.
-    printMessage(`other commands need --data-dir ${state.dataDir} to find this cluster: ${(error as Error).message}`)
+    printMessage(
+      `other commands need --data-dir ${quoteShellWord(state.dataDir)} to find this cluster: ${(error as Error).message}`,
+    )
   }
 }
 

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { quoteShellWord } from '../../machinery/shell-word.ts'
 import { readSeconds, readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { printMessage } from '../output.ts'
@@ -36,7 +37,7 @@ export const command: Command = {
     for (const until = performance.now() + timeout * 1000; isRunning(state); await delay(POLL_INTERVAL_MS))
       if (performance.now() > until)
         throw new CliError(`process ${pid} has not exited after ${timeout} s`, exitCodes.timeout)
-    printMessage(`stopped; start it again with "tenantry up --data-dir ${dataDir}"`)
+    printMessage(`stopped; start it again with "tenantry up --data-dir ${quoteShellWord(dataDir)}" and its other flags`)
     return exitCodes.ok
   },
 }
