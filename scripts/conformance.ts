@@ -3,7 +3,7 @@
  * known to pass fails twice.
  *
  *   node scripts/conformance.ts [--list FILE] [--slow] [--server embedded|KUBECONFIG] [--procs N] [--minutes N]
- *                               [--nodes N | --node | --virtual | --trusted | --own | --webhooks]
+ *                               [--nodes N | --node | --virtual | --trusted | --upstream | --own | --webhooks]
  *                               [--sample N] [--add] [WORDS …]
  *
  * Without WORDS, the script runs the tests in test/conformance/known-green*.txt, or those in FILE. With WORDS, it runs
@@ -16,6 +16,7 @@
  *   --own        a virtual cluster with two real private nodes; tests that need containers
  *   --virtual    a default virtual cluster on two real nodes, with one RuntimeClass; all classes together
  *   --trusted    like --virtual, with the isolation profile `trusted`
+ *   --upstream   like --virtual and with its list, on kube-apiserver at the version of the own API server
  *   --webhooks   an embedded cluster and upstream's webhook server; admission webhook tests
  *
  * `--sample N` runs a fixed sample of N tests, or that of TENANTRY_SEED.
@@ -25,6 +26,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { KUBERNETES_VERSION } from '../src/cluster/version.ts'
 import { startOwn, startVirtual, startWithNode } from '../test/conformance/containers.ts'
 import { formatList, lists, readList, sampleOf } from '../test/conformance/list.ts'
 import { judge, type Result } from '../test/conformance/report.ts'
@@ -45,6 +47,7 @@ const { values, positionals: words } = parseArgs({
     node: { type: 'boolean', default: false },
     virtual: { type: 'boolean', default: false },
     trusted: { type: 'boolean', default: false },
+    upstream: { type: 'boolean', default: false },
     own: { type: 'boolean', default: false },
     webhooks: { type: 'boolean', default: false },
     sample: { type: 'string' },
@@ -57,6 +60,7 @@ type Start = (dir: string, nodes: number) => Promise<{ kubeconfig: string; machi
 const HEADING = 'tests that pass and must keep passing.'
 const print = (text: string) => process.stdout.write(`${text}\n`)
 const startTrusted: Start = (dir) => startVirtual(dir, ['--set', 'isolation.profile=trusted'])
+const startUpstream: Start = (dir) => startVirtual(dir, ['--kubernetes-version', KUBERNETES_VERSION])
 const nodes = Number(values.webhooks ? '2' : values.nodes)
 /** The test target, its lists of all and of known-passing tests, and how its server starts. */
 const place = ((): { all: readonly string[]; green: string; start: Start } => {
@@ -65,6 +69,7 @@ const place = ((): { all: readonly string[]; green: string; start: Start } => {
   if (values.webhooks) return { all: [lists.webhooks], green: lists.webhooks, start: startWithWebhooks }
   if (values.node) return { all: [classC], green: lists.knownGreenNode, start: startWithNode }
   if (values.virtual) return { all, green: lists.knownGreenVirtual, start: (dir) => startVirtual(dir) }
+  if (values.upstream) return { all, green: lists.knownGreenVirtual, start: startUpstream }
   if (values.trusted) return { all, green: lists.knownGreenTrusted, start: startTrusted }
   if (values.own) return { all: [classC], green: lists.knownGreenOwn, start: startOwn }
   if (nodes > 0) return { all: [classB], green: lists.knownGreenNodes, start: startEmbedded }

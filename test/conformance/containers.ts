@@ -1,7 +1,8 @@
 /** Conformance targets that run real containers on two real nodes. */
 import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { eventually } from '../support/eventually.ts'
+import { kubernetesDir } from '../support/kubernetes.ts'
 import { embedded } from '../support/node/embedded.ts'
 import { archiveOf, images } from '../support/node/images.ts'
 import { startManager, tenantryOn } from '../support/node/manager.ts'
@@ -57,7 +58,8 @@ const RESIDENT = {
 export function startVirtual(dir: string, settings: readonly string[] = []): Promise<ServerOfContainers> {
   return start(dir, { handlers: [HANDLER] }, async (node) => {
     await node.run('kubectl', ['create', '--filename', '-'], { input: JSON.stringify(runtimeClass) })
-    await startManager(node, ['--rules', JSON.stringify({ runtimeClasses: [runtimeClass.metadata.name] })])
+    const rules = JSON.stringify({ runtimeClasses: [runtimeClass.metadata.name] })
+    await startManager(node, ['--rules', rules, '--kubernetes-dir', dirname(kubernetesDir())])
     await tenantryOn(node, 'create', 'conformance', ...settings)
     const service = [
       '--namespace',
