@@ -11,7 +11,7 @@
  * Usage: node bench/real.ts [PODS/TENANTS …], for example 1000/10. The default, 10000/100, takes about 20 minutes.
  */
 import { execFileSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { Client } from '../src/client/contract.ts'
@@ -25,7 +25,7 @@ import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
 import { PodTarget, waitForServiceAccount } from './pod-target.ts'
-import { pause, percentile, publish, report, type Result } from './report.ts'
+import { pause, percentile, publish, readCpuMs, report, type Result } from './report.ts'
 
 const NODES = 100
 /** Concurrent requests of a burst. */
@@ -193,7 +193,7 @@ async function measurePods(count: number, targets: readonly PodTarget[]): Promis
   }
   await settled()
   const others = (await host.list(resources.pods)).items.length
-  const [planeBefore, managerBefore] = [planeTime(), cpuTime(manager.pid!)]
+  const [planeBefore, managerBefore] = [planeTime(), readCpuMs(manager.pid!)]
   const startedAt = performance.now()
   await forEachPod((target, name) => target.create(name, startedAt))
   await Promise.all(targets.map((target, i) => target.seen(Math.ceil((count - i) / targets.length))))
@@ -202,19 +202,12 @@ async function measurePods(count: number, targets: readonly PodTarget[]): Promis
   await until(async () => (await host.list(resources.pods, { limit: others + 1 })).items.length <= others)
   await settled()
   const planeMs = (planeTime() - planeBefore) / count
-  const managerMs = (cpuTime(manager.pid!) - managerBefore) / count
+  const managerMs = (readCpuMs(manager.pid!) - managerBefore) / count
   await Promise.all(targets.map((target) => target.clear()))
   const latencies = targets.flatMap((target) => target.latencies)
   return { rate: count / seconds, p99Ms: percentile(latencies, 0.99), planeMs, managerMs }
 }
 
 function planeTime(): number {
-  return Object.values(plane.pids).reduce((sum, pid) => sum + cpuTime(pid), 0)
-}
-
-/** CPU milliseconds of all threads. */
-function cpuTime(of: number): number {
-  const [, rest = ''] = readFileSync(`/proc/${of}/stat`, 'utf8').split(') ')
-  const fields = rest.split(' ')
-  return (Number(fields[11]) + Number(fields[12])) * 10
+  return Object.values(plane.pids).reduce((sum, pid) => sum + readCpuMs(pid), 0)
 }

@@ -79,6 +79,12 @@ export function readRss(pid: number): number {
   return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
+/** CPU milliseconds of all threads of another process. */
+export function readCpuMs(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[11]) + Number(fields[12])) * 10
+}
+
 /** Returns this process's CPU time since `since`, in milliseconds. */
 export function cpuSince(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since)

@@ -4,9 +4,8 @@
  *
  * Usage: node bench/server.ts [--scale 1] [--rounds 1] [--only sqlite,memory,real] [--idle SECONDS] [--prof DIR]
  */
-import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { mean, pause, publish, readRss, report } from './report.ts'
+import { mean, pause, publish, readCpuMs, readRss, report } from './report.ts'
 import { build, startServer, type ServerKind } from './server/start.ts'
 import { measure, type Figures } from './server/work.ts'
 
@@ -31,12 +30,7 @@ interface Measured extends Figures {
 
 /** Returns the total CPU time of the processes in seconds. */
 function cpuOf(pids: readonly number[]): number {
-  let ticks = 0
-  for (const pid of pids) {
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
-    ticks += Number(fields[11]) + Number(fields[12])
-  }
-  return ticks / 100
+  return pids.reduce((sum, pid) => sum + readCpuMs(pid), 0) / 1000
 }
 
 async function course(name: ServerKind): Promise<Measured> {

@@ -25,7 +25,8 @@ The store is SQLite with synced commits, unless a section names another.
 **Every ratio is Tenantry's cost divided by the reference's, so lower is better.** For a rate, the cost is the time per operation: 0.25 means four times the rate.
 Rely on the ratios. Absolute times can differ by a factor of two between machines, and by a quarter between runs.
 `
-  const sections = SECTIONS.map((section) => renderSection(section, figures[section.title]!))
+  const measured = SECTIONS.filter(({ title }) => title in figures)
+  const sections = measured.map((section) => renderSection(section, figures[section.title]!))
   return [head, ...sections, renderSizing(Object.values(figures).flat())].join('\n')
 }
 

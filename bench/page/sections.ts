@@ -28,6 +28,14 @@ export const SECTIONS: readonly Section[] = [
     reference: 'kube-apiserver',
   },
   {
+    title: 'kube-apiserver in a virtual cluster',
+    commands: ['bench/upstream.ts'],
+    method:
+      'A cluster with `spec.kubernetes.version` and the same kube-apiserver on etcd take turns, both with kube-controller-manager. A Node client sends\n16 requests at a time. Memory covers the three processes of each cluster, and not the manager. Each figure is the median of three starts.',
+    reference: 'On etcd',
+    hasPlot: true,
+  },
+  {
     title: 'Real control plane as host',
     commands: ['bench/real.ts'],
     method:

@@ -76,7 +76,7 @@ const STRATEGIC = 'application/strategic-merge-patch+json'
 type Requests = (i: number) => readonly [string, Send]
 
 /** Sends `count` requests, 16 at a time, and returns the requests per second. */
-async function rateOf(session: Pick<Client, 'must'>, count: number, request: Requests): Promise<number> {
+export async function rateOf(session: Pick<Client, 'must'>, count: number, request: Requests): Promise<number> {
   let next = 0
   const started = performance.now()
   const one = async (): Promise<void> => {

@@ -36,8 +36,8 @@ export interface ControlPlaneOptions {
   readonly adapter?: string
   /** More arguments for kube-apiserver. */
   readonly apiserver?: readonly string[]
-  /** More arguments for kube-scheduler. */
-  readonly scheduler?: readonly string[]
+  /** More arguments for kube-scheduler, or false to run without it. */
+  readonly scheduler?: readonly string[] | false
   /** The settings for real nodes. @default none: the control plane serves only this machine */
   readonly site?: Site
 }
@@ -203,7 +203,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
         '--use-service-account-credentials=true',
         ...(site === undefined ? [] : ['--allocate-node-cidrs=true', `--cluster-cidr=${site.pods}`]),
       ])
-      control('kube-scheduler', [...common, ...(options.scheduler ?? [])])
+      if (options.scheduler !== false) control('kube-scheduler', [...common, ...(options.scheduler ?? [])])
     }
     return { url, etcd, kubeconfig, readyAfter, dir, pids, restart, [Symbol.asyncDispose]: dispose }
   } catch (error) {
