@@ -162,6 +162,18 @@ for (const [version, programs, install] of [
         assert.deepEqual([body.type, body.object.code], ['ERROR', 410])
       })
 
+      await t.test('a list from the watch cache gets 410 after a compaction', async () => {
+        const templates = '/api/v1/namespaces/default/podtemplates'
+        const create = (metadata) => send('POST', templates, { metadata, template: { spec: pod('a').spec } })
+        for (const name of ['a', 'b']) assert.equal((await create({ name })).code, 201)
+        const next = `${templates}?continue=${(await send('GET', `${templates}?limit=1`)).body.metadata.continue}`
+        await create({ name: 'c' })
+        assert.deepEqual(await listNames(next), ['b'])
+        range.compact(range.revision)
+        // kube-apiserver drops the snapshots of its cache every 15 seconds.
+        await eventually('the token has expired', async () => (await send('GET', next)).code === 410)
+      })
+
       await t.test('a repeated apply keeps the resourceVersion of a built-in and of a custom object', async () => {
         assert.equal((await send('POST', CRDS, crd('things', 'example.com'))).code, 201)
         const things = '/apis/example.com/v1/namespaces/default/things'

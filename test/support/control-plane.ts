@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ADAPTER_FLAGS } from '../../src/cluster/upstream/flags.ts'
 import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
 import { freePort, Processes, type Launcher } from './processes.ts'
 
@@ -67,8 +68,6 @@ const LOCAL = [
   '--service-cluster-ip-range=10.96.0.0/16',
   '--endpoint-reconciler-type=none',
 ]
-
-const ON_ADAPTER = ['--storage-media-type=application/json', '--etcd-compaction-interval=0']
 
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { site, adapter } = options
@@ -162,7 +161,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       ])
     // prettier-ignore
     const apiserver = [
-      `--etcd-servers=${etcd}`, ...(adapter === undefined ? [] : ON_ADAPTER), `--secure-port=${secure}`,
+      `--etcd-servers=${etcd}`, ...(adapter === undefined ? [] : ADAPTER_FLAGS), `--secure-port=${secure}`,
       `--tls-cert-file=${server.crt}`, `--tls-private-key-file=${server.keyFile}`, `--client-ca-file=${caFile}`,
       `--service-account-key-file=${saPub}`, `--service-account-signing-key-file=${saKey}`, '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
       '--authorization-mode=Node,RBAC', '--allow-privileged=true', ...(site === undefined ? LOCAL : siteFlags(site)),

@@ -11,6 +11,11 @@ test('both programs get the feature gates in one order, so that equal specs give
     assert.equal(flags.at(-1), '--feature-gates=EnvFiles=false,ImageVolume=true')
 })
 
+test('kube-apiserver gets a compaction interval that is not 0 and never ends', () => {
+  const hours = /--etcd-compaction-interval=(\d+)h/.exec(buildApiServerFlags(OPTIONS).join(' '))?.[1]
+  assert.ok(Number(hours) > 10 * 365 * 24)
+})
+
 test('the name of a feature gate cannot set other gates', () => {
   for (const name of ['A=true,CBORServingAndStorage', 'kube:AllAlpha', '$(HOME)', ''])
     assert.throws(

@@ -41,6 +41,12 @@ export const FILES = {
   unusedVerificationKey: 'unused-verification.pub',
 } as const
 
+/**
+ * The flags that the etcd adapter needs. The store compacts itself, so the interval is a century. With an interval of 0,
+ * kube-apiserver would not follow those compactions, and its watch cache would keep serving expired revisions.
+ */
+export const ADAPTER_FLAGS = ['--storage-media-type=application/json', '--etcd-compaction-interval=876000h']
+
 const DISABLED_CONTROLLERS = [
   // The host decides about nodes, and about the pods and volumes on them.
   'node-ipam-controller',
@@ -81,8 +87,7 @@ export function buildApiServerFlags(options: FlagOptions): string[] {
   const at = (file: string): string => `${options.folder}/${file}`
   return [
     `--etcd-servers=unix://${at(FILES.etcdSocket)}`,
-    '--storage-media-type=application/json',
-    '--etcd-compaction-interval=0',
+    ...ADAPTER_FLAGS,
     `--bind-address=${LOOPBACK}`,
     `--advertise-address=${LOOPBACK}`,
     `--secure-port=${options.ports.apiServer}`,

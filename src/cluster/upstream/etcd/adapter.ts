@@ -1,6 +1,6 @@
 /**
  * Serves a cluster's keyspace to an unmodified kube-apiserver, as etcd's v3 API on a Unix socket. The own API server keeps
- * using the same keys and values. kube-apiserver needs `--storage-media-type=application/json --etcd-compaction-interval=0`.
+ * using the same keys and values. kube-apiserver needs `ADAPTER_FLAGS` of ../flags.ts.
  *
  * Any process that can open the socket has the power of a cluster administrator, so its folder must be private.
  */
