@@ -8,6 +8,7 @@ import { Link } from '../manager/engines/remote/link.ts'
 import { CHILD_LINK_FD, type ManagerCalls, type PodCalls } from '../manager/engines/remote/protocol.ts'
 import { ControlPlanePorts } from './control-plane-ports.ts'
 import { ControlPlaneSession } from './control-plane-session.ts'
+import { optimizeEarly } from './early-optimization.ts'
 
 /** By then the syncer has sent its first requests. */
 const STARTUP_MS = 500
@@ -42,7 +43,10 @@ export async function serveParent({ log, isSpare, terminated }: ChildOptions): P
         // Flush now, so that other processes can use the compile cache. Node itself writes it only on exit.
         setOptimizing(true)
         flushCompileCache()
-        setOptimizing(hasLoad)
+        // Beside kube-apiserver the compilers' memory is negligible, and each request passes through this process twice.
+        const forwards = request.spec.kubernetes !== undefined
+        setOptimizing(hasLoad || forwards)
+        if (forwards) optimizeEarly()
         idleGc.collect()
       }, STARTUP_MS).unref()
       return response

@@ -35,6 +35,9 @@ export interface RequestHead {
   readonly headers: Readonly<Record<string, string>>
 }
 
+/** Every HTTP/2 exchange ends with an abort, whose default reason would capture a stack trace each time. */
+const GONE: unknown = AbortSignal.abort().reason
+
 export abstract class OpenExchange implements Exchange {
   readonly method: string
   readonly path: string
@@ -69,7 +72,7 @@ export abstract class OpenExchange implements Exchange {
   /** Created lazily, because most requests never need it. */
   get signal(): AbortSignal {
     this.#controller ??= new AbortController()
-    if (this.#gone) this.#controller.abort()
+    if (this.#gone) this.#controller.abort(GONE)
     return this.#controller.signal
   }
 
@@ -106,7 +109,7 @@ export abstract class OpenExchange implements Exchange {
   /** Called when the client disconnects or the server closes. */
   leave(): void {
     this.#gone = true
-    this.#controller?.abort()
+    this.#controller?.abort(GONE)
   }
 
   sweep(now: number): void {

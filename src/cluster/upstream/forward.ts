@@ -128,9 +128,23 @@ async function relay(response: IncomingMessage, { reply, edit }: Forwarded): Pro
   if (reply.audit?.wantsResponse === true) reply.audit.tooLarge()
   async function* read(): AsyncGenerator<Buffer> {
     yield* pieces.splice(0)
-    yield* iterator
+    yield* isDocument ? batchPieces(iterator) : iterator
   }
   await forwardResponse(code, headers, read(), reply)
+}
+
+/** kube-apiserver sends a list in pieces of a few KiB, and the writes of one tick share a system call. */
+async function* batchPieces(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const pieces: Buffer[] = []
+  let size = 0
+  for await (const piece of source) {
+    pieces.push(piece)
+    size += piece.length
+    if (size < MAX_WHOLE_BYTES) continue
+    size = 0
+    yield* pieces.splice(0)
+  }
+  yield* pieces
 }
 
 /** @throws StatusError with which a guard or the store has rejected a write */
