@@ -256,6 +256,8 @@ for (const version of UPSTREAM_VERSIONS) {
       const { body } = await send(`/api/v1${path}/exec?command=ls&stdout=true`, { method: 'POST', headers })
       assert.match(body.toString(), /^host: exec\?.*command=ls/)
       assert.match(await admin.raw('GET', `/apis/metrics.k8s.io/v1beta1${path}`), /"PodMetrics"/)
+      for (const group of ['/apis/metrics.k8s.io', '/apis/metrics.k8s.io/'])
+        assert.match(await admin.raw('GET', group), /"preferredVersion"/, group)
       for (const accept of [
         'application/json',
         'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList',

@@ -30,7 +30,7 @@ export function createFront({ http, forwarder, writers, renderMetrics }: FrontOp
     !api.catalog.hasGroupVersion(METRICS_GROUP, METRICS_VERSION) &&
     http.aggregation?.find(METRICS_VERSION_PATH) === undefined
   const isOwnMetricsRequest = (path: string): boolean =>
-    (`${path}/`.startsWith(`${METRICS_VERSION_PATH}/`) || path === METRICS_PATH) && servesMetrics()
+    (`${path}/`.startsWith(`${METRICS_VERSION_PATH}/`) || path.replace(/\/$/, '') === METRICS_PATH) && servesMetrics()
   return {
     has: (info, user) => !isEngine(user) && !isOwnRequest(info) && !isOwnMetricsRequest(info.path),
     async serve(info: RequestInfo, attributes: Attributes, reply: Reply) {
