@@ -13,3 +13,26 @@
   real: 'null'
   ours: '[]'
   reason: The response to a write is decoded from the storage encoding. JSON keeps an empty list, which protobuf loses. A read returns null on both.
+- kinds: [admissionregistration.k8s.io/v1/MutatingWebhookConfiguration]
+  class: object
+  path: metadata.generation
+  real: '1'
+  ours: '2'
+  reason: The request has an empty `caBundle`, which protobuf stores and JSON omits. kube-apiserver counts that as a change of the webhooks.
+- case: /.* delete of another version/
+  class: message
+  real: '/.*ResourceVersion in (record \(\d+\)|object meta: \d+).*/'
+  ours: '/.*ResourceVersion in (record \(\d+\)|object meta: \d+).*/'
+  reason: Both report the revision of the stored object, which differs between the stores.
+- kinds: [certificates.k8s.io/v1/CertificateSigningRequest]
+  case: /.* patch (merge|json) .*/
+  class: message
+  real: '/.*credential-id.*/'
+  ours: '/.*credential-id.*/'
+  reason: The error quotes the whole object, with the digest of the certificate that authenticated the request.
+- kinds: [flowcontrol.apiserver.k8s.io/v1/FlowSchema, apiregistration.k8s.io/v1/APIService, apiextensions.k8s.io/v1/CustomResourceDefinition]
+  case: '/.* (status story|apply story|life)/'
+  class: object
+  path: /(metadata\.managedFields|status\.conditions).*/
+  sometimes: true
+  reason: A controller of kube-apiserver writes these conditions asynchronously.
