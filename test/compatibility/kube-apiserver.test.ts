@@ -16,6 +16,7 @@ import { openRange } from '../../src/cluster/storage/keyspace.ts'
 import { virtualControllers } from '../../src/controllers/controller-sets.ts'
 import { discover } from '../../src/controllers/discovery.ts'
 import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../src/manager/api/kubernetes.ts'
+import { revertUnappliedEdits } from '../../src/manager/api/spec-in-force.ts'
 import { buildPod, getOwnContainer, hasServer } from '../../src/manager/engines/launchers/pod/pod-objects.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { eventually } from '../support/eventually.ts'
@@ -41,6 +42,11 @@ test('the stored spec, status and annotations pass the CRD and keep their meanin
   const managed = await store('managed', { 'tenantry.dev/minimum-version': 'v1.37.1' }, {}, status)
   assert.deepEqual(applyMinimumVersion(managed, managed.spec).kubernetes, { version: 'v1.37.1' })
   assert.equal(getDataVersion(await store('copy', {}, {}, { dataVersion: 'v1.35.4' })), 'v1.35.4')
+
+  const unappliedFields = [{ name: 'weight', inForce: 2 }, { name: 'storeLimit' }]
+  const edited = await store('edited', {}, { weight: 5, storeLimit: '1Gi' }, { unappliedFields })
+  const { spec } = revertUnappliedEdits(edited)
+  assert.deepEqual([spec.weight, spec.storeLimit], [2, undefined])
 })
 
 test('a stored pod names its API server, and a stored PodTemplate the mirror and the user', () => {
