@@ -16,9 +16,9 @@
 - kinds: [admissionregistration.k8s.io/v1/MutatingWebhookConfiguration]
   class: object
   path: metadata.generation
-  real: '1'
-  ours: '2'
-  reason: The request has an empty `caBundle`, which protobuf stores and JSON omits. kube-apiserver counts that as a change of the webhooks.
+  real: /[1-4]/
+  ours: /[1-4]/
+  reason: The object has an empty `caBundle`, which protobuf stores and JSON omits. kube-apiserver counts its addition or removal as a change.
 - case: /.* delete of another version/
   class: message
   real: '/.*ResourceVersion in (record \(\d+\)|object meta: \d+).*/'
@@ -33,6 +33,6 @@
 - kinds: [flowcontrol.apiserver.k8s.io/v1/FlowSchema, apiregistration.k8s.io/v1/APIService, apiextensions.k8s.io/v1/CustomResourceDefinition]
   case: '/.* (status story|apply story|life)/'
   class: object
-  path: /(metadata\.managedFields|status\.conditions).*/
+  path: /(metadata\.managedFields|status\.(conditions|acceptedNames)).*/
   sometimes: true
-  reason: A controller of kube-apiserver writes these conditions asynchronously.
+  reason: A controller of kube-apiserver writes this status asynchronously.
