@@ -79,7 +79,10 @@ test('the dry runs of an upgrade and of an import consider the existing virtual 
   const upgrade = (spec) => upgradeOnHost(host, build(spec, metadata), { prunes: false, dryRun: true, seconds: 1 })
   await upgrade(withSecret({ clusterRole: 'view' }))
   await assert.rejects(upgrade(withSecret({ clusterRole: 'a/b' })), /clusterRole: write/)
-  assert.equal((await rehearseStart(host, build({}, metadata))).spec.paused, true)
+  await assert.rejects(rehearseStart(host, build({}, metadata)), /cannot continue the import .* because it is paused/)
+  const resume = { type: 'merge', body: { spec: { paused: false } } }
+  await cluster.client.patch(resources.virtualclusters, 'existing', resume, { namespace: 'default' })
+  assert.equal((await rehearseStart(host, build({}, metadata))).metadata.name, 'existing')
   const other = build({}, { ...metadata, annotations: { [IMPORT_ANNOTATION]: 'other' } })
   await assert.rejects(rehearseStart(host, other), /already exists/)
 })

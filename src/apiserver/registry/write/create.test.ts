@@ -163,6 +163,7 @@ test('a concurrent write in the store yields 409', async () => {
   const late = await testCluster({
     range: Object.create(range, {
       write: { value: () => Promise.reject(new RevisionMismatchError('k', 0, 3)) },
+      get: { value: () => undefined },
       latest: { value: (key: string) => range.latest(key) },
       count: { value: (prefix: string) => range.count(prefix) },
       changed: { value: (prefix: string) => range.changed(prefix) },
