@@ -56,7 +56,6 @@ export const SECTIONS: readonly Section[] = [
     commands: ['bench/creation.ts', '--expose-gc bench/tenants.ts 1000 0'],
     method:
       'The embedded host runs in the same process, and its CPU time\ncounts. Each request uses a new TLS connection.',
-    reference: 'Commit e858158',
   },
   {
     title: 'Dedicated control planes',
