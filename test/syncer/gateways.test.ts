@@ -223,14 +223,14 @@ for (const placement of ['namespaces', 'single'] as const) {
       const tls = { certificateRefs: [{ name: 'key', ...elsewhere }] }
       const listeners = [{ name: 'tls', port: 443, protocol: 'HTTPS', tls }]
       await create('Gateway', 'keyed', { gatewayClassName: 'shared', listeners })
-      await create('HTTPRoute', 'told', {
+      await create('HTTPRoute', 'rejected', {
         parentRefs: [{ name: 'inner', ...elsewhere }],
-        hostnames: ['told.example'],
+        hostnames: ['rejected.example'],
         rules: [{ backendRefs: [{ name: 'remote', port: 80, ...elsewhere }] }],
       })
       const { metadata: remote } = await waitForHostObject(resources.services, 'remote')
       const { metadata: key } = await waitForHostObject(resources.secrets, 'key')
-      const route = await waitForHostObject(of('HTTPRoute'), 'told')
+      const route = await waitForHostObject(of('HTTPRoute'), 'rejected')
       const describe = (message: string) => [{ type: 'ResolvedRefs', status: 'False', reason: 'Invalid', message }]
       const readStatus = async (kind: GatewayKind, name: string) =>
         (await tenant.client.get(of(kind), name, at))['status']
@@ -243,7 +243,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal(
         await eventually(
           'the route',
-          async () => (await readStatus('HTTPRoute', 'told')).parents[0].conditions[0].message,
+          async () => (await readStatus('HTTPRoute', 'rejected')).parents[0].conditions[0].message,
         ),
         'shown/inner has a hidden fault in namespace default: shown/remote, "remote", remote.shown.svc',
       )
