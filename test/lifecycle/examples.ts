@@ -79,4 +79,10 @@ export const EXAMPLES: Examples = {
     ['joinClass', 'a'],
     ['resume', 'a'],
   ],
+  'the previous API server starts after a failed one has restored the backup': [
+    ['create', 'a'],
+    ['backUp', 'a'],
+    ['moveToBrokenServer', 'a'],
+    ['restore', 'a', { fault: 'kill' }],
+  ],
 }

@@ -136,7 +136,7 @@ function buildSpec(
 
 /** Starts a control plane, unless its state is older than a revision that the status or the host objects record. */
 async function start(
-  { engines, syncer, copies, volatile, storePlace }: ReconcileContext,
+  { engines, syncer, copies, transfers, volatile, storePlace }: ReconcileContext,
   { object, runtime, plan, state, signal }: Reconciliation,
   { proxy, backup }: StartInputs,
   spec: ControlPlaneSpec,
@@ -151,7 +151,8 @@ async function start(
     ...spec,
     proxy,
     ...(revision > 0 && { seen: { revision, older: mayBeOlder ? 'accept' : 'refuse' } as const }),
-    ...(backup && { incoming: backup }),
+    // An API server that has failed to start may have consumed the upload before the previous one starts.
+    ...(backup && transfers.hasUpload(runtime.id) && { incoming: backup }),
     ...(stop && { pausedAt: Date.parse(stop.since) }),
   }
   const applied = {
