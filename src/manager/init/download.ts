@@ -55,11 +55,7 @@ export async function downloadChart({ spec, credentials }: ChartEntry, options: 
 export function findChartUrl(index: Buffer, chart: string, wanted: string | undefined): string {
   type Index = { entries?: Record<string, { version?: unknown; urls?: string[] }[]> }
   const trim = (version: unknown): string => String(version).replace(/^v/, '')
-  // As UTF-8, one wide character would double the memory of a large index.
-  const text =
-    index.length <= MAX_PARSED_BYTES
-      ? index.toString()
-      : Buffer.from(cutIndex(index.toString('latin1'), chart, wanted && trim(wanted)), 'latin1')
+  const text = index.length <= MAX_PARSED_BYTES ? index.toString() : cutIndex(index, chart, wanted && trim(wanted))
   const versions = parse<Index>(text, 'index.yaml').entries?.[chart]
   const found = (Array.isArray(versions) ? versions : []).find(({ version }) =>
     wanted === undefined ? !/^[^+]*-/.test(trim(version)) : trim(version) === trim(wanted),
@@ -71,15 +67,16 @@ export function findChartUrl(index: Buffer, chart: string, wanted: string | unde
 }
 
 /** Reduces a large index, in the layout that Helm writes, to the likely versions of one chart. */
-function cutIndex(index: string, chart: string, version = ''): string {
-  const start = index.indexOf(`\n  ${chart}:\n`)
-  const rest = start < 0 ? '' : index.slice(start + chart.length + 4)
-  const end = rest.search(/\n {0,2}[^\s-]/)
-  const items = (end < 0 ? rest : rest.slice(0, end)).split(/(?=\n {2}- )/, 10_000)
-  return `entries:\n  ${chart}:${items
-    .filter((item) => item.includes(version))
-    .slice(0, 100)
-    .join('')}\n`
+function cutIndex(index: Buffer, chart: string, version = ''): Buffer {
+  const key = `\n  ${chart}:`
+  const found = index.indexOf(`${key}\n`)
+  const start = found < 0 ? index.length : found + Buffer.byteLength(key)
+  let end = start
+  while (end >= 0 && !/^\n {0,2}[^\s-]/.test(index.toString('latin1', end, end + 4))) end = index.indexOf('\n', end + 1)
+  // A copy of the whole index could exceed the job's memory, and as UTF-8 one wide character would double a string.
+  const items = index.toString('latin1', start, end < 0 ? undefined : end).split(/(?=\n {2}- )/, 10_000)
+  const likely = items.filter((item) => item.includes(version)).slice(0, 100)
+  return Buffer.concat([Buffer.from(`entries:${key}`), Buffer.from(`${likely.join('')}\n`, 'latin1')])
 }
 
 function parse<T>(text: string | Buffer, name: string): T {
