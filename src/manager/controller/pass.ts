@@ -103,7 +103,7 @@ export class Pass {
     const stop = readStop(status)
     const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), incident: readIncident(status) }
     const message = isTerminating(error)
-      ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#disaster-recovery')}`
+      ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
     await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
   }

@@ -69,7 +69,7 @@ function explainBlock(reason: DeletionBlock['reason'], { name, namespace, deleti
     CrdDeleted: ['it was deleted together with a CRD', confirm],
     NamespaceDeleted: [`it was deleted together with the namespace ${namespace!}`, confirm],
   }[reason]
-  return `the virtual cluster and its data are kept, because ${cause!}. See ${formatDocsLink('operations/backup-and-restore.md#disaster-recovery')} to undo the deletion. To delete the data, ${action!}`
+  return `the virtual cluster and its data are kept, because ${cause!}. See ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')} to undo the deletion. To delete the data, ${action!}`
 }
 
 /**
