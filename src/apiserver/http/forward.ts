@@ -6,7 +6,16 @@ import type { ResponseStream, Exchange } from '../exchange.ts'
 import type { Reply } from './reply.ts'
 
 /** Hop-by-hop headers. */
-const HOP = ['connection', 'expect', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade']
+const HOP: ReadonlySet<string> = new Set([
+  'connection',
+  'expect',
+  'keep-alive',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+])
 /** Identity and credential headers. The backend must receive these only from this server, never from the client. */
 const IDENTITY = /^(?:authorization|proxy-auth|impersonate-|x-remote-|tenantry-(?:actor|exempt)$)/
 /** Forwarding pauses while more than this many bytes are buffered for the client. */
@@ -15,7 +24,7 @@ const AHEAD = 256 * 1024
 /** Returns the request headers without hop-by-hop and identity headers. */
 export function forwardedHeaders(exchange: Exchange): OutgoingHttpHeaders {
   const headers: OutgoingHttpHeaders = {}
-  const dropped = new Set([...HOP, ...listed(exchange.headers['connection'])])
+  const dropped = listHopHeaders(exchange.headers['connection'])
   for (const [name, value] of Object.entries(exchange.headers)) {
     if (name.startsWith(':') || dropped.has(name) || IDENTITY.test(name)) continue
     headers[name] = value
@@ -30,13 +39,13 @@ export function forwardedHeaders(exchange: Exchange): OutgoingHttpHeaders {
 /** The host name that the client used for this server. */
 export const requestedHost = ({ headers }: Exchange): string | undefined => headers['host']
 
-const listed = (connection: string | undefined): string[] =>
-  connection === undefined ? [] : connection.split(',').map((name) => name.trim().toLowerCase())
+const listHopHeaders = (connection: string | undefined): ReadonlySet<string> =>
+  connection === undefined ? HOP : new Set([...HOP, ...connection.split(',').map((name) => name.trim().toLowerCase())])
 
 /** Returns the response headers without hop-by-hop and CORS headers. */
-export function filterResponseHeaders(response: IncomingMessage): Record<string, string> {
+export function filterResponseHeaders(response: Pick<IncomingMessage, 'headersDistinct'>): Record<string, string> {
   const headers: Record<string, string> = {}
-  const dropped = new Set([...HOP, ...listed(response.headers.connection)])
+  const dropped = listHopHeaders(response.headersDistinct['connection']?.join(','))
   for (const [name, values] of Object.entries(response.headersDistinct)) {
     if (values === undefined || dropped.has(name) || name.startsWith('access-control-')) continue
     headers[name] = values.join(', ')

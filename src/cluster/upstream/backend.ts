@@ -1,9 +1,8 @@
 /** The own API server's connections to kube-apiserver. New connections wait while kube-apiserver starts. */
 import { once } from 'node:events'
-import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, createSecureContext, type SecureContext } from 'node:tls'
+import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import { identityHeaders } from '../../apiserver/aggregation/backend.ts'
 import { PROCESS_USER } from '../../apiserver/authn/engine.ts'
 import {
@@ -12,8 +11,10 @@ import {
   type StreamedRequest,
   type StreamedResponse,
 } from '../../apiserver/dial/streamed.ts'
+import { undici } from '../../client/undici.ts'
 import { LOOPBACK } from './flags.ts'
 import type { LocalKeys } from './folder.ts'
+import { sendShort, type BackendResponse, type ShortRequest } from './short-request.ts'
 
 /** kube-apiserver has not received the request. */
 export class NotReadyError extends Error {}
@@ -38,10 +39,22 @@ export class Backend {
   readonly #closed = new AbortController()
   readonly #probes = new DialedAgent(() => this.#connect(), { keepAlive: true, timeout: IDLE_TIMEOUT_MS })
   readonly #long = new DialedAgent(() => this.#connectWhenReady())
-  readonly #short = new DialedAgent(() => this.#connectWhenReady(), {
+  readonly #uploads = new DialedAgent(() => this.#connectWhenReady(), {
     keepAlive: true,
     timeout: IDLE_TIMEOUT_MS,
     maxSockets: MAX_SHORT_CONNECTIONS,
+  })
+  /** With `https:`, undici would reconnect for each new Host header. kube-apiserver has its own timeouts. */
+  readonly #short = new (undici().Pool)(`http://${LOOPBACK}`, {
+    connect: (_, done) =>
+      void this.#connectWhenReady().then(
+        (socket) => done(null, socket),
+        (error: Error) => done(error, null),
+      ),
+    connections: MAX_SHORT_CONNECTIONS,
+    keepAliveTimeout: IDLE_TIMEOUT_MS,
+    headersTimeout: 0,
+    bodyTimeout: 0,
   })
 
   get isReady(): boolean {
@@ -54,7 +67,12 @@ export class Backend {
 
   /** @throws NotReadyError, or another Error if the connection ends before the response starts */
   open(request: StreamedRequest, isLongRunning: boolean): Promise<StreamedResponse> {
-    return openStreamed(isLongRunning ? this.#long : this.#short, request)
+    return openStreamed(isLongRunning ? this.#long : this.#uploads, request)
+  }
+
+  /** @throws as `open` */
+  send(request: ShortRequest): Promise<BackendResponse> {
+    return sendShort(this.#short, request)
   }
 
   /** Returns a document, whether or not kube-apiserver is ready. @throws Error with the body of another status than 200 */
@@ -79,7 +97,8 @@ export class Backend {
 
   close(): void {
     this.#closed.abort()
-    for (const agent of [this.#probes, this.#long, this.#short]) agent.destroy()
+    for (const agent of [this.#probes, this.#long, this.#uploads]) agent.destroy()
+    void this.#short.destroy()
   }
 
   async #poll(): Promise<void> {
@@ -97,7 +116,7 @@ export class Backend {
     }
   }
 
-  async #connectWhenReady(): Promise<Duplex> {
+  async #connectWhenReady(): Promise<TLSSocket> {
     if (!this.#isReady) await Promise.race([this.waitUntilReady(), delay(RESTART_WAIT_MS, undefined, { ref: false })])
     if (!this.#isReady || this.#closed.signal.aborted) throw new NotReadyError()
     try {
@@ -108,7 +127,7 @@ export class Backend {
     }
   }
 
-  async #connect(): Promise<Duplex> {
+  async #connect(): Promise<TLSSocket> {
     const socket = connect({ host: LOOPBACK, port: this.port, secureContext: this.#context! }).setNoDelay(true)
     try {
       await once(socket, 'secureConnect', { signal: AbortSignal.timeout(RESTART_WAIT_MS) })

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
-import { PassThrough } from 'node:stream'
+import { PassThrough, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
+import { Pool, type Dispatcher } from 'undici'
 import type { UserInfo } from '../../apiserver/contract.ts'
 import { DialedAgent, openStreamed } from '../../apiserver/dial/streamed.ts'
 import type { Exchange } from '../../apiserver/exchange.ts'
@@ -12,6 +13,7 @@ import { Reply } from '../../apiserver/http/reply.ts'
 import type { StatusError } from '../../machinery/status.ts'
 import { reviewGrant } from './callbacks.ts'
 import { Forwarder } from './forward.ts'
+import { sendShort } from './short-request.ts'
 
 const ANN: UserInfo = { name: 'ann', groups: ['dev'] }
 
@@ -20,7 +22,12 @@ async function startForwarder(t: TestContext, listener: RequestListener) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close().closeAllConnections())
   const agent = new DialedAgent(async () => connect((server.address() as AddressInfo).port, '127.0.0.1'))
-  const forwarder = new Forwarder({ open: (request) => openStreamed(agent, request) })
+  const pool = new Pool(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  t.after(() => pool.destroy())
+  const forwarder = new Forwarder({
+    open: (request) => openStreamed(agent, request),
+    send: (request) => sendShort(pool, request),
+  })
   const send = (request: Partial<Exchange>, user = ANN, isLongRunning = false) => {
     const body = new PassThrough()
     const stream = {
@@ -82,6 +89,49 @@ test('Forwarder sends a long response whole', async (t) => {
     (_, response) => void response.setHeader('content-type', 'application/json').end(list),
   )
   assert.equal(await text(send({}).body), list)
+})
+
+test('Forwarder passes on a request body of any length and method', async (t) => {
+  const { send } = await startForwarder(t, (request, response) => void request.pipe(response))
+  for (const method of ['POST', 'DELETE'])
+    for (const length of [10, 100_000])
+      for (const headers of [{}, { 'content-length': String(length) }] as Record<string, string>[]) {
+        const bytes = Buffer.alloc(length, 'x')
+        const request = { method, headers, body: async () => bytes, incoming: () => Readable.from([bytes]) }
+        assert.equal(await text(send(request).body), bytes.toString())
+      }
+})
+
+test('Forwarder aborts a long response that kube-apiserver has cut off', async (t) => {
+  const { send } = await startForwarder(t, ({ socket }, response) => {
+    response.setHeader('content-type', 'application/json').write('x'.repeat(1 << 20), () => socket.end())
+  })
+  await assert.rejects(text(send({}).body), /aborted/)
+})
+
+test('Forwarder sends each piece of a stream at once, and closes the connection when the client leaves', async (t) => {
+  const closed = Promise.withResolvers<void>()
+  const { send } = await startForwarder(t, (_, response) => void response.on('close', closed.resolve).write('line'))
+  const client = new AbortController()
+  const { body } = send({ signal: client.signal })
+  assert.equal(String(await once(body, 'data')), 'line')
+  body.on('error', () => undefined)
+  client.abort()
+  await closed.promise
+})
+
+test('sendShort stops reading a response that nobody consumes', async (t) => {
+  let handler!: Required<Dispatcher.DispatchHandler>
+  const pool = { dispatch: (_: unknown, given: typeof handler) => void (handler = given) } as unknown as Pool
+  const pending = sendShort(pool, { method: 'GET', path: '/', headers: {}, body: undefined, signal: t.signal })
+  let isPaused = false
+  const controller = { pause: () => (isPaused = true), resume: () => (isPaused = false), abort() {} } as never
+  handler.onRequestStart(controller, {})
+  handler.onResponseStart(controller, 200, {})
+  handler.onResponseData(controller, Buffer.alloc(200_000))
+  assert.equal(isPaused, true)
+  await (await pending)[Symbol.asyncIterator]().next()
+  assert.equal(isPaused, false)
 })
 
 test('Forwarder.finishWatches ends a watch without an error', async (t) => {

@@ -1,5 +1,5 @@
 /** Forwards the requests of authenticated clients to kube-apiserver, which authorizes, admits and validates them. */
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
+import type { OutgoingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
 import { identityHeaders } from '../../apiserver/aggregation/backend.ts'
 import type { UserInfo } from '../../apiserver/contract.ts'
@@ -10,6 +10,7 @@ import { errors, StatusError } from '../../machinery/status.ts'
 import { recordResponse } from './audit.ts'
 import { NotReadyError, type Backend } from './backend.ts'
 import { findRejection } from './etcd/rejection.ts'
+import { isDocumentType, type BackendResponse } from './short-request.ts'
 
 export interface Forwarded {
   readonly user: UserInfo
@@ -23,6 +24,12 @@ export interface Forwarded {
   readonly edit?: (body: Buffer) => void
 }
 
+type RequestHead = Omit<StreamedRequest, 'body'>
+type Opened = StreamedResponse | { readonly response: BackendResponse; readonly socket?: undefined }
+
+/** A longer request body is streamed. */
+const MAX_SHORT_BODY_BYTES = 64 << 10
+const METHODS_WITH_BODY: ReadonlySet<string> = new Set(['POST', 'PUT', 'PATCH'])
 /** A shorter response is sent in one piece. kube-apiserver compresses only longer ones. */
 const MAX_WHOLE_BYTES = 128 << 10
 const MAX_EDITED_BYTES = 32 << 20
@@ -30,11 +37,11 @@ const MAX_EDITED_BYTES = 32 << 20
 const ALTERED_IN_HEADERS = /^ | $|\p{Cc}/u
 
 export class Forwarder {
-  readonly #backend: Pick<Backend, 'open'>
+  readonly #backend: Pick<Backend, 'open' | 'send'>
   /** Each function ends a long-running response. */
   readonly #streams = new Set<() => void>()
 
-  constructor(backend: Pick<Backend, 'open'>) {
+  constructor(backend: Pick<Backend, 'open' | 'send'>) {
     this.#backend = backend
   }
 
@@ -47,11 +54,10 @@ export class Forwarder {
   async forward(forwarded: Forwarded): Promise<void> {
     const { reply, isLongRunning } = forwarded
     const request = buildRequest(forwarded)
-    const open = () => this.#backend.open(request, isLongRunning)
-    let opened: StreamedResponse | undefined
+    let opened: Opened | undefined
     try {
       // A webhook of the tenant may need a seat for its own requests.
-      const receive = async () => (opened = await open())
+      const receive = async () => (opened = await this.#open(request, forwarded))
       const streamed = await (reply.seat === undefined || isLongRunning ? receive() : reply.seat.without(receive))
       if (streamed.socket !== undefined) await splice(streamed.response, streamed.socket, streamed.head, reply)
       else if (isLongRunning && streamed.response.statusCode === 200) await this.#stream(streamed.response, reply)
@@ -64,7 +70,24 @@ export class Forwarder {
     }
   }
 
-  async #stream(response: IncomingMessage, reply: Reply): Promise<void> {
+  async #open(request: RequestHead, { reply: { exchange }, isLongRunning, body: bytes }: Forwarded): Promise<Opened> {
+    const { method, headers } = request
+    const length = bytes?.length ?? Number(headers['content-length'])
+    const isShort = !isLongRunning && headers['upgrade'] === undefined && method !== 'HEAD'
+    // undici closes the connection after a body of another method.
+    if (isShort && length <= MAX_SHORT_BODY_BYTES && METHODS_WITH_BODY.has(method))
+      return { response: await this.#backend.send({ ...request, body: bytes ?? (await exchange.body(length)) }) }
+    const body = bytes === undefined ? exchange.incoming?.() : Readable.from([bytes])
+    if (body === undefined) {
+      delete headers['content-length']
+      if (isShort) return { response: await this.#backend.send({ ...request, body }) }
+    }
+    // Without either header, some methods would send a body that is parsed as the next request.
+    else if (headers['content-length'] === undefined) headers['transfer-encoding'] = 'chunked'
+    return this.#backend.open({ ...request, ...(body !== undefined && { body }) }, isLongRunning)
+  }
+
+  async #stream(response: BackendResponse, reply: Reply): Promise<void> {
     let isFinished = false
     const finish = (): void => {
       isFinished = true
@@ -86,7 +109,7 @@ export class Forwarder {
   }
 }
 
-function buildRequest({ user, reply, body: bytes, headers: replaced = {} }: Forwarded): StreamedRequest {
+function buildRequest({ user, reply, headers: replaced = {} }: Forwarded): RequestHead {
   const { exchange } = reply
   const altered = [user.name, ...user.groups].find((name) => ALTERED_IN_HEADERS.test(name))
   if (altered !== undefined)
@@ -99,27 +122,21 @@ function buildRequest({ user, reply, body: bytes, headers: replaced = {} }: Forw
   headers['audit-id'] = reply.headers['audit-id']!
   const upgrade = exchange.upgrade === undefined ? undefined : exchange.headers['upgrade']
   if (upgrade !== undefined) Object.assign(headers, { connection: 'Upgrade', upgrade })
-  const body = bytes === undefined ? exchange.incoming?.() : Readable.from([bytes])
-  // Without either header, some methods would send a body that is parsed as the next request.
-  if (body !== undefined && headers['content-length'] === undefined) headers['transfer-encoding'] = 'chunked'
-  if (body === undefined) delete headers['content-length']
   const path = exchange.query === '' ? exchange.path : `${exchange.path}?${exchange.query}`
-  return { method: exchange.method, path, headers, signal: exchange.signal, ...(body !== undefined && { body }) }
+  return { method: exchange.method, path, headers, signal: exchange.signal }
 }
 
-async function relay(response: IncomingMessage, { reply, edit }: Forwarded): Promise<void> {
+async function relay(response: BackendResponse, { reply, edit }: Forwarded): Promise<void> {
   const code = response.statusCode ?? 502
   const headers = filterResponseHeaders(response)
-  const iterator: AsyncIterableIterator<Buffer> = response[Symbol.asyncIterator]()
+  const iterator = response[Symbol.asyncIterator]()
   const pieces: Buffer[] = []
-  // An aggregated server may stream a response that is not a watch.
-  const type = headers['content-type'] ?? ''
-  const isDocument = edit !== undefined || (/json|yaml|protobuf/.test(type) && !type.includes('stream'))
+  const isDocument = edit !== undefined || isDocumentType(headers['content-type'])
   const maxBytes = edit === undefined ? MAX_WHOLE_BYTES : MAX_EDITED_BYTES
   for (let size = 0; (isDocument || response.complete) && size <= maxBytes;) {
     const next = await iterator.next()
     if (next.done === true) {
-      const body = Buffer.concat(pieces, size)
+      const body = pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces, size)
       return code === 200 && edit !== undefined ? edit(body) : sendWhole(code, headers, body, reply)
     }
     pieces.push(next.value)
@@ -128,23 +145,9 @@ async function relay(response: IncomingMessage, { reply, edit }: Forwarded): Pro
   if (reply.audit?.wantsResponse === true) reply.audit.tooLarge()
   async function* read(): AsyncGenerator<Buffer> {
     yield* pieces.splice(0)
-    yield* isDocument ? batchPieces(iterator) : iterator
+    yield* { [Symbol.asyncIterator]: () => iterator }
   }
   await forwardResponse(code, headers, read(), reply)
-}
-
-/** kube-apiserver sends a list in pieces of a few KiB, and the writes of one tick share a system call. */
-async function* batchPieces(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const pieces: Buffer[] = []
-  let size = 0
-  for await (const piece of source) {
-    pieces.push(piece)
-    size += piece.length
-    if (size < MAX_WHOLE_BYTES) continue
-    size = 0
-    yield* pieces.splice(0)
-  }
-  yield* pieces
 }
 
 /** @throws StatusError with which a guard or the store has rejected a write */
