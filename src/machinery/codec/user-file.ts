@@ -42,11 +42,25 @@ export function decodeUserDocument(content: string | Uint8Array): unknown {
 function decodeAsJson(text: string, limitBytes: number): Decoded[] | undefined {
   if (!/^\s*\{\s*"/.test(text)) return undefined
   try {
-    return [decodeJson(text, limitBytes)]
+    return splitJsonObjects(text).map((part) => decodeJson(part, limitBytes))
   } catch (error) {
     if (error instanceof DecodedSizeError) throw error
     return undefined
   }
+}
+
+/** kubectl reads objects that follow each other, as `jq '.items[]'` prints them. Other text stays in a part, and fails it. */
+function splitJsonObjects(text: string): string[] {
+  const parts: string[] = []
+  let [start, depth, isInString] = [0, 0, false]
+  for (let index = 0; index < text.length; index++) {
+    const character = text[index]
+    if (character === '"') isInString = !isInString
+    else if (isInString) index += Number(character === '\\')
+    else if (character === '{') depth++
+    else if (character === '}' && --depth === 0) parts.push(text.slice(start, (start = index + 1)))
+  }
+  return text.slice(start).trim() === '' ? parts : [text]
 }
 
 function expandList(document: unknown): unknown[] {
