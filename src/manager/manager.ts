@@ -237,7 +237,13 @@ export class Manager {
       this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
     const coordinator = this.#coordinator
     const { signal } = this.#stopping
-    const candidate = { namespace, data, version: this.#options.version, ...(place !== undefined && { place }) }
+    const { version, isolation: { sandbox, gate } = {} } = this.#options
+    const capabilities = {
+      sandbox: sandbox !== undefined,
+      nodeServices: gate !== undefined,
+      namespaces: host.namespaces,
+    }
+    const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
     await coordinator.join(candidate, signal)
     claimDataFormat(coordinator.registry, log)
     await retryTransient(() => reconcilePolicy(this.#options))

@@ -13,6 +13,7 @@ import { retryTransient } from '../../client/retry.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { CAPABILITIES_ANNOTATION, type Capabilities } from '../api/capabilities.ts'
 import { Validity, type Moment } from './validity.ts'
 
 export const MANAGER_LEASE_NAME = 'tenantry-manager'
@@ -65,6 +66,8 @@ export interface Candidate {
   readonly place?: string
   /** The version of Tenantry. @default not reported */
   readonly version?: string | undefined
+  /** @default not reported */
+  readonly capabilities?: Capabilities
 }
 
 /** An active holder with different data has the Lease. */
@@ -282,9 +285,14 @@ export class LeaderElector implements Leadership {
   async #write(before: Lease | undefined, sent: Moment): Promise<boolean> {
     const { host } = this.#options
     const time = formatMicroTime(sent.now)
-    const { data, place = null, version = null } = this.#candidate!
+    const { data, place = null, version = null, capabilities } = this.#candidate!
     const metadata = {
-      annotations: { [DATA_ANNOTATION]: data, [PLACE_ANNOTATION]: place, [VERSION_ANNOTATION]: version },
+      annotations: {
+        [DATA_ANNOTATION]: data,
+        [PLACE_ANNOTATION]: place,
+        [VERSION_ANNOTATION]: version,
+        [CAPABILITIES_ANNOTATION]: capabilities === undefined ? null : JSON.stringify(capabilities),
+      },
     }
     const spec = {
       holderIdentity: this.#identity,

@@ -11,6 +11,7 @@ import { resources } from '../../client/resources.ts'
 import { retryTransient } from '../../client/retry.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { isReason } from '../../machinery/status.ts'
+import { CAPABILITIES_ANNOTATION } from '../api/capabilities.ts'
 import {
   formatMicroTime,
   getHolder,
@@ -71,7 +72,7 @@ export class SharedLease {
   }
 
   /** Adds this replica's entry. It first waits for a single manager that holds the Lease. @throws LeaseHeldError */
-  async join({ namespace, data, version }: Candidate, signal: AbortSignal): Promise<void> {
+  async join({ namespace, data, version, capabilities }: Candidate, signal: AbortSignal): Promise<void> {
     const { host, id, durationMs, clock, log } = this.#options
     this.#namespace = namespace
     this.#holder = `replicas_${data}`
@@ -85,8 +86,13 @@ export class SharedLease {
       onReturn: ignore,
       onLost: () => undefined,
     })
-    const path = `/metadata/annotations/${VERSION_ANNOTATION.replace('/', '~1')}`
-    const report = version === undefined ? [] : [{ op: 'add', path, value: version }]
+    const facts = {
+      [VERSION_ANNOTATION]: version,
+      [CAPABILITIES_ANNOTATION]: capabilities && JSON.stringify(capabilities),
+    }
+    const report = Object.entries(facts).flatMap(([key, value]) =>
+      value === undefined ? [] : { op: 'add', path: `/metadata/annotations/${key.replace('/', '~1')}`, value },
+    )
     for (;;) {
       if (getHolder(await retryTransient(() => this.#read())) !== this.#holder)
         await elector.claim({ namespace, data }, signal)
