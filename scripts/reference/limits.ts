@@ -27,7 +27,8 @@ import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
 import { DEFAULT_STORE_LIMIT } from '../../src/manager/api/store-limit.ts'
 import { JOB_MEMORY_BYTES } from '../../src/cluster/jobs/contract.ts'
 import { MAX_JOBS } from '../../src/cluster/jobs/run.ts'
-import { MAX_REFERENCED_BYTES } from '../../src/manager/runtime/initializer.ts'
+import { MAX_REFERENCED_BYTES } from '../../src/manager/api/init.ts'
+import { MAX_BUNDLE_BYTES } from '../../src/operations/init-secret-content.ts'
 import { MAX_DOWNLOAD_BYTES } from '../../src/manager/init/download.ts'
 import { MAX_ENCODED_BYTES } from '../../src/manager/init/encode.ts'
 import { HELM_SHARE, MAX_HELM_BYTES } from '../../src/manager/init/helm-local.ts'
@@ -130,6 +131,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Size of `spec.init`',
     `${mebibytes(MAX_REFERENCED_BYTES)} of referenced ConfigMaps and Secrets, ${mebibytes(MAX_ENCODED_BYTES)} of manifests as JSON, ${mebibytes(MAX_DOWNLOAD_BYTES)} per download`,
     'The condition `Initialized` has the reason `InitFailed`',
+  ],
+  [
+    'Manifests of `--init`',
+    `${mebibytes(MAX_BUNDLE_BYTES)} as JSON; charts, and objects larger than a Secret, must fit into the VirtualCluster together`,
+    'The command fails, and creates nothing',
   ],
   [
     "Memory of Helm on the manager's machine",

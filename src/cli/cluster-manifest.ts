@@ -10,7 +10,6 @@ import { CliError, exitCodes } from '../operations/errors.ts'
 import { normalizeKubernetes, readKubernetesVersion, readVersion } from './flags/kubernetes.ts'
 import { readLabels } from './flags/labels.ts'
 import { readTtl } from './flags/ttl.ts'
-import { addInitFiles } from './init-files.ts'
 import { readNamespace } from './namespace.ts'
 import { printMessage } from './output.ts'
 import { readSleepFlags } from './flags/sleep.ts'
@@ -79,7 +78,7 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
   const ttl = readTtl(input)
   const spec = applySetFlags(input, fromFiles)
   return {
-    ...addInitFiles(spec, readStrings(input, 'init')),
+    ...spec,
     ...(className !== undefined && { className }),
     ...(engine && { engine }),
     ...(placement && { placement }),

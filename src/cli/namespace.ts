@@ -2,23 +2,16 @@
  * Chooses the host namespace when --namespace is absent. The default is `tenantry`, whatever the kubeconfig says, because
  * scripts rely on it. The namespace of the context applies only where the host denies the default.
  */
-import type { Client, Resource } from '../client/contract.ts'
+import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readString, type Input } from './command.ts'
 import type { OpenHost } from './host.ts'
 import { printMessage } from './output.ts'
+import { isAllowed } from '../operations/access.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
-
-const ACCESS_REVIEWS: Resource = {
-  group: 'authorization.k8s.io',
-  version: 'v1',
-  resource: 'selfsubjectaccessreviews',
-  kind: 'SelfSubjectAccessReview',
-  namespaced: false,
-}
 
 /** Returns the namespace of the virtual clusters that a command names. */
 export async function resolveNamespace({ client, connection }: OpenHost, input: Input): Promise<string> {
@@ -41,20 +34,8 @@ export function noteContextNamespace({ connection }: OpenHost, input: Input, cho
 
 /** Returns false only on an explicit denial, so that a failed review never redirects a command to another namespace. */
 async function hasAccess(client: Client, namespace: string): Promise<boolean> {
-  const { group, resource } = resources.virtualclusters
-  const reviews = ['get', 'create'].map(async (verb) => {
-    const review = await client.create(ACCESS_REVIEWS, {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: ACCESS_REVIEWS.kind,
-      metadata: {},
-      spec: { resourceAttributes: { namespace, verb, group, resource } },
-    })
-    return (review as { status?: { allowed?: boolean } }).status?.allowed !== false
-  })
-  return Promise.all(reviews).then(
-    (allowed) => allowed.includes(true),
-    () => true,
-  )
+  const reviews = ['get', 'create'].map((verb) => isAllowed(client, { namespace, verb }))
+  return (await Promise.all(reviews)).includes(true)
 }
 
 /**

@@ -42,6 +42,14 @@ export interface HostSettings {
   readonly rules?: Partial<HostRules>
 }
 
+export interface InitSources {
+  /**
+   * Adds manifests and Helm charts to `init`, as `tenantry create --init` does: files, folders, URLs and `oci://`
+   * references. The content is read before the virtual cluster is created.
+   */
+  readonly initFrom?: string | readonly string[]
+}
+
 export interface Upgrading {
   /**
    * Changes the virtual cluster if it exists, and removes the fields and labels that only an earlier call with this option

@@ -64,7 +64,7 @@ const { versions } = virtualClusterCrd['spec'] as { versions: [{ schema: { openA
 const SPEC_FIELDS = versions[0].schema.openAPIV3Schema.properties!['spec']!.properties
 
 export const VIRTUAL_CLUSTER_OPTIONS: OptionSchema = {
-  properties: { ...SPEC_FIELDS, name: {}, namespace: {}, labels: {}, host: {}, crds: {}, upgrade: {} },
+  properties: { ...SPEC_FIELDS, name: {}, namespace: {}, labels: {}, host: {}, crds: {}, initFrom: {}, upgrade: {} },
 }
 
 /** Returns one warning for each option that the schema lacks, at any depth. */

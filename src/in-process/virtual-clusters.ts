@@ -5,7 +5,7 @@ import { parseKubeconfig } from '../client/kubeconfig.ts'
 import type { LimitedAccess } from '../client/limited-access.ts'
 import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import { resources } from '../client/resources.ts'
-import { listExposedFields } from '../operations/init-secret-content.ts'
+import { needsSecrets } from '../operations/init-secret-content.ts'
 import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new-cluster.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
@@ -23,10 +23,10 @@ import { DefaultingClient } from './client.ts'
 import { runCommand, TIMEOUT_SECONDS } from './commands.ts'
 import { deleteAndWait, openHandle, openOnHost, type ClusterReference, type TestVirtualCluster } from './handle.ts'
 import { HostCluster } from './host.ts'
-import type { ClusterSelection, Definitions, ForkSettings, Upgrading } from './options.ts'
+import type { ClusterSelection, Definitions, ForkSettings, InitSources, Upgrading } from './options.ts'
 import { ACCESS_OPTIONS, listUnknownOptions, SELECTION_OPTIONS, VIRTUAL_CLUSTER_OPTIONS } from './unknown-options.ts'
 
-export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec>, Definitions, Upgrading {
+export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec>, Definitions, InitSources, Upgrading {
   /** The name of the VirtualCluster, unique in its namespace. */
   readonly name: string
   /** Namespace of the VirtualCluster on the host. @default 'tenantry' */
@@ -45,7 +45,7 @@ export function createVirtualCluster(options: CreateVirtualClusterOptions): Prom
     if (options.paused === true && options.crds !== undefined)
       throw new TypeError('the option crds needs a running virtual cluster; leave out paused, or use init')
     const definitions = await readDefinitions(options.crds, warn)
-    const { object, isNew } = await submit(host, buildManifest(options), options)
+    const { object, isNew } = await submit(host, await buildManifest(options, warn), options)
     const discard = async (error: unknown): Promise<never> => {
       // The caller gets no handle with which to free the name.
       if (isNew) await deleteAndWait(host.client, object.metadata)
@@ -60,9 +60,17 @@ export function createVirtualCluster(options: CreateVirtualClusterOptions): Prom
   })
 }
 
-function buildManifest(options: CreateVirtualClusterOptions): VirtualCluster {
+async function buildManifest(
+  { initFrom, ...options }: CreateVirtualClusterOptions,
+  warn: (message: string) => void,
+): Promise<VirtualCluster> {
   const { name, namespace = DEFAULT_NAMESPACE, labels, host: _host, crds: _crds, upgrade: _upgrade, ...given } = options
-  const spec = Object.fromEntries(Object.entries(quoteQuantities(given)).filter(([, value]) => value !== undefined))
+  let spec = Object.fromEntries(Object.entries(quoteQuantities(given)).filter(([, value]) => value !== undefined))
+  if (initFrom !== undefined) {
+    const { addInitSources } = await import('../operations/init-sources/sources.ts')
+    const notify = (line: string): void => warn(line.replace(/^\w+: /, ''))
+    spec = await addInitSources(spec, [initFrom].flat(), { option: 'initFrom', notify })
+  }
   const metadata = { name, namespace, ...(labels && { labels }) }
   // The host fills in the defaults of the spec.
   return markOwnFields({
@@ -87,7 +95,7 @@ async function submit(
       changed?.object ?? (await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }))
     return { object, isNew: changed === undefined }
   }
-  if (listExposedFields(manifest.spec.init).length > 0)
+  if (needsSecrets(manifest.spec.init))
     return { object: await runCommand(host, (own) => createOnHost(own, manifest, TIMEOUT_SECONDS)), isNew: true }
   await host.manager()
   await ensureNamespace(host, namespace)
@@ -100,7 +108,7 @@ export async function validateVirtualCluster(
 ): Promise<VirtualCluster> {
   const { upgradeOnHost } = await import('../operations/upgrade.ts')
   for (const warning of listUnknownOptions(options, VIRTUAL_CLUSTER_OPTIONS)) options.host.reporting.warn(warning)
-  const manifest = buildManifest(options)
+  const manifest = await buildManifest(options, options.host.reporting.warn)
   return runCommand(options.host, async (host) => {
     await ensureNamespace(host, manifest.metadata.namespace!)
     const settings = { prunes: true, dryRun: true, seconds: TIMEOUT_SECONDS }

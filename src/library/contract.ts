@@ -15,7 +15,7 @@ import type {
   Where,
   WriteQuery,
 } from '../client/contract.ts'
-import type { Definitions, Upgrading, HostSettings, User } from '../in-process/options.ts'
+import type { Definitions, InitSources, Upgrading, HostSettings, User } from '../in-process/options.ts'
 import type { KubeObject, ObjectMeta } from '../machinery/object.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../manager/api/public-types.ts'
 
@@ -249,7 +249,7 @@ type Isolation = Omit<NonNullable<VirtualClusterSpec['isolation']>, 'quota' | 'l
 }
 
 export interface CreateVirtualClusterOptions
-  extends Partial<Omit<VirtualClusterSpec, 'isolation'>>, Definitions, Upgrading {
+  extends Partial<Omit<VirtualClusterSpec, 'isolation'>>, Definitions, InitSources, Upgrading {
   /** An isolation profile, and settings that override it. */
   readonly isolation?: Isolation
   /** The name of the VirtualCluster, unique in its namespace. */

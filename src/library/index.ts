@@ -14,7 +14,9 @@ import type { LimitedAccess } from '../client/limited-access.ts'
 import type {
   BackupLocation,
   ClusterSelection,
+  Definitions,
   ForkSettings,
+  InitSources,
   RestoreOptions,
   StoredBackup,
 } from '../in-process/options.ts'
@@ -71,7 +73,7 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   try {
     const started = await running.request<Started>({
       do: 'start',
-      options: resolveCrdPaths(rest),
+      options: resolvePaths(rest),
       logs: log !== undefined,
     })
     let manager: Promise<Manager> | undefined
@@ -93,7 +95,7 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
 
 /** Creates a virtual cluster. Closing it deletes it and all its objects on the host. */
 export function createVirtualCluster({ host, ...options }: CreateVirtualClusterOptions): Promise<TestVirtualCluster> {
-  return open(host, { name: 'create', args: [resolveCrdPaths(options)] })
+  return open(host, { name: 'create', args: [resolvePaths(options)] })
 }
 
 /** Returns the VirtualCluster that `createVirtualCluster` would store, and changes no virtual cluster. */
@@ -101,14 +103,14 @@ export function validateVirtualCluster({
   host,
   ...options
 }: CreateVirtualClusterOptions & { readonly host: HostCluster }): Promise<VirtualCluster> {
-  return run(host, { name: 'validate', args: [options] })
+  return run(host, { name: 'validate', args: [resolvePaths(options)] })
 }
 
 export type ForkOptions = Omit<CreateVirtualClusterOptions, 'host' | 'from' | 'upgrade'> & ForkSettings
 
 /** Creates a copy of a virtual cluster, which keeps running. The fork has the source's settings unless `options` has others. */
 export function forkVirtualCluster(source: TestVirtualCluster, options: ForkOptions): Promise<TestVirtualCluster> {
-  return open(source.host, { name: 'fork', args: [source.object, resolveCrdPaths(options)] })
+  return open(source.host, { name: 'fork', args: [source.object, resolvePaths(options)] })
 }
 
 /** Stops the pods and the API server of a virtual cluster. Its data stays. */
@@ -182,8 +184,14 @@ function resolveLocation<T extends BackupLocation>(location: T): T {
 }
 
 /** Makes paths absolute, because a test may change its working directory after the child process has started. */
-function resolveCrdPaths<T extends { readonly crds?: string | readonly string[] }>(options: T): T {
-  return options.crds === undefined ? options : { ...options, crds: [options.crds].flat().map((path) => resolve(path)) }
+function resolvePaths<T extends Definitions & InitSources>(options: T): T {
+  const { crds, initFrom } = options
+  const locate = (source: string): string => (source.includes('://') ? source : resolve(source))
+  return {
+    ...options,
+    ...(crds !== undefined && { crds: [crds].flat().map((path) => resolve(path)) }),
+    ...(initFrom !== undefined && { initFrom: [initFrom].flat().map(locate) }),
+  }
 }
 
 function createVirtualHandle(

@@ -1,21 +1,25 @@
-/** Separates the Secrets and Helm values of `spec.init` from a VirtualCluster that no host has validated yet. */
+/** Separates the Secrets, Helm values and large manifests of `spec.init` from a VirtualCluster that no host has validated yet. */
 import { decodeUserFile } from '../machinery/codec/user-file.ts'
 import { isObject } from '../machinery/json-value.ts'
-import type { StringMap } from '../machinery/object.ts'
-import { MAX_INIT_ENTRIES, type InitChart, type InitManifest, type InitSpec } from '../manager/api/init.ts'
-import type { TextSource } from '../manager/api/key-reference.ts'
+import type { KubeObject, StringMap } from '../machinery/object.ts'
+import { MAX_REFERENCED_BYTES, type InitChart, type InitManifest, type InitSpec } from '../manager/api/init.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { sortForApply } from '../manager/init/parse.ts'
 
 /** The limit of Kubernetes for the values of one Secret. */
-const MAX_SECRET_BYTES = 1 << 20
+export const MAX_SECRET_BYTES = 1 << 20
+/** The manager counts the data of Secrets in base64. */
+export const MAX_BUNDLE_BYTES = (MAX_REFERENCED_BYTES / 4) * 3
+/** By default, etcd stores objects of up to 1.5 MiB. The rest is for the other fields and the status. */
+const MAX_INLINE_BYTES = 1 << 20
 /** In the output of `kubectl get`, this annotation repeats the spec. */
 const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration'
 
 export interface Separated {
-  /** Refers to the Secret in place of the content. */
+  /** Refers to the Secrets in place of the content. */
   readonly object: VirtualCluster
-  /** The data of the Secret, in base64. */
-  readonly data: StringMap
+  /** The data of each Secret in base64, by its name. */
+  readonly secrets: ReadonlyMap<string, StringMap>
 }
 
 const toList = <T>(list: readonly T[] | undefined): readonly T[] => (Array.isArray(list) ? list : [])
@@ -65,44 +69,84 @@ export function warnIfExposed(
     )
 }
 
+export const formatList = (items: readonly unknown[]): string => JSON.stringify({ kind: 'List', items })
+
+export const measureInit = (init: InitSpec | undefined): number => Buffer.byteLength(JSON.stringify(init ?? {}))
+
+/** Whether {@link separateSecrets} may move content. */
+export const needsSecrets = (init: InitSpec | undefined): boolean =>
+  measureInit(init) > MAX_INLINE_BYTES || listExposedFields(init).length > 0
+
+/** An entry with a second field stays, so that the host rejects it. */
+const isInline = (manifest: InitManifest | null): manifest is { readonly inline: string } =>
+  typeof manifest?.inline === 'string' && Object.keys(manifest).length === 1
+
+const fitsSecret = (text: string): boolean => Buffer.byteLength(text) <= MAX_SECRET_BYTES
+
 /**
- * A manifest moves as a whole, so that its position and its digest stay. Only if the result exceeds the size of a Secret
- * do its other objects remain inline. A chart has a single `valuesFrom`, so values next to one remain too.
+ * A manifest that fits into a Secret moves as a whole, so that its position and its digest stay. A single object that is
+ * larger remains inline. A chart has a single `valuesFrom`, so values next to one remain too.
+ * @param chooseName returns the name of the Secret for some data
  */
-export function separateSecrets(object: VirtualCluster, secretName: string): Separated {
-  const manifests = toList(object.spec.init?.manifests)
-  const whole = moveEntries(object, manifests, secretName)
-  const bytes = Object.values(whole.data).reduce((sum, value) => sum + Buffer.byteLength(value, 'base64'), 0)
-  if (bytes <= MAX_SECRET_BYTES) return whole
-  const parts = manifests.flatMap(splitManifest)
-  return parts.length > MAX_INIT_ENTRIES ? whole : moveEntries(object, parts, secretName)
-}
-
-/** The Secrets come last, because the other objects may include their namespaces. */
-function splitManifest(manifest: InitManifest): InitManifest[] {
-  const objects = hasInlineSecret(manifest) ? tryDecode(manifest.inline!) : undefined
-  if (objects === undefined) return [manifest]
-  return [objects.filter((one) => !containsSecret(one)), objects.filter(containsSecret)]
-    .filter((items) => items.length > 0)
-    .map((items) => ({ ...manifest, inline: JSON.stringify({ kind: 'List', items }) }))
-}
-
-function moveEntries(object: VirtualCluster, given: readonly InitManifest[], name: string): Separated {
-  const data: Record<string, string> = {}
-  const move = (key: string, text: string): TextSource => {
-    data[key] = Buffer.from(text).toString('base64')
-    return { secretKeyRef: { name, key } }
-  }
-  // An entry with a second field stays, so that the host rejects it.
-  const manifests = given.map((one, i) =>
-    hasInlineSecret(one) && Object.keys(one).length === 1 ? move(`manifest-${i}`, one.inline!) : one,
+export function separateSecrets(object: VirtualCluster, chooseName: (data: StringMap) => string): Separated {
+  const given = object.spec.init
+  const isLarge = measureInit(given) > MAX_INLINE_BYTES
+  const parts = toList(given?.manifests).flatMap(splitManifest)
+  const texts = new Map<string, string>()
+  for (const [i, part] of parts.entries())
+    if (isInline(part) && (isLarge || hasInlineSecret(part))) texts.set(`manifest-${i}`, part.inline)
+  for (const [i, chart] of toList(given?.charts).entries())
+    if (hasInlineValues(chart) && !chart.valuesFrom) texts.set(`values-${i}`, chart.values!)
+  const groups = groupBySize(
+    [...texts].filter(([, text]) => fitsSecret(text)),
+    ([, text]) => Buffer.byteLength(text),
+    MAX_SECRET_BYTES,
   )
-  const charts = toList(object.spec.init?.charts).map((chart, i) => {
-    if (!hasInlineValues(chart) || chart.valuesFrom) return chart
-    const { values, ...rest } = chart
-    return { ...rest, valuesFrom: move(`values-${i}`, values!) }
+  const secrets = new Map(
+    groups
+      .map((group) => Object.fromEntries(group.map(([key, text]) => [key, Buffer.from(text).toString('base64')])))
+      .map((data) => [chooseName(data), data]),
+  )
+  const findReference = (key: string): InitManifest | undefined => {
+    const name = secrets.keys().find((one) => key in secrets.get(one)!)
+    return name === undefined ? undefined : { secretKeyRef: { name, key } }
+  }
+  const manifests = parts.map((part, i) => findReference(`manifest-${i}`) ?? part)
+  const charts = toList(given?.charts).map((chart, i) => {
+    const valuesFrom = findReference(`values-${i}`)
+    if (valuesFrom === undefined) return chart
+    const { values: _, ...rest } = chart
+    return { ...rest, valuesFrom }
   })
-  const init = { ...object.spec.init, ...(manifests.length > 0 && { manifests }), ...(charts.length > 0 && { charts }) }
+  const init = { ...given, ...(manifests.length > 0 && { manifests }), ...(charts.length > 0 && { charts }) }
   const { [LAST_APPLIED_ANNOTATION]: _, ...annotations } = object.metadata.annotations ?? {}
-  return { object: { ...object, metadata: { ...object.metadata, annotations }, spec: { ...object.spec, init } }, data }
+  return {
+    object: { ...object, metadata: { ...object.metadata, annotations }, spec: { ...object.spec, init } },
+    secrets,
+  }
+}
+
+/** The parts have the order in which the manager would apply the objects of the whole. */
+function splitManifest(manifest: InitManifest): InitManifest[] {
+  const objects = isInline(manifest) && !fitsSecret(manifest.inline) ? tryDecode(manifest.inline) : undefined
+  if (objects?.every(isObject) !== true) return [manifest]
+  const measure = (one: unknown): number => Buffer.byteLength(JSON.stringify(one)) + ','.length
+  const groups = groupBySize(sortForApply(objects as KubeObject[]), measure, MAX_SECRET_BYTES - formatList([]).length)
+  return groups.map((items) => ({ inline: formatList(items) }))
+}
+
+/** Keeps the order. An item that exceeds the limit is alone in its group. */
+function groupBySize<T>(items: readonly T[], measure: (item: T) => number, maxBytes: number): T[][] {
+  const groups: T[][] = []
+  let usedBytes = Infinity
+  for (const item of items) {
+    const bytes = measure(item)
+    if (usedBytes + bytes > maxBytes) {
+      groups.push([])
+      usedBytes = 0
+    }
+    groups.at(-1)!.push(item)
+    usedBytes += bytes
+  }
+  return groups
 }

@@ -13,11 +13,20 @@ const CLOCK_SKEW_MS = 60_000
  * @param now milliseconds since the epoch
  */
 export async function checkManagerLease(host: Client, now = Date.now()): Promise<string | undefined> {
-  const query = { fieldSelector: `metadata.name=${MANAGER_LEASE_NAME}` }
-  const { items } = await host.list<Lease>(resources.leases, query).catch(() => ({ items: [] }))
+  const items = await listLeases(host)
   if (items.length === 0 || items.some((lease) => isLeaseActive(lease, now))) return undefined
   const last = Math.max(...items.map(getRenewTime))
   return `no manager has been running since ${new Date(last).toISOString()} (${humanDuration(now - last)}): the status is stale, and nothing is created or deleted until a manager runs`
+}
+
+/** Returns none if the user may not list Leases. */
+export async function listActiveLeases(host: Client, now = Date.now()): Promise<Lease[]> {
+  return (await listLeases(host)).filter((lease) => isLeaseActive(lease, now))
+}
+
+async function listLeases(host: Client): Promise<readonly Lease[]> {
+  const query = { fieldSelector: `metadata.name=${MANAGER_LEASE_NAME}` }
+  return (await host.list<Lease>(resources.leases, query).catch(() => ({ items: [] }))).items
 }
 
 export function isLeaseActive(lease: Lease, now: number): boolean {

@@ -8,8 +8,9 @@ import { equalJson } from '../machinery/equality.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from './errors.ts'
-import { createInitSecret, planInitSecret, reportInitSecret } from './init-secret.ts'
+import { createInitSecret, explainSize, planInitSecret, reportInitSecret } from './init-secret.ts'
 import { warnIfExposed } from './init-secret-content.ts'
+import type { Change } from './dry-run/init.ts'
 import { undoCreation } from './undo-creation.ts'
 import { createUnknownFieldsError, parseUnknownFields } from './unknown-fields.ts'
 import type { Host } from './virtual-clusters.ts'
@@ -20,7 +21,7 @@ const MAX_OWN_AGE_MS = 10 * 60_000
 const RETRY_DELAY_MS = 1000
 
 /**
- * Creates the VirtualCluster, and its namespace and the Secret of `spec.init` if the user may.
+ * Creates the VirtualCluster, and its namespace and the Secrets of `spec.init` if the user may.
  * @param seconds how long to retry while the host is unavailable
  * @throws StatusError, ConnectionError, CliError
  */
@@ -29,10 +30,10 @@ export async function createOnHost(host: Host, wanted: VirtualCluster, seconds: 
   const until = performance.now() + seconds * 1000
   await retryUntil(host, until, () => ensureNamespace(host, namespace))
   const plan = await retryUntil(host, until, () => planInitSecret(host, wanted, (one) => postCluster(host, one, true)))
-  const { object, secret } = plan
-  const created = await retryUntil(host, until, (again) => createOnce(host, object, again))
+  const { object, secrets } = plan
+  const created = await retryUntil(host, until, (again) => createOnce(host, object, again).catch(explainSize(plan)))
   try {
-    if (secret !== undefined) await retryUntil(host, until, () => createInitSecret(host, secret, created))
+    for (const secret of secrets) await retryUntil(host, until, () => createInitSecret(host, secret, created))
   } catch (error) {
     const hint = (await undoCreation(host, created))
       ? 'The virtual cluster was deleted.'
@@ -109,9 +110,9 @@ async function createOnce({ client }: Host, object: VirtualCluster, again: boole
 export class MissingNamespaceError extends CliError {}
 
 /** The manager's checks are loaded only for a dry run. @throws PredictedFailureError, StatusError */
-export async function checkDryRun(host: Host, stored: VirtualCluster): Promise<void> {
+export async function checkDryRun(host: Host, stored: VirtualCluster, change: Change): Promise<void> {
   const { checkPrediction } = await import('./prediction.ts')
-  await checkPrediction(host, stored)
+  await checkPrediction(host, stored, change)
 }
 
 /** Returns the new object as the host would store it. @throws StatusError, CliError */
@@ -119,8 +120,8 @@ export async function validateOnHost(host: Host, object: VirtualCluster): Promis
   const namespace = object.metadata.namespace!
   try {
     const plan = await planInitSecret(host, object, (one) => postCluster(host, one, true))
-    const stored = await postCluster(host, plan.object, true)
-    await checkDryRun(host, stored)
+    const stored = await postCluster(host, plan.object, true).catch(explainSize(plan))
+    await checkDryRun(host, stored, { secrets: plan.secrets })
     reportInitSecret(host, plan, true)
     return stored
   } catch (error) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { createCluster, resources } from '../index.ts'
+import { readCapabilities } from '../manager/api/capabilities.ts'
 import { IMPORT_ANNOTATION } from '../manager/api/import.ts'
 import { rehearseStart } from './import/steps.ts'
 import { validateOnHost } from './new-cluster.ts'
@@ -18,6 +19,7 @@ before(async () => {
     elsewhere: { namespaceSelector: { matchLabels: { team: 'other' } } },
     invalid: { defaults: { sleep: { schedule: '0 0 31 2 *' } } },
     exposed: { defaults: { expose: { nodePort: {} } } },
+    forking: { defaults: { from: { name: 'template' } } },
     own: { defaults: { nodes: 'own' } },
   }))
     await cluster.client.create(resources.virtualclusterclasses, { metadata: { name }, spec })
@@ -51,17 +53,38 @@ test('the dry runs of create and import fail for a spec that the manager rejects
     [{ kubernetes: { featureGates: { A: true } } }, /needs spec\.kubernetes\.version.*featureGates=\{\}/],
     [{ className: 'own', kubernetes: { version: 'v1.36' } }, /cannot be used with spec\.nodes: own/],
     [{ from: { name: 'nope' } }, /spec\.from: there is no virtual cluster "nope"/],
+    [{ className: 'forking' }, /spec\.from: there is no virtual cluster "template"/],
+    [{ isolation: { profile: 'sandboxed' } }, /started with --sandbox-class/],
+    [{ authenticationFrom: { secretKeyRef: { name: 'nope', key: 'a' } } }, /Secret "nope" not found/],
+    [{ init: { manifests: [{ configMapKeyRef: { name: 'nope', key: 'a' } }] } }, /ConfigMap "nope" not found/],
+    [{ init: { charts: [{ name: 'a', archive: 'H4sI' }] } }, /charts\[0\]\.archive: /],
   ])
     for (const dryRun of [validateOnHost, rehearseStart]) await assert.rejects(dryRun(host, build(spec)), problem)
 })
 
-test("a dry run accepts a spec that needs its class or the manager's options", async () => {
+test('a dry run accepts a spec that needs its class', async () => {
   for (const spec of [
     { className: 'exposed', expose: { proxy: {} } },
-    { isolation: { profile: 'sandboxed', services: 'node' }, serviceCIDR: '10.200.0.0/16' },
     withSecret({ clusterRole: 'system:aggregate-to-view', serviceAccount: '{name}/ci.bot' }),
   ])
     await validateOnHost(host, build(spec))
+})
+
+test('a dry run fails for a manifest that an API server rejects', async () => {
+  const inline = '{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad_Name}}'
+  await assert.rejects(validateOnHost(host, build({ init: { manifests: [{ inline }] } })), /Bad_Name.*Invalid value/)
+})
+
+test("checkSpec follows the capabilities on the manager's Lease, and assumes all without them", () => {
+  // What managers have stored. Never adapt it to a change.
+  const stored = '{"sandbox":true,"nodeServices":true,"namespaces":["default"]}'
+  const read = (text) => readCapabilities({ metadata: { annotations: { 'tenantry.dev/capabilities': text } } })
+  const spec = { isolation: { profile: 'sandboxed', services: 'node' }, serviceCIDR: '10.200.0.0/16' }
+  for (const text of [stored, undefined, '{'])
+    checkSpec(build({}), { ...spec, placement: 'single' }, { capabilities: read(text) })
+  assert.throws(() => checkSpec(build({}), spec, { capabilities: read(stored) }), /with placement single/)
+  const ranges = { services: ['10.200.0.0/12'], nodes: [] }
+  assert.throws(() => checkSpec(build({}), spec, { ranges }), /overlaps 10\.200\.0\.0\/12/)
 })
 
 test('the dry run of an import applies the schema, also before the namespace exists', async () => {

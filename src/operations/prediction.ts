@@ -4,14 +4,27 @@ import { ignoreNotFound } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import { isEverything, matchesLabels } from '../machinery/selector/labels.ts'
 import { isReason } from '../machinery/status.ts'
+import { readCapabilities } from '../manager/api/capabilities.ts'
 import { collectClassDefaults, listDefaultClasses, type VirtualClusterClass } from '../manager/api/class.ts'
 import { getEffectiveSpec, selectCreationFields } from '../manager/api/effective-spec.ts'
+import { InvalidSpecError } from '../manager/api/errors.ts'
 import type { ClassDefaults, VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 import { getNamespaceSelector } from '../manager/controller/classes/catalog.ts'
 import { explainUnusableClass, findClassProblem } from '../manager/controller/classes/validation.ts'
-import { describeMissingSource } from '../manager/fork/source.ts'
-import { ASSUMED_ISOLATION, predictSpecProblem } from '../manager/runtime/settings/field-checks.ts'
+import { InitError } from '../manager/init/content.ts'
+import { ASSUMED_ISOLATION, predictSpecProblem, type HostFacts } from '../manager/runtime/settings/field-checks.ts'
+import { isAllowed } from './access.ts'
+import {
+  checkForkPolicy,
+  checkKubeconfigSecret,
+  checkServiceName,
+  checkSource,
+  readHostRanges,
+} from './dry-run/host-objects.ts'
+import type { Change } from './dry-run/init.ts'
+import { References } from './dry-run/references.ts'
 import { CliError } from './errors.ts'
+import { listActiveLeases } from './manager-liveness.ts'
 import type { Host } from './virtual-clusters.ts'
 
 /** The real command would fail. Any other error of a prediction means that the host could not be read. */
@@ -25,26 +38,87 @@ export interface ClassInForce {
 const createFailure = ({ metadata }: VirtualCluster, problem: string): PredictedFailureError =>
   new PredictedFailureError(`virtual cluster "${metadata.name!}" would fail: ${problem}`)
 
+/** Runs a check, and returns undefined if the user may not read what the check needs. */
+type Attempt = <T>(subject: string, check: () => Promise<T>) => Promise<T | undefined>
+
 /** Warns about what the user may not read. @throws PredictedFailureError, StatusError, ConnectionError */
-export async function checkPrediction(host: Host, object: VirtualCluster): Promise<void> {
-  const warnIfForbidden = (what: string) => (error: unknown) => {
-    if (!isReason(error, 'Forbidden')) throw error
-    host.notify(`warning: ${what} is not checked: ${(error as Error).message}`)
-    // A named class may supply the fields that these need.
-    const { expose: _expose, serviceCIDR: _range, kubernetes: _kubernetes, ...independent } = object.spec
-    return (object.spec.className ?? '') === '' ? object.spec : independent
+export async function checkPrediction(host: Host, object: VirtualCluster, change: Change): Promise<void> {
+  const attempt: Attempt = (subject, check) =>
+    check().catch((error: unknown) => {
+      if (error instanceof InvalidSpecError || error instanceof InitError) throw createFailure(object, error.message)
+      if (!isReason(error, 'Forbidden')) throw error
+      host.notify(`warning: ${subject} is not checked: ${(error as Error).message}`)
+      return undefined
+    })
+  const { client } = host
+  const isNew = object.status === undefined
+  // A named class may supply the fields that these need.
+  const { expose: _expose, serviceCIDR: _range, kubernetes: _kubernetes, ...independent } = object.spec
+  const spec = await attempt('the class', () => predictWithClass(client, object))
+  const isComplete = spec !== undefined || (object.spec.className ?? '') === ''
+  const effective = { ...object, spec: spec ?? (isComplete ? object.spec : independent) }
+  const facts = await readFacts(client, effective, attempt)
+  checkSpec(object, effective.spec, isComplete ? facts : { ...facts, capabilities: undefined })
+  if (facts.capabilities === undefined) {
+    const problem = predictSpecProblem(effective, Date.now(), { capabilities: { sandbox: false, nodeServices: false } })
+    if (problem !== undefined)
+      host.notify(`warning: the manager's options cannot be read, and their defaults would cause a failure: ${problem}`)
   }
-  const spec = await predictClass(host.client, object).then(
-    (found) => predictSpec(object, found),
-    warnIfForbidden('the class'),
-  )
-  checkSpec(object, spec)
-  if (object.status === undefined) await checkSource(host.client, object, spec).catch(warnIfForbidden('spec.from'))
+  if (isNew && effective.spec.from !== undefined) {
+    await attempt('spec.from', () => checkSource(client, effective))
+    await attempt('the admission policy for forks', () => checkForkPolicy(client, effective))
+  }
+  if (isNew) {
+    await attempt('the name of the kubeconfig Secret', () => checkKubeconfigSecret(client, object))
+    await attempt('the name of the Service', () => checkServiceName(client, object))
+  }
+  if (effective.spec.init === undefined) return
+  const { checkInitContent } = await import('./dry-run/init.ts')
+  await attempt('spec.init', () => checkInitContent(host, effective, change))
+}
+
+/** The command confirms the source of a class with a patch, which the host checks like an own `spec.from`. */
+async function predictWithClass(host: Client, object: VirtualCluster): Promise<VirtualClusterSpec> {
+  const found = await predictClass(host, object)
+  const spec = predictSpec(object, found)
+  const from = found?.defaults.from
+  if (from === undefined || spec.from !== undefined || object.status !== undefined) return spec
+  const { name = '', namespace = '' } = object.metadata
+  const problem = `it cannot fork the source of the class "${found!.name}"`
+  if (!(await isAllowed(host, { verb: 'patch', namespace, name })))
+    throw createFailure(object, `${problem}, because you may not patch virtualclusters in namespace "${namespace}"`)
+  const confirmed = { ...object, metadata: { name, namespace }, spec: { className: found!.name, from } }
+  await host.create(resources.virtualclusters, confirmed, { namespace, dryRun: true }).catch((error: unknown) => {
+    throw isReason(error, 'Forbidden') || isReason(error, 'Invalid')
+      ? createFailure(object, `${problem}: ${(error as Error).message}`)
+      : error
+  })
+  return { ...spec, from }
+}
+
+/** @param object has the effective spec */
+async function readFacts(host: Client, object: VirtualCluster, attempt: Attempt): Promise<HostFacts> {
+  const { authenticationFrom, serviceCIDR } = object.spec
+  const namespace = object.metadata.namespace!
+  const managers = (await listActiveLeases(host)).map(readCapabilities)
+  const responsible = managers.filter((one) => one?.namespaces?.includes(namespace) !== false)
+  if (managers.length > 0 && responsible.length === 0)
+    throw createFailure(object, `no manager serves the namespace "${namespace}"; select another one with -n`)
+  const text =
+    authenticationFrom &&
+    (await attempt('spec.authenticationFrom', () => new References(host, namespace).read(authenticationFrom)))
+  if (text instanceof Error) throw createFailure(object, `spec.authenticationFrom: ${text.message}`)
+  const hasNewRange = serviceCIDR !== undefined && object.status?.state === undefined
+  return {
+    capabilities: responsible.length === 1 ? responsible[0] : undefined,
+    ranges: hasNewRange ? await attempt('spec.serviceCIDR', () => readHostRanges(host)) : undefined,
+    authentication: text,
+  }
 }
 
 /** @throws PredictedFailureError */
-export function checkSpec(object: VirtualCluster, spec: VirtualClusterSpec): void {
-  const problem = predictSpecProblem({ ...object, spec }, Date.now())
+export function checkSpec(object: VirtualCluster, spec: VirtualClusterSpec, facts?: HostFacts): void {
+  const problem = predictSpecProblem({ ...object, spec }, Date.now(), facts)
   if (problem !== undefined) throw createFailure(object, problem)
 }
 
@@ -89,12 +163,4 @@ async function selects(host: Client, found: VirtualClusterClass, name: string): 
   if (isEverything(selector)) return true
   const namespace = await ignoreNotFound(host.get(resources.namespaces, name))
   return matchesLabels(selector, namespace?.metadata.labels ?? { 'kubernetes.io/metadata.name': name })
-}
-
-async function checkSource(host: Client, object: VirtualCluster, { from }: VirtualClusterSpec): Promise<void> {
-  if (from === undefined) return
-  const { name, namespace = object.metadata.namespace! } = from
-  const source = await ignoreNotFound(host.get(resources.virtualclusters, name, { namespace }))
-  if (source === undefined || source.metadata.deletionTimestamp !== undefined)
-    throw createFailure(object, describeMissingSource(namespace, name))
 }

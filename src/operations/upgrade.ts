@@ -6,6 +6,7 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import {
   checkStaysConfidential,
   createInitSecret,
+  explainSize,
   planInitSecret,
   pruneInitSecrets,
   readInitSecrets,
@@ -73,7 +74,6 @@ export async function upgradeOnHost(
     if (unknown.length > 0) throw createUnknownFieldsError(name, unknown)
     try {
       const object = await patchCluster(host, existing, wanted, { prunes, dryRun })
-      if (dryRun) await checkDryRun(host, object)
       return { object, isChanged: object.metadata.resourceVersion !== existing.metadata.resourceVersion }
     } catch (error) {
       if (!(isReason(error, 'Conflict') || isReason(error, 'NotFound')) || attempt === MAX_ATTEMPTS) throw error
@@ -81,7 +81,7 @@ export async function upgradeOnHost(
   }
 }
 
-/** Replaces the Secret of `spec.init` too. The patch applies only to this version of `existing`. */
+/** Replaces the Secrets of `spec.init` too. The patch applies only to this version of `existing`. */
 async function patchCluster(
   host: Host,
   existing: VirtualCluster,
@@ -95,17 +95,21 @@ async function patchCluster(
   const validate = (one: VirtualCluster): Promise<unknown> => send(buildUpgradePatch(existing, one, prunes), true)
   const plan = await planInitSecret(host, wanted, validate, secrets)
   // The denial may have another cause than the Secret, which the dry run then reports.
-  if (plan.denial !== undefined) await validate(wanted)
+  if (plan.denial !== undefined) await validate(wanted).catch(explainSize(plan))
   checkStaysConfidential(existing, plan)
-  const added = dryRun ? undefined : plan.secret
-  if (added !== undefined) await createInitSecret(host, added, existing)
+  const added = dryRun ? [] : plan.secrets
+  for (const secret of added)
+    await createInitSecret(host, secret, existing).catch(async (error: unknown) => {
+      await pruneInitSecrets(host, added, existing)
+      throw error
+    })
   const patch = buildUpgradePatch(existing, plan.object, prunes)
   const object = await send(patch, dryRun).catch(async (error: unknown) => {
     // After any other failure, the host may have stored the patch.
-    const isRejected = error instanceof StatusError && error.code < 500
-    if (added !== undefined && isRejected) await pruneInitSecrets(host, [added], existing)
-    throw error
+    if (error instanceof StatusError && error.code < 500) await pruneInitSecrets(host, added, existing)
+    return explainSize(plan)(error)
   })
+  if (dryRun) await checkDryRun(host, object, { secrets: plan.secrets, existing })
   if (patch.removed.length > 0)
     host.notify(`removing what an earlier "tenantry create" has set: ${patch.removed.join(', ')}`)
   reportInitSecret(host, plan, dryRun)

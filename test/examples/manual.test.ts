@@ -59,6 +59,7 @@ const PREREQUISITES = {
     'tenantry create old --init deploy/shop.yaml',
     'tenantry connect old --print > old.kubeconfig',
   ],
+  'guides/initial-content.md': ['kubectl create configmap base -n tenantry --from-file=policies.yaml=namespaces.yaml'],
   'guides/custom-resources.md': [
     `echo '${defineCrd('Issuer', 'issuers')}${defineCrd('Certificate', 'certificates')}' | kubectl create -f -`,
     'kubectl wait --for=condition=Established crd/issuers.cert-manager.io crd/certificates.cert-manager.io',

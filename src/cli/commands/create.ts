@@ -5,8 +5,10 @@ import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command } from '../command.ts'
 import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
+import { checkWaiting } from '../../operations/dry-run/waiting.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
+import { addInitFlags, initOption } from '../flags/init.ts'
 import { ttlOption } from '../flags/ttl.ts'
 import { openHost } from '../host.ts'
 import { acceptVersionOption, kubernetesVersionOption } from '../flags/kubernetes.ts'
@@ -101,12 +103,7 @@ export const command: Command = {
       description: 'set a field of the spec, such as isolation.quota.pods=10',
       multiple: true,
     },
-    init: {
-      type: 'string',
-      value: 'FILE',
-      description: 'manifests or a packaged Helm chart (.tgz) to apply before the cluster is ready',
-      multiple: true,
-    },
+    init: initOption,
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
     'no-wait': { type: 'boolean', description: 'return once the object exists' },
     'dry-run': {
@@ -136,7 +133,7 @@ export const command: Command = {
 
   async run(given) {
     const { manifest: written, input } = readManifest(given)
-    const manifest = await convertVclusterKeys(written, input)
+    const manifest = await addInitFlags(await convertVclusterKeys(written, input), input)
     const timeout = readSeconds(input, 'timeout') ?? 60
     const dryRun = readString(input, 'dry-run') ?? 'none'
     const wait = input.options['no-wait'] !== true
@@ -157,6 +154,7 @@ export const command: Command = {
     let upgrade: Upgrade | undefined
     try {
       if (dryRun === 'server') {
+        if (wait) await checkWaiting(host, object)
         const changed = isUpgrade ? await upgradeOnHost(host, object, options) : undefined
         if (changed === undefined) await runServerDryRun(host, object, readString(input, 'output'))
         else {

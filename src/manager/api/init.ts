@@ -46,6 +46,9 @@ export interface InitStatus {
 export const DEFAULT_HELM_IMAGE = 'docker.io/alpine/helm:3.19.0'
 export const DEFAULT_CHART_TIMEOUT = '5m'
 export const MAX_INIT_ENTRIES = 16
+/** For the ConfigMaps and Secrets of one spec. Their texts, the encoded manifests and a job must fit into 128 MiB. */
+export const MAX_REFERENCED_BYTES = 8 << 20
+export const REFERENCES_TOO_LARGE = `spec.init refers to ConfigMaps and Secrets with more than ${MAX_REFERENCED_BYTES >> 20} MiB; use fewer or smaller objects`
 
 const text = (description: string, more: object = {}) => ({ type: 'string', description, ...more })
 const LABEL_PATTERN = '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'

@@ -30,3 +30,10 @@ export interface TextSource {
   readonly configMapKeyRef?: KeyReference
   readonly secretKeyRef?: KeyReference
 }
+
+/** What a key takes besides its text. */
+const KEY_BYTES = 64
+
+/** Returns the size with which the `data` of a referenced object counts. */
+export const measureData = (data: Readonly<Record<string, string>>): number =>
+  Object.entries(data).reduce((sum, [key, value]) => sum + KEY_BYTES + key.length + Buffer.byteLength(value), 0)

@@ -42,8 +42,15 @@ const KUBECONFIG_FILE = 'kubeconfig'
 /** A `$ref` in a chart's values.schema.json can name a local file or any URL. */
 const SKIP_SCHEMA = '--skip-schema-validation'
 
-/** @param memoryLimitBytes the limit of the manager and its child processes together */
-export function createLocalInstaller(memoryLimitBytes: number, egress: EgressOptions = {}): InstallChart {
+/**
+ * @param memoryLimitBytes the limit of the manager and its child processes together
+ * @param flags further flags of `helm upgrade`
+ */
+export function createLocalInstaller(
+  memoryLimitBytes: number,
+  egress: EgressOptions = {},
+  flags: readonly string[] = [],
+): InstallChart {
   const memoryBytes = Math.min(Math.max(memoryLimitBytes * HELM_SHARE, JOB_MEMORY_BYTES), MAX_HELM_BYTES)
   const processes = new Semaphore(
     Math.min(Math.floor((memoryLimitBytes * ALL_HELMS_SHARE) / memoryBytes) || 1, MAX_PROCESSES),
@@ -66,7 +73,12 @@ export function createLocalInstaller(memoryLimitBytes: number, egress: EgressOpt
     const kubeconfig = formatKubeconfig('init', connection, tunnel.url)
     const files = [[KUBECONFIG_FILE, kubeconfig], ...listValuesFiles(chart)] as const
     for (const [file, content] of files) await writeFile(join(home, file), content, { mode: 0o600 })
-    await runHelm([...buildHelmArguments(chart, home), archive, SKIP_SCHEMA], { home, signal, memoryBytes, timeoutMs })
+    await runHelm([...buildHelmArguments(chart, home), archive, SKIP_SCHEMA, ...flags], {
+      home,
+      signal,
+      memoryBytes,
+      timeoutMs,
+    })
   }
   return (target, chart, image) => {
     target.onWait('Helm waits for the charts of other virtual clusters')

@@ -25,8 +25,7 @@ export function* parseManifest(
   }
   const invalid = documents.findIndex((document) => !isManifest(document))
   if (invalid >= 0) throw new InitError(`${field}: object ${invalid + 1} needs apiVersion, kind and metadata.name`)
-  const getRank = ({ kind }: KubeObject): number => (EARLY_KINDS.includes(kind) ? 0 : 1)
-  for (const object of (documents as KubeObject[]).toSorted((a, b) => getRank(a) - getRank(b))) {
+  for (const object of sortForApply(documents as KubeObject[])) {
     const { apiVersion = '', kind = '', metadata } = object
     const encoded = {
       apiVersion,
@@ -44,7 +43,12 @@ export function* parseManifest(
   }
 }
 
-function isManifest(document: unknown): boolean {
+const getRank = ({ kind }: KubeObject): number => (EARLY_KINDS.includes(kind) ? 0 : 1)
+
+export const sortForApply = (objects: readonly KubeObject[]): KubeObject[] =>
+  objects.toSorted((a, b) => getRank(a) - getRank(b))
+
+export function isManifest(document: unknown): boolean {
   if (!isObject(document) || !isObject(document['metadata'])) return false
   const { apiVersion, kind, metadata } = document
   const texts = [apiVersion, kind, metadata['name'], metadata['namespace'] ?? '']

@@ -9,7 +9,11 @@ export interface NamespaceScope {
 }
 
 /** Returns undefined for a manager with cluster-wide permissions. */
-export function describeNamespaceScope({ namespaces }: Client): NamespaceScope | undefined {
+export function describeNamespaceScope({
+  namespaces,
+}: {
+  readonly namespaces?: Client['namespaces']
+}): NamespaceScope | undefined {
   if (namespaces === undefined) return undefined
   const where = `this manager has permissions in ${namespaces.length === 1 ? 'the namespace' : 'the namespaces'} ${namespaces.join(', ')} only`
   return {

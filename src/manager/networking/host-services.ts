@@ -179,16 +179,14 @@ export class ControlPlaneServices {
   async ensure(owner: Owner, role: ServiceRole): Promise<ControlPlaneService> {
     for (const name of listServiceNames(owner.name, role)) {
       const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, role))
-      const addresses = belongsTo(service, owner, role) ? clusterIps(service) : undefined
+      const addresses = getOwnAddresses(service, owner, role)
       if (addresses === undefined) continue
       this.#remember(owner, name, role, addresses)
       const full = `${name}.${owner.namespace}.svc`
       const names = [full, `${name}.${owner.namespace}`, name, `${full}.cluster.local`]
       return { name, addresses, names, service }
     }
-    throw new ServiceNameTakenError(
-      `the Services ${listServiceNames(owner.name, role).join(' and ')} in namespace ${owner.namespace} are not this virtual cluster's; rename one of them`,
-    )
+    throw new ServiceNameTakenError(describeTakenNames(owner, role))
   }
 
   #remember(owner: Owner, name: string, role: ServiceRole, addresses: readonly string[]): void {
@@ -438,7 +436,19 @@ function ownerOf({ metadata }: KubeObject): Owner | undefined {
     : { namespace: namespace!, name }
 }
 
-function belongsTo(service: KubeObject, { name }: Owner, role: ServiceRole): boolean {
+export const describeTakenNames = ({ namespace, name }: Pick<Owner, 'namespace' | 'name'>, role: ServiceRole): string =>
+  `the Services ${listServiceNames(name, role).join(' and ')} in namespace ${namespace} are not this virtual cluster's; rename one of them`
+
+/** Returns undefined if the virtual cluster cannot use the Service. */
+export function getOwnAddresses(
+  service: KubeObject,
+  owner: Pick<Owner, 'name'>,
+  role: ServiceRole,
+): ControlPlaneService['addresses'] | undefined {
+  return belongsTo(service, owner, role) ? clusterIps(service) : undefined
+}
+
+function belongsTo(service: KubeObject, { name }: Pick<Owner, 'name'>, role: ServiceRole): boolean {
   return service.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === role && ownerOf(service)?.name === name
 }
 
@@ -452,7 +462,7 @@ function clusterIps({
 }
 
 /** Returns the candidate names: first the one derived from the cluster's name, as users expect, then a fallback. */
-function listServiceNames(cluster: string, role: ServiceRole): readonly string[] {
+export function listServiceNames(cluster: string, role: ServiceRole): readonly string[] {
   // Service names are stricter than those of custom resources: no dots, a letter first.
   const fits = /^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(cluster)
   const hash = () => createHash('sha256').update(cluster).digest('hex').slice(0, 6)

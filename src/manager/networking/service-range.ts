@@ -4,7 +4,7 @@ import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 
 /** The address ranges that are in use on the host. */
-interface HostRanges {
+export interface HostRanges {
   readonly services: readonly string[]
   readonly nodes: readonly string[]
 }

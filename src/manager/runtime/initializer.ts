@@ -4,7 +4,7 @@ import type { Connection } from '../../client/connection.ts'
 import { HttpsClient } from '../../client/https.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { StateId } from '../api/ids.ts'
-import type { InitSpec } from '../api/init.ts'
+import { MAX_REFERENCED_BYTES, REFERENCES_TOO_LARGE, type InitSpec } from '../api/init.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { applyContent } from '../init/apply.ts'
 import { fingerprintContent, InitError, resolveContent, type InitContent } from '../init/content.ts'
@@ -43,8 +43,6 @@ interface Run {
 }
 
 export const APPLIED: InitProgress = { reason: 'Applied', message: 'spec.init is applied' }
-/** For the ConfigMaps and Secrets of one spec. Their texts, the encoded manifests and a job must fit into 128 MiB. */
-export const MAX_REFERENCED_BYTES = 8 << 20
 const FIELD = 'spec.init'
 const REFUSAL_RETRY_MS = 60_000
 const FIRST_RETRY_MS = 2000
@@ -85,9 +83,7 @@ export class Initializer {
         })
         trials.beginStep(this.#id)
         if (references.measure(used) <= MAX_REFERENCED_BYTES) return text
-        throw new InitError(
-          `spec.init refers to ConfigMaps and Secrets with more than ${MAX_REFERENCED_BYTES >> 20} MiB; use fewer or smaller objects`,
-        )
+        throw new InitError(REFERENCES_TOO_LARGE)
       })
       references.retain(used)
       return content

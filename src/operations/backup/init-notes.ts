@@ -14,12 +14,14 @@ export async function printInitNotes(host: Host, object: VirtualCluster, isCreat
     host.notify(
       'note: the restore keeps spec.init, so entries that were added or changed since the backup are applied to the restored data',
     )
+  const deleted: string[] = []
   for (const secret of listInitSecretNames(init))
     await host.client.get(resources.secrets, secret, { namespace }).catch((error: unknown) => {
       // The condition Initialized informs a user who may not read the Secret.
-      if (isReason(error, 'NotFound'))
-        host.notify(
-          `note: spec.init refers to the deleted Secret "${secret}"; the applied objects are restored, but to change them, pass the content to "${host.again(`create ${name} --upgrade`)}" again`,
-        )
+      if (isReason(error, 'NotFound')) deleted.push(`"${secret}"`)
     })
+  if (deleted.length > 0)
+    host.notify(
+      `note: spec.init refers to the deleted Secret${deleted.length > 1 ? 's' : ''} ${deleted.join(', ')}; the applied objects are restored, but to change them, pass the content to "${host.again(`create ${name} --upgrade`)}" again`,
+    )
 }

@@ -1,15 +1,18 @@
 /** Removes from an object what is valid only in the source: its identity, addresses, volume, node and tokens. */
 import { VIEW_ANNOTATION } from '../../apiserver/cluster-quota/contract.ts'
+import type { Resource } from '../../client/contract.ts'
 import { unbindClaim, withoutToken } from '../../cluster/backup/objects.ts'
 import { withoutAddresses } from '../../cluster/backup/services.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { formatResource, type SourceObject } from './contract.ts'
+import { formatResource } from './contract.ts'
 import { adaptJob, isFinishedJob } from './jobs.ts'
 import { CRDS, type SkipContext } from './skips.ts'
 
-interface AdaptContext extends SkipContext {
+export type AdaptOptions = Pick<SkipContext, 'find' | 'storageClasses'>
+
+interface AdaptContext extends AdaptOptions {
   readonly source: KubeObject
   warn(reason: string): void
 }
@@ -104,8 +107,8 @@ function rebaseGenerations(value: unknown, generation: number | undefined): void
 
 /** Returns the object to create. It keeps its status only if it is a custom resource, which may store state there. */
 export function adaptObject(
-  { resource, object }: SourceObject,
-  context: SkipContext,
+  { resource, object }: { readonly resource: Pick<Resource, 'group' | 'resource'>; readonly object: KubeObject },
+  context: AdaptOptions,
   warn: (reason: string) => void,
 ): KubeObject {
   const name = formatResource(resource)

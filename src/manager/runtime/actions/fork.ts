@@ -10,10 +10,11 @@ import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { MAX_FORKED_VOLUMES, type ForkedVolume, type ForkSource } from '../../api/fork.ts'
 import type { StateId } from '../../api/ids.ts'
-import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
-import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { getDataVersion } from '../../api/kubernetes.ts'
+import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { CopyRejectedError, NoRoomError } from '../../backup/copy-admission.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
+import { validateFork } from '../../fork/checks.ts'
 import { findSource, SourceMissingError } from '../../fork/source.ts'
 import { listBoundClaims, VolumeCloner } from '../../fork/volumes.ts'
 import type { IdentifiedState } from '../../state/identify.ts'
@@ -108,19 +109,14 @@ async function copySource(
   // The copy would bring the objects that have ended a manager back into its process.
   if (isQuarantined(source.object)) return wait('is quarantined; see its condition Quarantined')
   if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
-  checkServiceRange(object.spec, getEffectiveSpec(source.object))
+  validateFork(object, source.object)
   const dataVersion = getDataVersion(source.object)
-  validateMove(object, dataVersion, resolveServer(applyMinimumVersion(object, object.spec)), true)
   const rules = resolveRules(context, object.spec)
   const claims = await listBoundClaims(host, source.id, getPlacement(source.object, source.id))
   const clones = from.volumes === true
   if (clones && claims.length > MAX_FORKED_VOLUMES)
     throw new InvalidSpecError(
       `spec.from.volumes: the source has ${claims.length} volumes, and a fork clones at most ${MAX_FORKED_VOLUMES}; remove the field`,
-    )
-  if (clones && object.spec.nodes === 'own')
-    throw new InvalidSpecError(
-      'spec.from.volumes applies only to volumes on the host, not with spec.nodes: own; remove it',
     )
   if (!(await copyKeyspace(context, object, id, source.id))) return wait('has no stored state')
   if (transfers.hasUpload(source.id)) {
@@ -140,16 +136,6 @@ async function copySource(
   await states.record(object, id)
   context.event(object, 'Normal', 'Forked', `the objects of ${keyOf(source.object)} were copied`)
   return undefined
-}
-
-/** A fork that allocates cluster IPs itself keeps those of its source. */
-function checkServiceRange({ serviceCIDR, nodes }: VirtualClusterSpec, source: VirtualClusterSpec): void {
-  if (serviceCIDR !== undefined && serviceCIDR !== source.serviceCIDR)
-    throw new InvalidSpecError(
-      "spec.serviceCIDR differs from that of the source; use the source's range, or remove the field",
-    )
-  if (nodes === 'own' && source.nodes !== 'own')
-    throw new InvalidSpecError('spec.nodes: own needs a source that has only its own nodes too; choose shared or mixed')
 }
 
 /** Returns false if the source has no stored state. A rejected copy leaves no data. @throws InvalidSpecError */

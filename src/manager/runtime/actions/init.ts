@@ -16,15 +16,16 @@ import type { ApiAddresses, Publication } from './expose.ts'
 import type { InitStatus } from '../../api/init.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 
-/** Allows for a slow host, and for a difference between its clock and the manager's. */
+/** For each Secret. Allows for a slow host, and for a difference between its clock and the manager's. */
 const SECRET_GRACE_MS = 30_000
 const DELETION_RETRY_MS = 60_000
 
 /** `tenantry create` needs the uid of the VirtualCluster for its Secret, so a new cluster may start before that exists. */
 function tolerateLateSecret(context: ReconcileContext, object: VirtualCluster, progress: InitProgress): InitProgress {
   const isMissing = (name: string): boolean => progress.message.includes(`Secret "${name}" not found`)
-  if (!listInitSecretNames(object.spec.init).some(isMissing)) return progress
-  const remainingMs = Date.parse(object.metadata.creationTimestamp!) + SECRET_GRACE_MS - context.now()
+  const names = listInitSecretNames(object.spec.init)
+  if (!names.some(isMissing)) return progress
+  const remainingMs = Date.parse(object.metadata.creationTimestamp!) + names.length * SECRET_GRACE_MS - context.now()
   if (remainingMs <= 0) return progress
   context.requeue(object, remainingMs)
   return { ...progress, reason: 'Initializing' }

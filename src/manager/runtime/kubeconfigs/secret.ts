@@ -32,6 +32,16 @@ const CA_KEY = 'ca.crt'
 
 const encode = (text: string): string => Buffer.from(text).toString('base64')
 
+/** The Secret of an earlier VirtualCluster with the same name is adopted. @throws InvalidSpecError for any other Secret */
+export function checkSecretOwner(secret: KubeObject, object: VirtualCluster): void {
+  const { namespace, name, ownerReferences } = secret.metadata
+  const isEarlier = secret['type'] === KUBECONFIG_SECRET_TYPE && ownerReferences?.[0]?.name === object.metadata.name
+  if (!isOwnedBy(secret, object) && !isEarlier)
+    throw new InvalidSpecError(
+      `the Secret ${namespace!}/${name!} exists and is not this virtual cluster's; delete or rename it`,
+    )
+}
+
 /** Creates or repairs the Secret, which the VirtualCluster owns. @throws InvalidSpecError if another Secret has the name */
 export async function writeKubeconfig(
   host: Client,
@@ -75,14 +85,7 @@ export async function writeKubeconfig(
     }
     existing = await host.get(resources.secrets, name, where)
   }
-  // The Secret of an earlier VirtualCluster with the same name is adopted.
-  const before =
-    existing['type'] === KUBECONFIG_SECRET_TYPE && existing.metadata.ownerReferences?.[0]?.name === owner.name
-  if (!isOwnedBy(existing, object) && !before) {
-    throw new InvalidSpecError(
-      `the Secret ${where.namespace}/${name} exists and is not this virtual cluster's; delete or rename it`,
-    )
-  }
+  checkSecretOwner(existing, object)
   const stored = (existing['data'] ?? {}) as StringMap
   const old = stored[DIRECT_KUBECONFIG_KEY] ?? stored[KUBECONFIG_KEY]
   // Another client may have added a CA to the Secret of a cluster without a proxy.

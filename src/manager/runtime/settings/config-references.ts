@@ -51,9 +51,7 @@ export class ConfigReferences<User extends string = string> {
     await object.ready()
     const text = object.read(key)
     watch.text = text
-    if (!object.exists) throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} not found`)
-    if (text === undefined)
-      throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} has no key ${JSON.stringify(key)}`)
+    if (text === undefined) throw createMissingError(source, object.exists)
     return text
   }
 
@@ -87,7 +85,17 @@ export class ConfigReferences<User extends string = string> {
   }
 }
 
-function parseSource({ configMapKeyRef, secretKeyRef }: TextSource): readonly ['Secret' | 'ConfigMap', KeyReference] {
+/** @param exists whether only the key is missing */
+export function createMissingError(source: TextSource, exists: boolean): ConfigReferenceError {
+  const [kind, { name, key }] = parseSource(source)
+  const problem = exists ? `has no key ${JSON.stringify(key)}` : 'not found'
+  return new ConfigReferenceError(`${kind} ${JSON.stringify(name)} ${problem}`)
+}
+
+export function parseSource({
+  configMapKeyRef,
+  secretKeyRef,
+}: TextSource): readonly ['Secret' | 'ConfigMap', KeyReference] {
   if (secretKeyRef !== undefined && configMapKeyRef === undefined) return ['Secret', secretKeyRef]
   if (configMapKeyRef !== undefined && secretKeyRef === undefined) return ['ConfigMap', configMapKeyRef]
   throw new ConfigReferenceError('exactly one of configMapKeyRef and secretKeyRef must be set')

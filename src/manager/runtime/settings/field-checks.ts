@@ -1,21 +1,23 @@
 /** The checks of an effective spec that need neither the host nor the manager's state, so that a dry run has them too. */
 import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
+import type { Capabilities } from '../../api/capabilities.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import { validateProxy } from '../../api/expose-proxy.ts'
 import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import { MAX_NAME_LENGTH, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { checkInit } from '../../init/content.ts'
+import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
 import { validateSleep } from '../../lifecycle/sleep-timing.ts'
 import { resolveDns } from '../../networking/dns-settings.ts'
-import { validateServiceRange } from '../../networking/service-range.ts'
+import { validateServiceRange, type HostRanges } from '../../networking/service-range.ts'
 import { resolveKubeconfigSecrets } from '../kubeconfigs/formats.ts'
 import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
 import { resolveIssuer } from './issuer.ts'
 
 type NamedSpec = Pick<VirtualCluster, 'metadata' | 'spec' | 'status'>
 
-/** A client cannot read the manager's options, and assumes those that allow the most. */
+/** A client that cannot read the manager's options assumes those that allow the most. */
 export const ASSUMED_ISOLATION: IsolationDefaults = { sandbox: 'assumed', gate: 'assumed' }
 
 /** Checks the fields that `resolveSettings` does not resolve. @throws InvalidSpecError */
@@ -39,18 +41,38 @@ export function validateFields({ metadata, spec }: NamedSpec, now: number): void
     )
 }
 
-/** Returns a message with which `resolveSettings` rejects the spec, whatever the options of the manager are. */
-export function predictSpecProblem(object: NamedSpec, now: number): string | undefined {
+/** @param namespaces the only ones that the manager serves @throws InvalidSpecError */
+export function validatePlacement({ placement }: NamedSpec['spec'], namespaces: readonly string[] | undefined): void {
+  const scope = describeNamespaceScope({ namespaces })
+  if (scope !== undefined && placement !== 'single')
+    throw new InvalidSpecError(
+      `spec.placement ${placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
+    )
+}
+
+/** What a client has read from the host. An unknown fact rejects no spec. */
+export interface HostFacts {
+  readonly capabilities?: Capabilities | undefined
+  readonly ranges?: HostRanges | undefined
+  /** The text that `spec.authenticationFrom` refers to. */
+  readonly authentication?: string | undefined
+}
+
+/** Returns the message with which `resolveSettings` rejects the spec. */
+export function predictSpecProblem(object: NamedSpec, now: number, facts: HostFacts = {}): string | undefined {
+  const { sandbox = true, nodeServices = true, namespaces } = facts.capabilities ?? {}
+  const defaults = { ...(sandbox && { sandbox: 'assumed' }), ...(nodeServices && { gate: 'assumed' }) }
   const { spec, metadata } = object
   const { name = '', namespace = '' } = metadata
   try {
+    validatePlacement(spec, namespaces)
     validateFields(object, now)
     validateMove(object, getDataVersion(object), resolveServer(applyMinimumVersion(object, spec)))
     checkTenantRules(spec.rules ?? {})
-    const isolation = resolveIsolation(spec.isolation, { namespace, name }, ASSUMED_ISOLATION)
+    const isolation = resolveIsolation(spec.isolation, { namespace, name }, defaults)
     resolveDns(spec.dns)
-    if (spec.serviceCIDR !== undefined) validateServiceRange(spec.serviceCIDR, isolation, undefined)
-    resolveAuthenticationAndAudit(spec, undefined, resolveIssuer(object))
+    if (spec.serviceCIDR !== undefined) validateServiceRange(spec.serviceCIDR, isolation, facts.ranges)
+    resolveAuthenticationAndAudit(spec, facts.authentication, resolveIssuer(object))
     return undefined
   } catch (error) {
     if (![TypeError, IsolationError, InvalidSpecError].some((type) => error instanceof type)) throw error

@@ -2,6 +2,7 @@
 import type { Client } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import { measureData } from '../../api/key-reference.ts'
 import type { Charge, Charges } from '../../memory/charges.ts'
 
 export interface ObjectLocation {
@@ -12,7 +13,6 @@ export interface ObjectLocation {
 
 /** The connection and the informer of a watch. */
 const WATCH_BYTES = 64 << 10
-const KEY_BYTES = 64
 /** The informer has the data, and the texts that were read may be copies. */
 const COPIES = 2
 
@@ -109,10 +109,7 @@ export class ReferencedObject {
   #update(object: KubeObject | undefined): void {
     if (this.signal.aborted) return
     this.#data = object && ((object['data'] ?? {}) as StringMap)
-    this.dataBytes = Object.entries(this.#data ?? {}).reduce(
-      (sum, [key, value]) => sum + KEY_BYTES + key.length + Buffer.byteLength(value),
-      0,
-    )
+    this.dataBytes = measureData(this.#data ?? {})
     try {
       this.#charge.resize(WATCH_BYTES + COPIES * this.dataBytes)
     } catch (error) {

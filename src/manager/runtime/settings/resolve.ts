@@ -6,7 +6,6 @@ import { InvalidSpecError } from '../../api/errors.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
 import { getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
-import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
 import { ConfigReferenceError } from './config-references.ts'
 import type { ReconcileContext, ResolvedSettings, Subject } from '../context.ts'
@@ -15,17 +14,13 @@ import { listTokenGrants } from '../kubeconfigs/formats.ts'
 import { resolveWithdrawnRules } from '../reports/rules.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
 import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
-import { validateFields } from './field-checks.ts'
+import { validateFields, validatePlacement } from './field-checks.ts'
 import { resolveIssuer } from './issuer.ts'
 
 /** @throws InvalidSpecError if the spec is invalid or an immutable field has changed */
 function validateSpec({ host, states, now }: ReconcileContext, { object, state, runtime: { running } }: Subject): void {
   const { spec } = object
-  const scope = describeNamespaceScope(host)
-  if (scope !== undefined && spec.placement !== 'single')
-    throw new InvalidSpecError(
-      `spec.placement ${spec.placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
-    )
+  validatePlacement(spec, host.namespaces)
   rejectUnknownFields(spec)
   validateFields(object, now())
   if (running !== undefined && running.immutableFingerprint !== fingerprintFields(spec, IMMUTABLE_FIELDS))

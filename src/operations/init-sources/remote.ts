@@ -1,0 +1,56 @@
+/** Downloads manifests and charts on the user's machine, as kubectl and Helm do. */
+import { execFile } from 'node:child_process'
+import { mkdtempDisposable, readdir, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { MAX_DOWNLOAD_BYTES } from '../../manager/init/download.ts'
+import { extractHelmError } from '../../manager/init/helm.ts'
+
+const TIMEOUT_MS = 120_000
+
+/** @throws Error */
+export async function downloadFile(location: string): Promise<Buffer> {
+  const url = new URL(location)
+  // fetch rejects a URL with credentials, and quotes them.
+  const credentials = Buffer.from(decodeURIComponent(`${url.username}:${url.password}`))
+  const headers = url.username === '' ? {} : { authorization: `Basic ${credentials.toString('base64')}` }
+  url.username = url.password = ''
+  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((error: Error) => {
+    const reason = (error.cause instanceof Error && error.cause.message) || error.message
+    throw new Error(`${reason}; check the URL, or download the file and pass its path`, { cause: error })
+  })
+  if (!response.ok) {
+    await response.body?.cancel()
+    throw new Error(`the server responded with status ${response.status}; check the URL`)
+  }
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+    if ((bytes += chunk.length) > MAX_DOWNLOAD_BYTES)
+      throw new Error(`it is larger than ${MAX_DOWNLOAD_BYTES >> 20} MiB; check the URL`)
+    chunks.push(chunk)
+  }
+  const content = Buffer.concat(chunks)
+  if (/^\s*<(!doctype|html)/i.test(content.toString('utf8', 0, 1024)))
+    throw new Error('it is a web page; use the URL of the raw file')
+  return content
+}
+
+/**
+ * The user's Helm has the logins of registries, and resolves digests and the newest version.
+ * @returns undefined if Helm is not on the PATH
+ * @throws Error
+ */
+export async function pullChart(reference: string): Promise<Buffer | undefined> {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'tenantry-pull-'))
+  try {
+    await promisify(execFile)('helm', ['pull', reference, `--destination=${folder.path}`], { timeout: TIMEOUT_MS })
+  } catch (error) {
+    const { code, stderr = '' } = error as { readonly code?: unknown; readonly stderr?: string }
+    if (code === 'ENOENT') return undefined
+    throw new Error(`"helm pull" failed: ${extractHelmError(stderr) || 'it did not finish in time'}`, { cause: error })
+  }
+  const [file = ''] = await readdir(folder.path)
+  return await readFile(join(folder.path, file))
+}
