@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readManifest } from './cluster-manifest.ts'
+import { readInstallOptions } from './installation.ts'
 
 const read = (options, base?) => readManifest({ words: ['a'], options, rest: [] }, base).manifest
 
@@ -14,4 +15,37 @@ test('readManifest reads kubernetes.version as --kubernetes-version does, and {}
 
 test('readManifest records --accept-version', () => {
   assert.deepEqual(read({ 'accept-version': '1.34' }).metadata.annotations, { 'tenantry.dev/accept-version': 'v1.34' })
+})
+
+test('readManifest gives the values of --set the types of the schema', () => {
+  const set = (text) => JSON.parse(JSON.stringify(read({ set: [text] }).spec))
+  assert.deepEqual(set('credentialsVersion=2,sleep.afterIdle=0,className=true,weight=2,paused=true,ttl=null'), {
+    credentialsVersion: '2',
+    sleep: { afterIdle: '0' },
+    className: 'true',
+    weight: 2,
+    paused: true,
+    ttl: null,
+  })
+  assert.deepEqual(set('init.charts[0].version=2,init.charts[0].wait=true,init.manifests={}').init, {
+    charts: [{ version: '2', wait: true }],
+    manifests: [],
+  })
+  assert.deepEqual(set('expose.ingress.annotations.secure=true').expose.ingress.annotations, { secure: 'true' })
+  assert.deepEqual(set('rules.preemption=true,isolation.quota.pods=10'), {
+    rules: { preemption: true },
+    isolation: { quota: { pods: 10 } },
+  })
+})
+
+test('readInstallOptions gives the values of --set the types of the options', () => {
+  const options = readInstallOptions({
+    words: [],
+    options: { set: ['image.tag=20240101,replicas=1,nodeSelector.ssd=true'] },
+    rest: [],
+  })
+  assert.deepEqual(
+    [options.get('image.tag'), options.get('replicas'), options.get('nodeSelector').ssd],
+    ['20240101', 1, 'true'],
+  )
 })

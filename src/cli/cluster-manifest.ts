@@ -1,7 +1,8 @@
 /** The VirtualCluster that `tenantry create` builds from its files and options. */
-import { SetError, type Values } from '../install/set.ts'
+import { SetError, type TypeSchema, type Values } from '../install/set.ts'
 import { mergeSources } from '../install/values.ts'
 import { isObject } from '../machinery/json-value.ts'
+import { SPEC_FIELDS } from '../manager/api/effective-spec.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../manager/api/kubernetes.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -19,6 +20,7 @@ import { readValuesFile } from './vcluster/values-file.ts'
 
 const API_VERSION = 'tenantry.dev/v1alpha1'
 const KIND = 'VirtualCluster'
+const SPEC_SCHEMA = { properties: SPEC_FIELDS } as TypeSchema
 const OBJECT_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status']
 
 /**
@@ -94,7 +96,11 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
 export function applySetFlags(input: Input, spec: object): Values {
   try {
     // Nested keys are joined first, so that both spellings of a quota name override the file's value.
-    const merged = mergeSources({ files: [quoteQuantities(spec as Values)], set: readStrings(input, 'set') })
+    const merged = mergeSources({
+      files: [quoteQuantities(spec as Values)],
+      set: readStrings(input, 'set'),
+      schema: SPEC_SCHEMA,
+    })
     return normalizeKubernetes(quoteQuantities(merged))
   } catch (error) {
     if (!(error instanceof SetError)) throw error

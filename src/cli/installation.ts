@@ -3,7 +3,7 @@ import { readBuildInfo } from '../build/info.ts'
 import { parseImage, withReleasedImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
-import { resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
+import { buildOptionSchema, resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
 import { isObject } from '../machinery/json-value.ts'
 import { readString, readStrings, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
@@ -61,6 +61,7 @@ export function readInstallOptions(input: Input): Options {
       files: readStrings(input, 'values').map(readValuesFile),
       set: readStrings(input, 'set'),
       setString: readStrings(input, 'set-string'),
+      schema: buildOptionSchema(),
     })
     const all = image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] })
     return resolveOptions(withReleasedImage(all, readBuildInfo().image))

@@ -1,7 +1,7 @@
 /** Merges the user's values as Helm does, and validates them as the options of an installation. */
 import { isObject } from '../machinery/json-value.ts'
 import { OPTIONS, optionNames, type OptionName, type OptionSpec } from './options.ts'
-import { setInto, type Values } from './set.ts'
+import { setInto, type TypeSchema, type Values } from './set.ts'
 import type { Json } from './json.ts'
 
 /** An invalid option. The message names the option and the fix. */
@@ -20,15 +20,40 @@ export interface ValueSources {
   readonly set?: readonly string[]
   /** The arguments of `--set-string`. */
   readonly setString?: readonly string[]
+  /** Gives the types of the values of `--set`. */
+  readonly schema?: TypeSchema
 }
 
 /** Merges the files and arguments into one object. @throws SetError */
-export function mergeSources({ files = [], set = [], setString = [] }: ValueSources): Values {
+export function mergeSources({ files = [], set = [], setString = [], schema }: ValueSources): Values {
   let values: Values = Object.create(null) as Values
   for (const file of files) values = mergeValues(values, file)
-  for (const text of set) setInto(values, text)
+  for (const text of set) setInto(values, text, false, schema)
   for (const text of setString) setInto(values, text, true)
   return values
+}
+
+const STRING_SCHEMA = { type: 'string' }
+const SCHEMAS_BY_TYPE: Readonly<Partial<Record<OptionSpec['type'], TypeSchema>>> = {
+  text: STRING_SCHEMA,
+  texts: { type: 'array', items: STRING_SCHEMA },
+  map: { type: 'object', additionalProperties: STRING_SCHEMA },
+  objects: { type: 'array' },
+  object: { type: 'object' },
+}
+
+/** Returns the types of the options of an installation whose names start with `prefix`. */
+export function buildOptionSchema(prefix = ''): TypeSchema {
+  const names = optionNames.filter((name) => name.startsWith(prefix))
+  const keys = new Set(names.map((name) => name.slice(prefix.length).split('.')[0]!))
+  const entries = [...keys].map((key): [string, TypeSchema] => {
+    const name = names.find((one) => one === prefix + key)
+    return [
+      key,
+      name === undefined ? buildOptionSchema(`${prefix}${key}.`) : (SCHEMAS_BY_TYPE[OPTIONS[name].type] ?? {}),
+    ]
+  })
+  return { properties: Object.fromEntries(entries) }
 }
 
 export type Options = ReadonlyMap<OptionName, Json>

@@ -1,6 +1,5 @@
 /** The flags for clusters that run kube-apiserver. */
 import type { Values } from '../../install/set.ts'
-import { equalJson } from '../../machinery/equality.ts'
 import { isObject } from '../../machinery/json-value.ts'
 import { ACCEPTED_VERSIONS, normalizeVersion } from '../../manager/api/kubernetes.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
@@ -49,14 +48,12 @@ export function readKubernetesVersion(input: Input, current: unknown): { readonl
 export function normalizeKubernetes(spec: Values): Values {
   if (!isObject(spec['kubernetes'])) return spec
   const kubernetes = { ...spec['kubernetes'] } as Values
-  const { version = null, featureGates } = kubernetes
+  const { version = null } = kubernetes
   if (version !== null && version !== '') {
     // YAML reads 1.36 as a number.
     const text = typeof version === 'object' ? '' : String(version)
     if (!/^v?1\.\d\d(\.\d\d?)?$/.test(text)) throw createVersionError('kubernetes.version', version)
     kubernetes['version'] = text.replace(/^v?/, 'v')
   }
-  // As in Helm, --set reads {} as a list.
-  if (equalJson(featureGates, [''])) kubernetes['featureGates'] = {}
   return { ...spec, kubernetes }
 }
