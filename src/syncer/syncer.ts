@@ -178,6 +178,11 @@ export class Syncer {
     return uids.reduce((sum, one) => sum + this.#engine.countHeldBack(one, minAgeMs), 0)
   }
 
+  /** Returns the number of a virtual cluster's objects that are not on the host, or whose latest change is not. */
+  countUnsynced(uid: string): number {
+    return this.#engine.countUnsynced(uid)
+  }
+
   /** Returns the entries of `hostServices` and `publishedServices` that are not in effect. Undefined until they are applied. */
   getSharedServiceProblems(uid: string): readonly MappingProblem[] | undefined {
     return this.#engine.lifecycle.sharedServices.getProblems(uid)

@@ -298,6 +298,12 @@ export const virtualClusterCrd: KubeObject = {
                     format: 'int32',
                     description: 'The number of objects that the quota or the limits keep off the host.',
                   },
+                  unsyncedObjects: {
+                    type: 'integer',
+                    format: 'int32',
+                    description:
+                      'The number of objects that are not on the host for any cause, or whose latest change is not.',
+                  },
                   waitMilliseconds: {
                     type: 'integer',
                     format: 'int64',

@@ -223,6 +223,8 @@ export interface VirtualClusterStatus {
   readonly outdatedPods?: number
   /** The number of objects that the quota or the limits keep off the host. */
   readonly heldBackObjects?: number
+  /** The number of objects that are not on the host for any cause, or whose latest change is not. @default 0 */
+  readonly unsyncedObjects?: number
   /** The mean time that recent changes waited to be synced to the host. Updated only when it doubles or halves. */
   readonly waitMilliseconds?: number
   /** The effective host rules that differ from the defaults. */

@@ -1,4 +1,4 @@
-/** Updates the quota usage, the numbers of outdated pods and held-back objects, and the sync latency in the status of each VirtualCluster. */
+/** Updates the quota usage, the numbers of outdated pods and of held-back and unsynced objects, and the sync latency in the status of each VirtualCluster. */
 import type { Client, Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { CLUSTER_QUOTA_NAME } from '../../apiserver/cluster-quota/contract.ts'
@@ -54,12 +54,14 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     await new Promise(setImmediate)
     const outdatedPods = syncer.outdatedPods(id)
     const heldBackObjects = syncer.countHeldBack(id, MIN_HELD_BACK_MS)
+    const unsyncedObjects = syncer.countUnsynced(id)
     const used = status.isolation?.quota === undefined ? undefined : await readQuotaUsage(client)
     const waitMilliseconds = latency.take(status.waitMilliseconds)
     await statusWriter.updateUsage(object, {
       ...(used !== undefined && { used }),
       ...(outdatedPods > 0 && { outdatedPods }),
       ...(heldBackObjects > 0 && { heldBackObjects }),
+      ...(unsyncedObjects > 0 && { unsyncedObjects }),
       ...(waitMilliseconds !== undefined && { waitMilliseconds }),
     })
     // The reconciler derives the condition Synced from this field.

@@ -31,7 +31,10 @@ import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 export class OwnershipLostError extends Error {}
 
 /** The status fields that change while a cluster is in use. */
-export type UsageStatus = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'heldBackObjects' | 'waitMilliseconds'>
+export type UsageStatus = Pick<
+  VirtualClusterStatus,
+  'used' | 'outdatedPods' | 'heldBackObjects' | 'unsyncedObjects' | 'waitMilliseconds'
+>
 
 export interface StatusWriterOptions {
   readonly host: Client
@@ -111,6 +114,7 @@ export class StatusWriter {
       used: _used,
       outdatedPods: _outdated,
       heldBackObjects: _held,
+      unsyncedObjects: _unsynced,
       waitMilliseconds: _wait,
       ...status
     } = this.getLatest(object).status!

@@ -191,6 +191,10 @@ export class Engine {
     return [...this.#pending.listHeldBack(uid, minAgeMs)].filter(isTenantObject).length
   }
 
+  countUnsynced(uid: string): number {
+    return [...this.#pending.listBlocked(uid)].filter(isTenantObject).length
+  }
+
   /** Starts or restarts the sync of a tenant. @param isNew false queues its existing objects at low priority */
   async add(tenant: Tenant, isNew: boolean): Promise<void> {
     const hostUsage = this.sessions.get(tenant.uid)?.hostUsage

@@ -115,6 +115,12 @@ export class PendingTracker<Work> {
       if (blocker?.isHeldBack === true && since <= latest) yield work
   }
 
+  /** Yields the work that is blocked and has been reported, which leaves out short delays and ordinary bursts. */
+  *listBlocked(tenant: string): Generator<Work> {
+    for (const { work, blocker, reported } of this.#tenants.get(tenant)?.entries.values() ?? [])
+      if (blocker !== undefined && reported !== undefined) yield work
+  }
+
   removeTenant(tenant: string): void {
     const state = this.#tenants.get(tenant)
     if (state === undefined) return
