@@ -8,6 +8,7 @@
  */
 export { resources } from './client/resources.ts'
 export { extendVirtualCluster } from './manager/api/operations.ts'
+export type { ExtendOptions } from './manager/api/ttl.ts'
 export type { LimitedAccess } from './client/limited-access.ts'
 export { StatusError } from './machinery/status.ts'
 export type { Client, Informer, InformerEvent, Resource, WatchEvent } from './client/contract.ts'

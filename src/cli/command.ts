@@ -1,6 +1,6 @@
 /** The definition of a command, and the parsing of its arguments. */
 import { parseArgs } from 'node:util'
-import { goDuration } from '../machinery/duration.ts'
+import { parseDurationMs } from '../machinery/duration.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { findSimilar } from '../operations/similar.ts'
 import { checkNamespaceOption, findCommonNamespace, parseClusterName } from './cluster-names.ts'
@@ -210,16 +210,26 @@ export function readInteger(input: Input, name: string, least: number, most: num
   return value
 }
 
-/** Whole seconds, as a number or as `90s`, `5m`. */
-export function readSeconds(input: Input, name: string, most = 86_400): number | undefined {
+interface SecondsRange {
+  /** @default 1 */
+  readonly least?: number
+  /** @default one day */
+  readonly most?: number
+  /** The unit of a number that has none. @default 's' */
+  readonly defaultUnit?: 's' | 'd'
+  /** Describes the range in an error. */
+  readonly expected?: string
+}
+
+/** Returns a duration such as `90`, `5m` or `1d` in seconds, rounded up. @throws CliError */
+export function readSeconds(input: Input, name: string, range: SecondsRange = {}): number | undefined {
+  const { least = 1, most = 86_400, defaultUnit = 's' } = range
+  const { expected = `from ${least} to ${most} seconds, such as 90 or 5m` } = range
   const given = readString(input, name)
   if (given === undefined) return undefined
-  const value = /^[0-9]+$/.test(given) ? Number(given) : (goDuration(given) ?? Number.NaN) / 1000
-  if (value >= 1 && value <= most) return Math.ceil(value)
-  throw new CliError(
-    `--${name} is "${given}", it must be a time from 1 to ${most} seconds, such as 90 or 5m`,
-    exitCodes.usage,
-  )
+  const value = (parseDurationMs(/^[0-9]+$/.test(given) ? given + defaultUnit : given) ?? Number.NaN) / 1000
+  if (value >= least && value <= most) return Math.ceil(value)
+  throw new CliError(`--${name} is "${given}", it must be a time ${expected}`, exitCodes.usage)
 }
 
 export function readString(input: Input, name: string): string | undefined {

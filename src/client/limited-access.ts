@@ -1,5 +1,6 @@
 /** Issues a service account token, for a user who should not get the admin certificate of a cluster. */
 import { createHash } from 'node:crypto'
+import { parseDurationMs } from '../machinery/duration.ts'
 import { isReason } from '../machinery/status.ts'
 import type { Client } from './contract.ts'
 import { ignoreNotFound } from './errors.ts'
@@ -10,7 +11,9 @@ export interface LimitedAccess {
   readonly clusterRole?: string
   /** `NAMESPACE/NAME`, or a name in kube-system. It is created if it is missing. @default one account for each role */
   readonly serviceAccount?: string
-  /** The lifetime of the token, at least 600. @default one year */
+  /** The lifetime of the token, such as `1h` or `7d`, and at least `10m`. @default one year */
+  readonly tokenExpiration?: string
+  /** The lifetime as a number. `tokenExpiration` takes precedence if both are set. */
   readonly expirationSeconds?: number
 }
 
@@ -30,7 +33,8 @@ const RBAC_GROUP = 'rbac.authorization.k8s.io'
 
 /** @param admin a client of the cluster's administrator @throws Error, StatusError */
 export async function issueToken(admin: Pick<Client, 'get' | 'create'>, access: LimitedAccess): Promise<IssuedToken> {
-  const { clusterRole, expirationSeconds = DEFAULT_EXPIRATION_SECONDS } = access
+  const { clusterRole } = access
+  const expirationSeconds = readExpirationSeconds(access)
   const { namespace, name } = chooseAccount(access)
   // A binding to a missing role would grant nothing now, and anything that a role of this name has later.
   if (clusterRole !== undefined && (await ignoreNotFound(admin.get(resources.clusterroles, clusterRole))) === undefined)
@@ -49,6 +53,14 @@ export async function issueToken(admin: Pick<Client, 'get' | 'create'>, access: 
   if (clusterRole !== undefined) await bindRole(admin, clusterRole, namespace, name)
   const { token, expirationTimestamp } = issued['status'] as { token: string; expirationTimestamp: string }
   return { token, expires: expirationTimestamp, namespace, name, isNewAccount }
+}
+
+function readExpirationSeconds({ tokenExpiration, expirationSeconds }: LimitedAccess): number {
+  if (tokenExpiration === undefined) return expirationSeconds ?? DEFAULT_EXPIRATION_SECONDS
+  const durationMs = parseDurationMs(tokenExpiration)
+  if (durationMs === undefined)
+    throw new TypeError(`tokenExpiration is "${tokenExpiration}", it must be a time such as 1h or 7d`)
+  return Math.ceil(durationMs / 1000)
 }
 
 function chooseAccount({ serviceAccount, clusterRole }: LimitedAccess): { namespace: string; name: string } {

@@ -18,6 +18,7 @@ import {
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
 import { maySleep } from '../manager/lifecycle/sleep-timing.ts'
+import { waitForExpiry } from '../operations/expiry.ts'
 import { DefaultingClient } from './client.ts'
 import { createCluster, type HostCluster, type TestCluster } from './host.ts'
 import { createPausedHandle } from './paused.ts'
@@ -60,7 +61,8 @@ export async function openHandle(
   { metadata }: VirtualCluster,
   isUpgrade = false,
 ): Promise<TestVirtualCluster> {
-  const object = await waitUntilUsable(host.client, metadata, isUpgrade)
+  const usable = await waitUntilUsable(host.client, metadata, isUpgrade)
+  const object = await waitForExpiry({ client: host.client, notify: host.reporting.warn }, usable)
   const clients = host.openScope()
   const close = async (): Promise<void> => {
     await clients.disposeAsync()

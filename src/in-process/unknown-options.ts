@@ -43,6 +43,7 @@ export const HOST_OPTIONS = defineOptions<HostSettings, 'crds' | 'nodes' | 'cont
 export const ACCESS_OPTIONS = defineOptions<LimitedAccess>({
   clusterRole: {},
   serviceAccount: {},
+  tokenExpiration: {},
   expirationSeconds: {},
 })
 export const USER_OPTIONS = defineOptions<User>({ name: {}, groups: {} })

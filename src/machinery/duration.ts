@@ -1,6 +1,6 @@
 /**
- * Human-readable ages as `apimachinery/pkg/util/duration` and the printers format them, and durations as Go writes
- * them.
+ * Human-readable ages as `apimachinery/pkg/util/duration` and the printers format them, and the parser of all
+ * durations that users write.
  */
 
 /** The larger unit, and the smaller one when it is not zero. */
@@ -34,22 +34,33 @@ export function ageOf(timestamp: string | null | undefined, now: number): string
   return Number.isNaN(then) ? '<unknown>' : humanDuration(now - then)
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
+const UNIT_MS: Readonly<Record<string, number>> = {
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1000,
+  ms: 1,
   us: 1e-3,
   µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
+  ns: 1e-6,
+}
+const MAX_DURATION_LENGTH = 64
+
+/** One or more numbers with a unit each, for the `pattern` of a schema. */
+export const DURATION_PATTERN = `([0-9]+([.][0-9]*)?(${Object.keys(UNIT_MS).join('|')}))+`
+const DURATION = new RegExp(`^${DURATION_PATTERN}$`)
+
+/** Returns a duration such as `7d`, `1.5h`, `1m30s` or `0` in milliseconds, and undefined for other text. */
+export function parseDurationMs(text: string): number | undefined {
+  if (text === '0') return 0
+  if (text.length > MAX_DURATION_LENGTH || !DURATION.test(text)) return undefined
+  let sum = 0
+  for (const [, number, unit] of text.matchAll(/([0-9.]+)([^0-9.]+)/g)) sum += Number(number) * UNIT_MS[unit!]!
+  // Whole nanoseconds, because 1.1 times an hour is not exact in floating point.
+  return Math.round(sum * 1e6) / 1e6
 }
 
-/** Go's duration text without a sign, such as `1m30s`, in milliseconds; undefined for anything else. */
+/** Parses a duration of the Kubernetes API, which has the units of Go and therefore no days. */
 export function goDuration(text: string): number | undefined {
-  if (text === '0') return 0
-  if (text.length > 64 || !/^(?:[0-9]+(?:\.[0-9]*)?(?:ns|us|µs|ms|s|m|h))+$/.test(text)) return undefined
-  let sum = 0
-  for (const [, number, unit] of text.matchAll(/([0-9]+(?:\.[0-9]*)?)(ns|us|µs|ms|s|m|h)/g))
-    sum += Number(number) * UNITS[unit!]!
-  return sum
+  return text.includes('d') ? undefined : parseDurationMs(text)
 }

@@ -2,6 +2,7 @@
 import { findUnappliedVersion, hasVersionFailed } from '../manager/api/readiness.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from './errors.ts'
+import { waitForExpiry } from './expiry.ts'
 import { hasAdoptedState } from './orphans.ts'
 import { undoCreation } from './undo-creation.ts'
 import { waitFor, type Host } from './virtual-clusters.ts'
@@ -34,7 +35,7 @@ export async function waitUntilForked(
       exitCodes.failed,
       `Choose another name, or delete that data with "${host.again(`delete ${name}`)}" and fork again.`,
     )
-  if (!rejections.includes(reason) && !hasVersionFailed(version)) return fork
+  if (!rejections.includes(reason) && !hasVersionFailed(version)) return waitForExpiry(host, fork)
   const isDeleted = await undoCreation(host, fork)
   const hint = isDeleted ? 'The fork was deleted.' : `To remove it, run "${host.again(`delete ${name}`)}".`
   throw new CliError(`virtual cluster "${name}" failed: ${message}`, exitCodes.failed, hint)

@@ -10,6 +10,7 @@ import {
 } from '../manager/api/readiness.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from './errors.ts'
+import { waitForExpiry } from './expiry.ts'
 import { waitFor, type Host } from './virtual-clusters.ts'
 
 interface WaitTarget {
@@ -23,11 +24,11 @@ interface WaitTarget {
 /** Confirms the source that the class names, if it names one. */
 export async function waitUntilRunning(host: Host, which: WaitTarget): Promise<VirtualCluster> {
   const settled = await waitUntilSettled(host, which)
-  if (!isSourceUnconfirmed(settled)) return settled
+  if (!isSourceUnconfirmed(settled)) return waitForExpiry(host, settled)
   await confirmSource(host.client, settled).catch((error: unknown) => {
     throw toCliError(error, `virtual cluster "${which.name}" was created and cannot fork the source of its class`)
   })
-  return waitUntilSettled(host, which, true)
+  return waitForExpiry(host, await waitUntilSettled(host, which, true))
 }
 
 /** Resolves when the cluster is usable or, unless `isConfirmed`, waits for the confirmation of its class's source. */

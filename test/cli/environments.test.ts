@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
-import { loadKubeconfig } from '../../src/client/kubeconfig.ts'
+import { formatKubeconfig, loadKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
@@ -112,6 +112,55 @@ test('create --upgrade creates, changes nothing when repeated, and applies what 
   assert.deepEqual([uid, spec.weight, spec.storeLimit], [metadata.uid, 4, undefined])
   assert.deepEqual([status.store.limit, status.expiry, labels], ['256Mi', expiry, { preview: 'true', pr: '1' }])
   assert.match((await run('create pr-1 --upgrade --placement single', 1)).stderr, /placement.*cannot be changed/)
+})
+
+test('extend --from-now keeps a sleeping and a paused preview, with the permissions of a pipeline', async () => {
+  const previews = { namespace: 'previews' }
+  const metadata = { name: 'pipeline' }
+  const verbs = ['get', 'list', 'watch', 'create', 'patch', 'delete']
+  const rules = [
+    { apiGroups: ['tenantry.dev'], resources: ['virtualclusters'], verbs },
+    { apiGroups: [''], resources: ['secrets'], verbs: ['get'] },
+  ]
+  await host.create(resources.namespaces, { metadata: { name: 'previews' } })
+  await host.create(resources.serviceaccounts, { metadata }, previews)
+  await host.create(resources.roles, { metadata, rules }, previews)
+  const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', ...metadata }
+  const subjects = [{ kind: 'ServiceAccount', ...metadata, ...previews }]
+  await host.create(resources.rolebindings, { metadata, roleRef, subjects }, previews)
+  await host.create(resources.virtualclusterclasses, {
+    metadata: { name: 'short' },
+    spec: { defaults: { ttl: '0.5d' } },
+  })
+  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }
+  const issued = await host.create(resources.serviceaccounts, request, {
+    ...previews,
+    ...metadata,
+    subresource: 'token',
+  })
+  const { server, ca } = await loadKubeconfig({ path: join(cli.home, 'data/host.kubeconfig') })
+  const file = join(cli.home, 'pipeline')
+  writeFileSync(file, formatKubeconfig('pipeline', { server, ca, token: issued.status.token }))
+  const report = async (words: string) => {
+    const { status } = JSON.parse((await run(`${words} -n previews --kubeconfig ${file} -o json`)).stdout)
+    return [status.phase, Math.round((Date.parse(status.expiry.time) - Date.now()) / 3_600_000)]
+  }
+  const getPreview = (name: string) => host.get(resources.virtualclusters, name, previews)
+
+  assert.equal((await report('create idle --class short --sleep-after 1500ms'))[1], 12)
+  assert.deepEqual(await report('fork idle stopped --paused --ttl 1d'), ['Paused', 24])
+  await eventually('idle sleeps', async () => (await getPreview('idle')).status.phase === 'Sleeping')
+  const { lifecycle } = (await getPreview('idle')).status
+  for (const time of ['72h', '3d', '1h']) {
+    assert.deepEqual(await report(`extend idle ${time} --from-now`), ['Sleeping', 72])
+    assert.deepEqual(await report(`extend stopped ${time} --from-now`), ['Paused', 72])
+  }
+  assert.deepEqual((await getPreview('idle')).status.lifecycle, lifecycle)
+  await assert.rejects(
+    host.patch(resources.virtualclusters, 'idle', { type: 'merge', body: { spec: { ttl: '0s' } } }, previews),
+    { code: 422 },
+  )
+  await run('delete idle stopped -n previews')
 })
 
 test('create does not wait for a paused cluster to run, and prints its result also with --no-wait', async () => {

@@ -94,10 +94,20 @@ for (const [title, library] of Object.entries({ tenantry: published, 'tenantry/i
     it('extends a virtual cluster, limits access to it and rotates its credentials', async () => {
       await using cluster = await library.createVirtualCluster({ host, name: 'a', ttl: '1h', labels: { suite: 'x' } })
       assert.deepEqual(cluster.object.metadata.labels, { suite: 'x' })
+      assert.equal(cluster.object.status.expiry.ttl, '1h')
       const time = Date.parse(await library.extendVirtualCluster(cluster, '1d'))
       assert.equal(Math.round((time - Date.parse(cluster.object.metadata.creationTimestamp)) / 3_600_000), 25)
+      await library.extendVirtualCluster(cluster, '3d', { fromNow: true })
+      const kept = Date.parse(await library.extendVirtualCluster(cluster, '3d', { fromNow: true }))
+      assert.equal(Math.round((kept - Date.now()) / 3_600_000), 72)
 
-      const viewer = await library.createLimitedKubeconfig(cluster, { clusterRole: 'view', expiration: 600 })
+      const viewer = await library.createLimitedKubeconfig(cluster, {
+        clusterRole: 'view',
+        expiration: 600,
+        tokenExpiration: '2d',
+      })
+      const { exp, iat } = JSON.parse(Buffer.from(parseKubeconfig(viewer).token.split('.')[1], 'base64url').toString())
+      assert.equal(exp - iat, 2 * 86_400)
       assert.match(warnings.splice(0).join(), /^the option "expiration" is unknown/)
       const rotated = await library.rotateCredentials(cluster)
       await assert.rejects(listPods(cluster.kubeconfig), { code: 401 })

@@ -70,7 +70,12 @@ test('the preview workflow follows a pull request', { skip: skipWithout(findKube
   await project.shell('tenantry connect preview-base -- kubectl create configmap seed')
   assert.equal(await sendPull('opened', 'other', 'stranger/shop'), '')
   assert.match(await sendPull('opened', 'first'), /tenantry connect pr-17/)
+  const readPreview = async () => JSON.parse(await project.shell('tenantry list -l preview=true -o json'))[0]
+  const first = await readPreview()
   await sendPull('synchronize', 'second')
+  const second = await readPreview()
+  assert.equal(second.uid, first.uid, 'the preview keeps its data')
+  assert.ok(second.status.expiry.keepUntil >= first.status.expiry.time, 'the push postpones the expiry')
   assert.equal(await readImage('pr-17'), 'registry.example/shop:second')
   assert.equal(await readImage('preview-base'), 'registry.example/shop:main1')
   await project.shell('tenantry connect pr-17 -- kubectl get configmap seed')

@@ -173,7 +173,7 @@ spec:
                         afterIdle:
                           type: string
                           maxLength: 32
-                          pattern: ^(0|([0-9]+([.][0-9]+)?[hms])+)$
+                          pattern: ^(0|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                           description: The time without API requests, such as 30m or 1h30m; 0 means never. Watches, probes, unauthenticated requests and those of the cluster's own pods do not count.
                         schedule:
                           type: string
@@ -269,9 +269,11 @@ spec:
                               description: The number of backups to keep. Defaults to 7.
                             maxAge:
                               type: string
-                              description: The age at which a backup is deleted, such as 30d. Defaults to never.
                               maxLength: 32
-                              pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
+                              pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
+                              allOf:
+                                - pattern: never|[1-9]
+                              description: The age at which a backup is deleted, such as 30d. Defaults to never.
                         encryption:
                           type: object
                           required:
@@ -1170,7 +1172,7 @@ spec:
                                 afterIdle:
                                   type: string
                                   maxLength: 32
-                                  pattern: ^(0|([0-9]+([.][0-9]+)?[hms])+)$
+                                  pattern: ^(0|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                                   description: The time without API requests, such as 30m or 1h30m; 0 means never. Watches, probes, unauthenticated requests and those of the cluster's own pods do not count.
                                 schedule:
                                   type: string
@@ -1266,9 +1268,11 @@ spec:
                                       description: The number of backups to keep. Defaults to 7.
                                     maxAge:
                                       type: string
-                                      description: The age at which a backup is deleted, such as 30d. Defaults to never.
                                       maxLength: 32
-                                      pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
+                                      pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
+                                      allOf:
+                                        - pattern: never|[1-9]
+                                      description: The age at which a backup is deleted, such as 30d. Defaults to never.
                                 encryption:
                                   type: object
                                   required:

@@ -16,7 +16,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
-    tenantry.dev/schema-revision: '1'
+    tenantry.dev/schema-revision: '2'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -225,7 +225,7 @@ spec:
                     afterIdle:
                       type: string
                       maxLength: 32
-                      pattern: ^(0|([0-9]+([.][0-9]+)?[hms])+)$
+                      pattern: ^(0|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                       description: The time without API requests, such as 30m or 1h30m; 0 means never. Watches, probes, unauthenticated requests and those of the cluster's own pods do not count.
                     schedule:
                       type: string
@@ -241,7 +241,9 @@ spec:
                 ttl:
                   type: string
                   maxLength: 32
-                  pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
+                  pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
+                  allOf:
+                    - pattern: never|[1-9]
                   description: The time after which the virtual cluster is deleted with all its data, such as 72h, 7d or 1h30m, or never. The time counts from the creation, or from the last change of this field. A class supplies it only to new virtual clusters.
                 deletionProtection:
                   type: boolean
@@ -326,9 +328,11 @@ spec:
                           description: The number of backups to keep. Defaults to 7.
                         maxAge:
                           type: string
-                          description: The age at which a backup is deleted, such as 30d. Defaults to never.
                           maxLength: 32
-                          pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
+                          pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
+                          allOf:
+                            - pattern: never|[1-9]
+                          description: The age at which a backup is deleted, such as 30d. Defaults to never.
                     encryption:
                       type: object
                       required:
@@ -1110,6 +1114,10 @@ spec:
                   type: integer
                   format: int32
                   description: The number of objects that the quota or the limits keep off the host.
+                unsyncedObjects:
+                  type: integer
+                  format: int32
+                  description: The number of objects that are not on the host for any cause, or whose latest change is not.
                 waitMilliseconds:
                   type: integer
                   format: int64
@@ -1381,7 +1389,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
-    tenantry.dev/schema-revision: '1'
+    tenantry.dev/schema-revision: '2'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -1590,7 +1598,7 @@ spec:
                         afterIdle:
                           type: string
                           maxLength: 32
-                          pattern: ^(0|([0-9]+([.][0-9]+)?[hms])+)$
+                          pattern: ^(0|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                           description: The time without API requests, such as 30m or 1h30m; 0 means never. Watches, probes, unauthenticated requests and those of the cluster's own pods do not count.
                         schedule:
                           type: string
@@ -1606,7 +1614,9 @@ spec:
                     ttl:
                       type: string
                       maxLength: 32
-                      pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
+                      pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
+                      allOf:
+                        - pattern: never|[1-9]
                       description: The time after which the virtual cluster is deleted with all its data, such as 72h, 7d or 1h30m, or never. The time counts from the creation, or from the last change of this field. A class supplies it only to new virtual clusters.
                     deletionProtection:
                       type: boolean
@@ -1691,9 +1701,11 @@ spec:
                               description: The number of backups to keep. Defaults to 7.
                             maxAge:
                               type: string
-                              description: The age at which a backup is deleted, such as 30d. Defaults to never.
                               maxLength: 32
-                              pattern: ^(never|[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3})$
+                              pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
+                              allOf:
+                                - pattern: never|[1-9]
+                              description: The age at which a backup is deleted, such as 30d. Defaults to never.
                         encryption:
                           type: object
                           required:

@@ -1,19 +1,30 @@
 import { parseTtl } from '../../manager/api/ttl.ts'
-import { hostOptions, type Command } from '../command.ts'
+import { summarizeCluster } from '../cluster-output.ts'
+import { hostOptions, outputOption, readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
-import { extendCluster } from '../../operations/expiry.ts'
+import { extendCluster, waitForExpiry } from '../../operations/expiry.ts'
+import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
+import { print, printMessage } from '../output.ts'
 
 export const command: Command = {
   name: 'extend',
   summary: 'postpone the deletion of a virtual cluster that has a time to live',
   usage: 'extend NAME TIME [OPTIONS]',
-  options: hostOptions,
+  options: {
+    ...hostOptions,
+    'from-now': {
+      type: 'boolean',
+      description: 'keep it for at least TIME from now, so that repeating the command does not add up',
+      default: 'TIME is added to the remaining time',
+    },
+    ...outputOption,
+  },
   words: [2, 2],
   isClusterName: (_, index) => index === 0,
   completesClusterNames: true,
-  examples: ['tenantry extend team-a 24h'],
+  examples: ['tenantry extend team-a 24h', 'tenantry extend team-a 72h --from-now -o json'],
 
   async run(input) {
     const [name = '', duration = ''] = input.words
@@ -22,7 +33,13 @@ export const command: Command = {
       throw new CliError(`TIME is "${duration}", it must be a time such as 24h, 7d or 1h30m`, exitCodes.usage)
     await using host = await openHost(input)
     const namespace = await resolveNamespace(host, input)
-    await extendCluster(host, namespace, name, durationMs)
+    const fromNow = input.options['from-now'] === true
+    printMessage(await extendCluster(host, { namespace, name }, { durationMs, fromNow }))
+    const format = readString(input, 'output')
+    if (format === 'json' || format === 'yaml') {
+      const extended = await waitForExpiry(host, await getVirtualCluster(host, namespace, name))
+      print(format, summarizeCluster(extended), () => '')
+    }
     return exitCodes.ok
   },
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { serveManager, type ManagerSettings } from '../../serving/manager.ts'
-import { readInteger, readString, readStrings, type Command, type Input } from '../command.ts'
+import { readInteger, readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
@@ -92,7 +92,7 @@ export const command: Command = {
     },
     'lease-duration': {
       type: 'string',
-      value: 'SECONDS',
+      value: 'TIME',
       description: 'time after which other managers take over from this one if it does not respond',
       default: '10 with --store postgres, else 30',
     },
@@ -144,7 +144,7 @@ const openOwnHost = (input: Input): Promise<OpenHost> =>
 async function readSettings(input: Input, pod: Pod | undefined): Promise<ManagerSettings> {
   const auditDir = readString(input, 'audit-dir')
   const backupDir = readString(input, 'backup-dir')
-  const leaseSeconds = readInteger(input, 'lease-duration', 2, 600)
+  const leaseSeconds = readSeconds(input, 'lease-duration', { least: 2, most: 600 })
   const dataDir = resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
   return {
     dataDir,

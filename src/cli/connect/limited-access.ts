@@ -1,7 +1,6 @@
 /** The options of `connect` that replace the admin certificate with a service account token. */
 import type { LimitedAccess } from '../../client/limited-access.ts'
-import { parseTtl } from '../../manager/api/ttl.ts'
-import { readString, type Input, type Option } from '../command.ts'
+import { readSeconds, readString, type Input, type Option } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 
 /** The limits of a TokenRequest. */
@@ -36,7 +35,11 @@ export function readLimitedAccess(input: Input): LimitedAccess | undefined {
     if (value === '') throw new CliError(`--${flag} is empty`, exitCodes.usage)
     return value
   })
-  const expirationSeconds = readExpiration(input)
+  const expirationSeconds = readSeconds(input, 'token-expiration', {
+    least: MIN_EXPIRATION_SECONDS,
+    most: MAX_EXPIRATION_SECONDS,
+    expected: 'from 10 minutes to 136 years, such as 1h, 7d or 3600',
+  })
   if (clusterRole === undefined && serviceAccount === undefined) {
     if (expirationSeconds === undefined) return undefined
     const hint = 'For full access that expires, add --cluster-role cluster-admin.'
@@ -47,15 +50,4 @@ export function readLimitedAccess(input: Input): LimitedAccess | undefined {
     ...(serviceAccount !== undefined && { serviceAccount }),
     ...(expirationSeconds !== undefined && { expirationSeconds }),
   }
-}
-
-function readExpiration(input: Input): number | undefined {
-  const text = readString(input, 'token-expiration')
-  if (text === undefined) return undefined
-  const seconds = /^[0-9]+$/.test(text) ? Number(text) : (parseTtl(text) ?? 0) / 1000
-  if (seconds >= MIN_EXPIRATION_SECONDS && seconds <= MAX_EXPIRATION_SECONDS) return seconds
-  throw new CliError(
-    `--token-expiration is "${text}", it must be a time from 10 minutes to 136 years, such as 1h, 7d or 3600`,
-    exitCodes.usage,
-  )
 }

@@ -3,8 +3,16 @@ import { readFileSync } from 'node:fs'
 import type { AuditLog } from '../../apiserver/audit/log.ts'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
 import type { Log } from '../../controllers/contract.ts'
-import { readInteger, readString, type Command, type Input } from '../command.ts'
+import { readInteger, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
+
+const DAY_SECONDS = 86_400
+const MAX_AGE_RANGE = {
+  least: 0,
+  most: 100_000 * DAY_SECONDS,
+  defaultUnit: 'd',
+  expected: 'of at most 100000 days, such as 30d or 12h',
+} as const
 
 export const auditOptions: Command['options'] = {
   'audit-policy-file': {
@@ -21,8 +29,8 @@ export const auditOptions: Command['options'] = {
   },
   'audit-log-maxage': {
     type: 'string',
-    value: 'DAYS',
-    description: 'how long to keep rotated audit logs',
+    value: 'TIME',
+    description: 'how long to keep rotated audit logs; a number without a unit counts days',
     default: 'no limit',
   },
   'audit-log-maxbackup': {
@@ -53,7 +61,7 @@ export async function readAuditFlags(
     import('../output.ts'),
   ])
   const maxSize = readInteger(input, 'audit-log-maxsize', 0, 1_000_000)
-  const maxAge = readInteger(input, 'audit-log-maxage', 0, 100_000)
+  const maxAgeSeconds = readSeconds(input, 'audit-log-maxage', MAX_AGE_RANGE)
   const maxBackup = readInteger(input, 'audit-log-maxbackup', 0, 100_000)
   try {
     const policy = readAuditPolicy(readFileSync(file))
@@ -62,7 +70,7 @@ export async function readAuditFlags(
     const output = new AuditLog({
       path,
       ...(maxSize !== undefined && { maxSize }),
-      ...(maxAge !== undefined && { maxAge }),
+      ...(maxAgeSeconds !== undefined && { maxAge: maxAgeSeconds / DAY_SECONDS }),
       ...(maxBackup !== undefined && { maxBackup }),
       onError: (error) => log.error('cannot write the audit log', { path, error: String(error) }),
     })

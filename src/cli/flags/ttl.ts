@@ -6,7 +6,8 @@ import { readString, type Input, type Option } from '../command.ts'
 export const ttlOption: Option = {
   type: 'string',
   value: 'TIME',
-  description: 'delete the virtual cluster after this time, such as 72h or 7d',
+  description:
+    'delete the virtual cluster after this time, such as 72h or 7d; only a different value or "tenantry extend" postpones that',
   default: 'that of the class, else never',
 }
 

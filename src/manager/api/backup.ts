@@ -123,7 +123,7 @@ export const BACKUP_SCHEMA = {
           maximum: 1000,
           description: `The number of backups to keep. Defaults to ${DEFAULT_RETENTION_COUNT}.`,
         },
-        maxAge: text('The age at which a backup is deleted, such as 30d. Defaults to never.', 32, TTL_SCHEMA.pattern),
+        maxAge: { ...TTL_SCHEMA, description: 'The age at which a backup is deleted, such as 30d. Defaults to never.' },
       },
     },
     encryption: {

@@ -10,7 +10,7 @@ import type { ObjectMeta } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { readKubeconfigSecret } from './admin-kubeconfigs.ts'
 import { requestRotation } from './credentials.ts'
-import { extendExpiry, parseTtl } from './ttl.ts'
+import { extendExpiry, parseTtl, type ExtendOptions } from './ttl.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
 
 const POLL_INTERVAL_MS = 20
@@ -31,8 +31,15 @@ interface Handle<C> extends Admin<C> {
   }
 }
 
-/** Postpones the end of a virtual cluster's `ttl` by a duration such as `24h`. Returns the new time, in RFC 3339. */
-export async function extendVirtualCluster(cluster: Handle<unknown>, duration: string): Promise<string> {
+/**
+ * Postpones the end of a virtual cluster's `ttl` by a duration such as `24h`, or with `fromNow` until that time from now.
+ * Returns the new time, in RFC 3339.
+ */
+export async function extendVirtualCluster(
+  cluster: Handle<unknown>,
+  duration: string,
+  options: ExtendOptions = {},
+): Promise<string> {
   const durationMs = parseTtl(duration)
   if (durationMs === undefined) throw new TypeError(`the duration "${duration}" must be a time such as 24h or 7d`)
   // Without the delay, the retries of an in-process client would keep the conflicting write from being committed.
@@ -41,7 +48,7 @@ export async function extendVirtualCluster(cluster: Handle<unknown>, duration: s
     if (parseTtl(object.spec.ttl) === undefined)
       throw new Error(`virtual cluster "${object.metadata.name!}" has no ttl and does not expire`)
     try {
-      return await extendExpiry(cluster.host.client, object, durationMs, Date.now())
+      return await extendExpiry(cluster.host.client, object, { ...options, durationMs }, Date.now())
     } catch (error) {
       if (!isReason(error, 'Conflict')) throw error
     }

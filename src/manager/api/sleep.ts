@@ -1,4 +1,5 @@
 /** `spec.sleep` and `status.nextSleep` of a VirtualCluster, with their schemas. */
+import { DURATION_PATTERN } from '../../machinery/duration.ts'
 
 export interface SleepSpec {
   /** The time without API activity after which the cluster goes to sleep, such as `30m`. `0` disables it. @default never */
@@ -27,7 +28,7 @@ export const SLEEP_SCHEMA = {
     afterIdle: {
       type: 'string',
       maxLength: 32,
-      pattern: '^(0|([0-9]+([.][0-9]+)?[hms])+)$',
+      pattern: `^(0|${DURATION_PATTERN})$`,
       description:
         "The time without API requests, such as 30m or 1h30m; 0 means never. Watches, probes, unauthenticated requests and those of the cluster's own pods do not count.",
     },

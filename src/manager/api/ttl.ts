@@ -2,6 +2,7 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { DURATION_PATTERN, parseDurationMs } from '../../machinery/duration.ts'
 import type { ObjectMeta } from '../../machinery/object.ts'
 
 /** A time (RFC 3339) before which the virtual cluster does not expire. It only ever postpones the expiry. */
@@ -19,19 +20,22 @@ export interface ExpiryStatus {
   readonly uptime?: { readonly counter: string; readonly seconds: number }
 }
 
-const DURATION = '[1-9][0-9]{0,5}[dhms]([0-9]{1,5}[hms]){0,3}'
-const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000 }
+const MAX_TTL_LENGTH = 32
+/** A longer time would end after the last year that RFC 3339 can express. */
+const MAX_TTL_MS = 1_000_000 * 86_400_000
 
-/** Returns a duration such as `72h`, `7d` or `1h30m` in milliseconds, and undefined for other text, including `never`. */
-export function parseTtl(text: string | undefined): number | undefined {
-  if (text === undefined || !new RegExp(`^${DURATION}$`).test(text)) return undefined
-  return [...text.matchAll(/([0-9]+)(.)/g)].reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit!]!, 0)
+/** Returns a duration in milliseconds, rounded up to seconds. Returns undefined for zero and other text, including `never`. */
+export function parseTtl(text = ''): number | undefined {
+  const durationMs = text.length > MAX_TTL_LENGTH ? undefined : parseDurationMs(text)
+  return durationMs ? Math.min(MAX_TTL_MS, Math.ceil(durationMs / 1000) * 1000) : undefined
 }
 
 export const TTL_SCHEMA = {
   type: 'string',
-  maxLength: 32,
-  pattern: `^(never|${DURATION})$`,
+  maxLength: MAX_TTL_LENGTH,
+  pattern: `^(never|${DURATION_PATTERN})$`,
+  // Zero could mean both "at once" and "never".
+  allOf: [{ pattern: 'never|[1-9]' }],
   description:
     'The time after which the virtual cluster is deleted with all its data, such as 72h, 7d or 1h30m, or never. The time counts from the creation, or from the last change of this field. A class supplies it only to new virtual clusters.',
 }
@@ -71,22 +75,45 @@ export function getCurrentExpiry({ metadata, spec, status }: Expiring): ExpirySt
   return isCurrent ? expiry : undefined
 }
 
+export interface ExtendOptions {
+  /**
+   * Counts the duration from now instead of adding it, so that repeated calls do not add up. A later expiry stays.
+   * @default false
+   */
+  readonly fromNow?: boolean
+}
+
+export interface Extension extends ExtendOptions {
+  readonly durationMs: number
+}
+
+/** Returns the value of the annotation and the resulting expiry. An overdue cluster gets the duration from `now`. */
+export function planExtension(
+  { metadata, spec: { ttl }, status }: Expiring,
+  { durationMs, fromNow = false }: Extension,
+  now: number,
+): { readonly keepUntil: string; readonly time: string } {
+  const recorded = status?.expiry
+  const end = recorded !== undefined && recorded.ttl === ttl ? Date.parse(recorded.time) : now + (parseTtl(ttl) ?? 0)
+  const kept = Date.parse(metadata.annotations?.[KEEP_UNTIL_ANNOTATION] ?? '') || 0
+  // The annotation is written even if the expiry is later: it ends a suspension, and outlasts a shorter `spec.ttl`.
+  const keepUntil = fromNow ? Math.max(kept, now + durationMs) : Math.max(now, end, kept) + durationMs
+  return { keepUntil: timestamp(keepUntil), time: timestamp(Math.max(end, keepUntil)) }
+}
+
 /**
- * Postpones the expiry, and returns its new time. An overdue cluster gets the duration from `now`.
+ * Postpones the expiry, and returns its new time. The spec stays unchanged, so a sleeping cluster does not wake.
  * @throws StatusError Conflict if the object has changed
  */
 export async function extendExpiry(
   client: Pick<Client, 'patch'>,
   object: Expiring,
-  durationMs: number,
+  extension: Extension,
   now: number,
 ): Promise<string> {
-  const { name, namespace, uid, resourceVersion, annotations } = object.metadata
-  const { ttl } = object.spec
-  const recorded = object.status?.expiry
-  const end = recorded !== undefined && recorded.ttl === ttl ? Date.parse(recorded.time) : now + (parseTtl(ttl) ?? 0)
-  const time = timestamp(Math.max(now, end, Date.parse(annotations?.[KEEP_UNTIL_ANNOTATION] ?? '') || 0) + durationMs)
-  const body = { metadata: { uid, resourceVersion, annotations: { [KEEP_UNTIL_ANNOTATION]: time } } }
+  const { name, namespace, uid, resourceVersion } = object.metadata
+  const { keepUntil, time } = planExtension(object, extension, now)
+  const body = { metadata: { uid, resourceVersion, annotations: { [KEEP_UNTIL_ANNOTATION]: keepUntil } } }
   await client.patch(resources.virtualclusters, name!, { type: 'merge', body }, { namespace: namespace! })
   return time
 }

@@ -1,7 +1,7 @@
 /** Validates `spec.init`, and resolves it into entries that are applied one by one. */
 import { createHash, createHmac } from 'node:crypto'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
-import { goDuration } from '../../machinery/duration.ts'
+import { parseDurationMs } from '../../machinery/duration.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { DEFAULT_CHART_TIMEOUT, DEFAULT_HELM_IMAGE, type InitChart, type InitSpec } from '../api/init.ts'
 import type { TextSource } from '../api/key-reference.ts'
@@ -86,7 +86,7 @@ function findProblem({
   if (isName && repo === undefined) return `repo: set the URL of the repository that has the chart ${chart}`
   if (!isName && repo !== undefined) return 'repo: it applies only if chart is a name; remove it'
   if (chart?.startsWith('oci://') === true && version === undefined) return 'version: an oci:// chart needs one'
-  const timeoutMs = goDuration(timeout) ?? 0
+  const timeoutMs = parseDurationMs(timeout) ?? 0
   return timeoutMs < 1000 || timeoutMs > MAX_TIMEOUT_MS
     ? 'timeout: write a duration from 1s to 1h, such as 5m'
     : undefined
@@ -130,7 +130,7 @@ export async function resolveContent(init: InitSpec, read: ReadText): Promise<In
       digest: computeDigest([chart, repo, version, archive, values]),
       spec,
       namespace: spec.namespace ?? 'default',
-      timeoutMs: goDuration(spec.timeout ?? DEFAULT_CHART_TIMEOUT)!,
+      timeoutMs: parseDurationMs(spec.timeout ?? DEFAULT_CHART_TIMEOUT)!,
       values,
       credentials: username === undefined ? undefined : { username, password: password! },
     })

@@ -1,6 +1,6 @@
 /** Validates `spec.sleep` and computes its times. Pure. */
 import { timestamp } from '../../machinery/codec/times.ts'
-import { goDuration } from '../../machinery/duration.ts'
+import { parseDurationMs } from '../../machinery/duration.ts'
 import { nextTime, parseSchedule } from '../../machinery/schedule/schedule.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
 import { InvalidSpecError } from '../api/errors.ts'
@@ -9,7 +9,7 @@ import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 
 /** Returns Infinity if the cluster never sleeps for being idle. */
 export function getIdleLimitMs({ afterIdle = '0' }: SleepSpec = {}): number {
-  return goDuration(afterIdle) || Infinity
+  return parseDurationMs(afterIdle) || Infinity
 }
 
 export function maySleep(sleep: SleepSpec | undefined): boolean {
@@ -19,7 +19,7 @@ export function maySleep(sleep: SleepSpec | undefined): boolean {
 /** @throws InvalidSpecError */
 export function validateSleep({ sleep, nodes = 'shared' }: Partial<VirtualClusterSpec>, now: number): void {
   if (sleep === undefined) return
-  if (sleep.afterIdle !== undefined && goDuration(sleep.afterIdle) === undefined)
+  if (sleep.afterIdle !== undefined && parseDurationMs(sleep.afterIdle) === undefined)
     throw new InvalidSpecError(
       `spec.sleep.afterIdle: "${sleep.afterIdle}" is not a duration; write one such as 30m or 2h`,
     )

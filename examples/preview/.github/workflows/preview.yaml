@@ -54,15 +54,16 @@ jobs:
           tenantry connect preview-base -- kubectl apply -f deploy
           tenantry connect preview-base -- kubectl set image deployment/shop shop="$IMAGE"
 
-      - name: Delete the previous preview
-        if: github.event_name == 'pull_request'
+      - name: Delete the preview
+        if: github.event.action == 'closed'
         run: tenantry delete "$NAME" --ignore-not-found
 
-      # The time to live removes the previews of abandoned pull requests.
-      - name: Create the preview
+      # The first push forks the base. Each later one keeps the preview for 72 hours, so only abandoned previews expire.
+      - name: Create or update the preview
         if: github.event_name == 'pull_request' && github.event.action != 'closed'
         run: |
-          tenantry fork preview-base "$NAME" --ttl 72h --labels preview=true
+          tenantry extend "$NAME" 72h --from-now ||
+            tenantry fork preview-base "$NAME" --ttl 72h --labels preview=true
           tenantry connect "$NAME" -- kubectl apply -f deploy
           tenantry connect "$NAME" -- kubectl set image deployment/shop shop="$IMAGE"
           tenantry connect "$NAME" -- kubectl rollout status deployment/shop --timeout 5m
