@@ -82,7 +82,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
 }
 
 export function ClusterActions({ row }: { row: ClusterRow }) {
-  const dialog = useSignal<'fork' | 'delete' | undefined>(undefined)
+  const dialog = useSignal<'fork' | 'extend' | 'delete' | undefined>(undefined)
   const reference = toReference(row)
   const shared = { onClose: () => (dialog.value = undefined), onLateError: showError }
   const fork = async ({ forkName = '', ttl, paused, volumes }: Record<string, string>) => {
@@ -90,6 +90,8 @@ export function ClusterActions({ row }: { row: ClusterRow }) {
     showOutcome(await send('fork', { ...reference, forkName, ...options }))
     location.hash = linkTo(row.namespace, forkName)
   }
+  const extend = async ({ duration = '', fromNow }: Record<string, string>) =>
+    showOutcome(await send('extend', { ...reference, duration, fromNow: fromNow !== undefined }))
   const remove = async ({ name }: Record<string, string>) => {
     if (name !== row.name) throw new Error(`type "${row.name}" to confirm`)
     showOutcome(await send('delete', reference))
@@ -107,6 +109,11 @@ export function ClusterActions({ row }: { row: ClusterRow }) {
       <button type="button" class="button" onClick={() => (dialog.value = 'fork')}>
         Fork
       </button>
+      {row.ttl !== undefined && (
+        <button type="button" class="button" onClick={() => (dialog.value = 'extend')}>
+          Extend
+        </button>
+      )}
       {row.paused || row.phase === 'Sleeping' ? (
         <Action key="resume" label="Resume" run={() => send('resume', reference)} disabled={row.phase === 'Pausing'} />
       ) : (
@@ -121,6 +128,18 @@ export function ClusterActions({ row }: { row: ClusterRow }) {
           <TtlField />
           <Check name="paused" label="Start no pods until it is resumed" />
           <Check name="volumes" label="Clone volumes where the storage has snapshots" />
+        </Dialog>
+      )}
+      {dialog.value === 'extend' && (
+        <Dialog title={`Extend ${row.name}`} action="Extend" onSubmit={extend} {...shared}>
+          <Field
+            label="Time"
+            name="duration"
+            required
+            placeholder="such as 24h or 7d"
+            hint="The deletion is postponed by this time."
+          />
+          <Check name="fromNow" label="Count from now instead of adding to the time left" />
         </Dialog>
       )}
       {dialog.value === 'delete' && (

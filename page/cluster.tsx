@@ -4,11 +4,12 @@ import { ClusterActions } from './actions.tsx'
 import { Charts } from './charts.tsx'
 import { Conditions, Isolation } from './conditions.tsx'
 import { Events } from './events.tsx'
+import { Manifest } from './manifest.tsx'
 import { Pods, Trouble } from './overview.tsx'
-import { Age, Command, Fact, State, TimeLeft } from './parts.tsx'
+import { Age, Command, Fact, Labels, State, TimeLeft, Urls } from './parts.tsx'
 import { Pod } from './pod.tsx'
 import { Quota } from './quota.tsx'
-import { chosen, chosenPod, clusters, describeAbsence, detail, host, linkTo, pods } from './state.ts'
+import { chosen, chosenPod, clusters, describeAbsence, describeState, detail, host, linkTo, pods } from './state.ts'
 import { order, Table, type Column } from './table.tsx'
 import { bytes, cores, seconds } from './units.ts'
 import { Unsynced } from './unsynced.tsx'
@@ -28,12 +29,17 @@ export function Cluster() {
       <section class="head">
         <div class="heading">
           <h1>
-            {row.name} <State phase={row.phase} />
+            {row.name} <State phase={describeState(row)} />
           </h1>
           {host.value?.allowsChanges === true && <ClusterActions key={row.uid} row={row} />}
         </div>
         <Trouble row={row} />
         <dl>
+          {row.urls !== undefined && (
+            <Fact name="URLs">
+              <Urls urls={row.urls} />
+            </Fact>
+          )}
           <Fact name="Namespace">{row.namespace}</Fact>
           {row.endpoint !== undefined && (
             <Fact name="API server">
@@ -58,6 +64,12 @@ export function Cluster() {
               <TimeLeft {...row} />
             </Fact>
           )}
+          {row.sleep !== undefined && <Fact name="Sleeps">{row.sleep}</Fact>}
+          {row.labels.length > 0 && (
+            <Fact name="Labels">
+              <Labels labels={row.labels} />
+            </Fact>
+          )}
           {row.source !== undefined && <Fact name="Fork of">{row.source}</Fact>}
           <Fact name="Engine">{row.engine}</Fact>
           <Fact name="Placement">{row.placement}</Fact>
@@ -76,6 +88,7 @@ export function Cluster() {
       <Events of={id} />
       <Conditions />
       <Isolation />
+      <Manifest key={row.uid} row={row} />
     </>
   )
 }

@@ -3,8 +3,8 @@ import type { ClusterRow, Used } from '../src/ui/contract.ts'
 import { CreateButton } from './actions.tsx'
 import { Charts } from './charts.tsx'
 import { Events } from './events.tsx'
-import { Age, Bar, Command, State, TimeLeft } from './parts.tsx'
-import { clusters, host, search, findClusterProblem } from './state.ts'
+import { Age, Bar, Command, Labels, State, TimeLeft, Urls } from './parts.tsx'
+import { clusters, countUnsynced, describeState, describeUnsynced, host, search, findClusterProblem } from './state.ts'
 import { order, Table, type Column } from './table.tsx'
 import { bytes, cores, seconds, wholeCores } from './units.ts'
 
@@ -43,7 +43,9 @@ function Tiles() {
   const sum = (of: (row: ClusterRow) => number) => all.reduce((total, row) => total + of(row), 0)
   const [running, waiting, failed] = [sum((row) => row.running), sum((row) => row.waiting), sum((row) => row.failed)]
   const wrong = all.filter((row) => findClusterProblem(row) !== undefined).length
-  const serving = all.filter((row) => row.phase === 'Running').length
+  const serving = all.filter((row) => row.isReady).length
+  const unsynced = sum(countUnsynced)
+  const where = by.value === undefined ? 'listed first below' : 'see the table'
   const { metrics = false, capacity = { cpu: 0, memory: 0 } } = host.value ?? {}
   const amount = (what: keyof Used) => sum((row) => (metrics ? row.used : row.requested)?.[what] ?? 0)
   const how = metrics ? 'in use' : 'requested'
@@ -86,7 +88,7 @@ function Tiles() {
       <Tile
         name="Need attention"
         value={wrong}
-        note={wrong === 0 ? 'all healthy' : by.value === undefined ? 'listed first below' : 'see the table'}
+        note={wrong === 0 ? 'all healthy' : unsynced > 0 ? describeUnsynced(unsynced) : where}
         alarm={wrong > 0}
         of={all.length}
         pieces={[['failed', wrong]]}
@@ -124,7 +126,7 @@ const by = order()
 
 const first: readonly Column<ClusterRow>[] = [
   { name: 'Name', by: (row) => row.name, plain: true, cell: (row) => <Name row={row} /> },
-  { name: 'State', by: (row) => row.phase, plain: true, cell: (row) => <State phase={row.phase} /> },
+  { name: 'State', by: describeState, plain: true, cell: (row) => <State phase={describeState(row)} /> },
   {
     name: 'Pods',
     descending: true,
@@ -182,11 +184,17 @@ const requestedColumns = [...first, ...amounts('requested'), ...last]
 
 const idOf = ({ namespace, name }: ClusterRow): string => `${namespace}/${name}`
 
+/** Every word must occur. A word with `=` must be a whole label, so that `pr=1` does not find `pr=17`. */
+function matchesSearch(row: ClusterRow, wanted: string): boolean {
+  const labels = row.labels.map((label) => label.toLowerCase())
+  const problem = findClusterProblem(row) ?? row.problem
+  const text = [idOf(row), describeState(row), row.className, problem, ...labels].join(' ').toLowerCase()
+  return wanted.split(/[\s,]+/).every((word) => (/=./.test(word) ? labels.includes(word) : text.includes(word)))
+}
+
 function Clusters() {
   const wanted = search.value.trim().toLowerCase()
-  const found = clusters.value.filter((row) =>
-    `${idOf(row)} ${row.phase} ${row.problem ?? ''}`.toLowerCase().includes(wanted),
-  )
+  const found = clusters.value.filter((row) => matchesSearch(row, wanted))
   return (
     <section class="card">
       <div class="title">
@@ -197,6 +205,7 @@ function Clusters() {
           type="search"
           id="search"
           placeholder="Search ( / )"
+          title="Search by name, state, class or label, such as pr=17"
           aria-label="Search virtual clusters"
           value={search.value}
           onInput={(event) => (search.value = event.currentTarget.value)}
@@ -221,6 +230,8 @@ function Clusters() {
 const Name = ({ row }: { row: ClusterRow }) => (
   <>
     <a href={`#${encodeURIComponent(idOf(row))}`}>{row.name}</a> <span class="quiet">{row.namespace}</span>
+    {row.urls !== undefined && <Urls urls={row.urls} limit={1} />}
+    {row.labels.length > 0 && <Labels labels={row.labels} />}
     <Trouble row={row} />
   </>
 )

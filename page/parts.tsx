@@ -2,17 +2,15 @@
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import type { ClusterRow } from '../src/ui/contract.ts'
-import { host, now } from './state.ts'
+import { host, now, STOPPED_PHASES } from './state.ts'
 import { age } from './units.ts'
 
 const GOOD = new Set(['Running', 'Succeeded'])
-const BAD = new Set(['Failed', 'Unknown'])
-/** Phases that the user requested, which are shown in a neutral colour. */
-const NEUTRAL = new Set(['Sleeping', 'Pausing', 'Paused'])
+const BAD = new Set(['Failed', 'Unknown', 'Not ready'])
 
 export function State({ phase, problem }: { phase: string; problem?: boolean }) {
   const how =
-    BAD.has(phase) || problem === true ? 'bad' : GOOD.has(phase) ? 'good' : NEUTRAL.has(phase) ? 'calm' : 'soon'
+    BAD.has(phase) || problem === true ? 'bad' : GOOD.has(phase) ? 'good' : STOPPED_PHASES.has(phase) ? 'calm' : 'soon'
   return <span class={`state ${how}`}>{phase}</span>
 }
 
@@ -33,6 +31,29 @@ export function TimeLeft({ ttl }: Pick<ClusterRow, 'ttl'>) {
     </span>
   )
 }
+
+/** Links to the first `limit` URLs of a virtual cluster. A tenant has chosen them, so their pages learn nothing of this one. */
+export function Urls({ urls, limit = Infinity }: { urls: NonNullable<ClusterRow['urls']>; limit?: number }) {
+  const shown = urls.shown.filter((url) => /^https?:\/\//.test(url)).slice(0, limit)
+  return (
+    <div class="urls">
+      {shown.map((url) => (
+        <a key={url} href={url} target="_blank" rel="noopener noreferrer" onClick={(event) => event.stopPropagation()}>
+          {url.replace(/\/$/, '')}
+        </a>
+      ))}
+      {urls.total > shown.length && <span class="quiet">and {urls.total - shown.length} more</span>}
+    </div>
+  )
+}
+
+export const Labels = ({ labels }: Pick<ClusterRow, 'labels'>) => (
+  <div class="labels">
+    {labels.map((label) => (
+      <span key={label}>{label}</span>
+    ))}
+  </div>
+)
 
 /** A stacked bar. The `kind` of each segment is its CSS class. */
 export function Bar({ of, pieces }: { of: number; pieces: readonly (readonly [kind: string, size: number])[] }) {

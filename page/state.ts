@@ -5,6 +5,9 @@ import { storeToken } from './token.ts'
 
 type All = { readonly [table in keyof Rows]: ReadonlyMap<string, Rows[table]> }
 
+/** The phases that the user has requested. */
+export const STOPPED_PHASES: ReadonlySet<string> = new Set(['Sleeping', 'Pausing', 'Paused'])
+
 // The route is read from the address, which must no longer hold the token.
 storeToken()
 
@@ -53,16 +56,28 @@ function sortRows<Row extends ClusterRow | PodRow>(
 }
 
 /** Returns why a virtual cluster needs attention. Being paused is intentional and does not count. */
-export function findClusterProblem({ phase, problem, podProblems, quota = [] }: ClusterRow): string | undefined {
-  if (problem !== undefined)
-    return phase === 'Paused' || phase === 'Pausing' || phase === 'Sleeping' ? undefined : problem
-  if (podProblems === undefined) {
-    const full = quota.filter((row) => row.full).map(({ resource, used, limit }) => `${resource} ${used!} of ${limit}`)
-    return full.length === 0 ? undefined : `Quota is full: ${full.join(', ')}`
-  }
-  const { count, first } = podProblems
-  return count === 1 ? first : `${first} (and ${count - 1} more)`
+export function findClusterProblem(row: ClusterRow): string | undefined {
+  const { phase, problem, podProblems, quota = [] } = row
+  if (problem !== undefined) return STOPPED_PHASES.has(phase) ? undefined : problem
+  const unsynced = countUnsynced(row)
+  const full = quota.filter((one) => one.full).map(({ resource, used, limit }) => `${resource} ${used!} of ${limit}`)
+  const { count = 0, first } = podProblems ?? {}
+  const problems = [
+    unsynced > 0 && describeUnsynced(unsynced),
+    count > 1 ? `${first!} (and ${count - 1} more)` : first,
+    count === 0 && full.length > 0 && `Quota is full: ${full.join(', ')}`,
+  ]
+  return problems.filter(Boolean).join('; ') || undefined
 }
+
+/** The count of a stopped cluster dates from before the stop. */
+export const countUnsynced = ({ phase, unsynced = 0 }: ClusterRow): number => (STOPPED_PHASES.has(phase) ? 0 : unsynced)
+
+export const describeUnsynced = (count: number): string => `${count} ${count === 1 ? 'object' : 'objects'} not synced`
+
+/** The phase, unless that would hide that the cluster is not Ready. */
+export const describeState = ({ phase, isReady }: ClusterRow): string =>
+  phase === 'Running' && !isReady ? 'Not ready' : phase
 
 /** Describes a pod whose host pod is not known. */
 export const describeAbsence = (): string => (host.value?.hidden.includes('pods') === true ? 'unknown' : 'not synced')

@@ -31,6 +31,10 @@ const TTL: Field = {
   optional: true,
   accepts: (value) => typeof value === 'string' && (value === 'never' || parseTtl(value) !== undefined),
 }
+const DURATION: Field = {
+  expected: 'a time such as 24h, 7d or 1h30m',
+  accepts: (value) => typeof value === 'string' && parseTtl(value) !== undefined,
+}
 const FLAG: Field = { expected: 'true or false', optional: true, accepts: (value) => typeof value === 'boolean' }
 const CLUSTER: Fields = { namespace: NAME, name: NAME, uid: { ...TEXT, optional: false } }
 const POD: Fields = { ...CLUSTER, podNamespace: NAME, pod: NAME }
@@ -38,6 +42,7 @@ const POD: Fields = { ...CLUSTER, podNamespace: NAME, pod: NAME }
 const QUERY_FIELDS: Readonly<Record<keyof Queries, Fields>> = {
   listClasses: {},
   listUnsynced: CLUSTER,
+  getManifest: CLUSTER,
   getPod: POD,
   readLogs: { ...POD, container: NAME, previous: FLAG },
   explainPod: POD,
@@ -45,6 +50,7 @@ const QUERY_FIELDS: Readonly<Record<keyof Queries, Fields>> = {
 const CHANGE_FIELDS: Readonly<Record<keyof Changes, Fields>> = {
   create: { namespace: NAME, name: NAME, className: TEXT, engine: TEXT, kubernetesVersion: TEXT, ttl: TTL },
   fork: { ...CLUSTER, forkName: NAME, ttl: TTL, paused: FLAG, volumes: FLAG },
+  extend: { ...CLUSTER, duration: DURATION, fromNow: FLAG },
   pause: CLUSTER,
   resume: CLUSTER,
   delete: CLUSTER,

@@ -52,6 +52,10 @@ export interface ClusterRow {
   readonly namespace: string
   readonly name: string
   readonly phase: string
+  /** Whether the condition Ready is True. The phase is Running even while the initial content is missing. */
+  readonly isReady: boolean
+  /** Each as `key=value`. */
+  readonly labels: readonly string[]
   readonly endpoint?: string
   readonly engine: string
   /** Whether kube-apiserver serves the cluster. @default false */
@@ -63,6 +67,12 @@ export interface ClusterRow {
   readonly paused: boolean
   /** `expires` is absent until the manager has reported it. `suspended` is why the cluster is not deleted then. */
   readonly ttl?: { readonly duration: string; readonly expires?: number; readonly suspended?: string }
+  /** When the cluster goes to sleep, in words. */
+  readonly sleep?: string
+  /** The http and https URLs of its Ingresses and HTTPRoutes on the host. `total` includes those that were cut off. */
+  readonly urls?: { readonly shown: readonly string[]; readonly total: number }
+  /** The number of objects that are not on the host, or whose latest change is not. @default 0 */
+  readonly unsynced?: number
   /** `namespace/name` of the source of a fork. */
   readonly source?: string
   /** The numbers of pods on the host, by phase. */
@@ -76,7 +86,7 @@ export interface ClusterRow {
   readonly version?: string
   /** The approximate sync latency of recent changes, in seconds. */
   readonly wait?: number
-  /** The message of the first condition that is False. */
+  /** The message of Ready if that is False, else of the first condition that is. */
   readonly problem?: string
   /** The number of host pods with a problem, and the problem of the first one. */
   readonly podProblems?: { readonly count: number; readonly first: string }
@@ -194,6 +204,8 @@ export interface Queries {
   listClasses(request: object): Promise<{ readonly classes: readonly string[] }>
   /** `total` exceeds the number of rows if the list was cut off. */
   listUnsynced(request: ClusterReference): Promise<{ readonly rows: readonly UnsyncedRow[]; readonly total: number }>
+  /** Returns the VirtualCluster as YAML. */
+  getManifest(request: ClusterReference): Promise<Text>
   getPod(request: PodReference): Promise<PodDetail>
   readLogs(request: PodReference & { readonly container: string; readonly previous?: boolean }): Promise<Text>
   explainPod(request: PodReference): Promise<Text>
@@ -215,6 +227,11 @@ export interface ForkRequest extends ClusterReference {
   readonly volumes?: boolean
 }
 
+export interface ExtendRequest extends ClusterReference {
+  readonly duration: string
+  readonly fromNow?: boolean
+}
+
 export interface Outcome {
   /** What the user should know although the request has succeeded. */
   readonly warnings: readonly string[]
@@ -224,6 +241,7 @@ export interface Outcome {
 export interface Changes {
   create(request: NewCluster): Promise<Outcome>
   fork(request: ForkRequest): Promise<Outcome>
+  extend(request: ExtendRequest): Promise<Outcome>
   pause(request: ClusterReference): Promise<Outcome>
   resume(request: ClusterReference): Promise<Outcome>
   delete(request: ClusterReference): Promise<Outcome>

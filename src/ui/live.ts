@@ -17,6 +17,7 @@ import { toAmounts, fetchPodUsage, getRequests, sumAmounts, type Measured } from
 import { findProblem, stateOf } from './pod.ts'
 import { computeShare, listQuotaUsage } from './quota.ts'
 import { TenantWatch, type OpenTenant } from './tenant-watch.ts'
+import { listUrls } from './urls.ts'
 import { groupWarnings, isResolved, summarizeEvent } from './warnings.ts'
 
 export interface LiveOptions {
@@ -44,8 +45,10 @@ const UNWATCHED_ROUNDS = 6
 const HOST_TIMEOUT_MS = 5000
 /** Only the newest events are shown. */
 const MAX_EVENTS = 200
+/** Per virtual cluster. The page reports how many more there are. */
+const MAX_URLS = 20
 const TERMINAL_PHASES: ReadonlySet<unknown> = new Set(['Succeeded', 'Failed'])
-/** Indexes host pods by `namespace/name` of their virtual cluster. */
+/** Indexes host objects by `namespace/name` of their virtual cluster. */
 const CLUSTER_INDEX = 'cluster'
 
 export class LiveState {
@@ -54,6 +57,9 @@ export class LiveState {
   readonly #pods: Informer
   readonly #nodes: Informer
   readonly #events: Informer
+  readonly #ingresses: Informer
+  readonly #routes: Informer
+  readonly #gateways: Informer
   readonly #hidden: readonly string[]
   readonly #listeners = new Set<() => void>()
   readonly #history = new UsageHistory()
@@ -69,8 +75,12 @@ export class LiveState {
     this.#pods = informers.pods
     this.#nodes = informers.nodes
     this.#events = informers.events
+    this.#ingresses = informers.ingresses
+    this.#routes = informers.routes
+    this.#gateways = informers.gateways
     this.#hidden = informers.hidden
-    this.#pods.addIndex(CLUSTER_INDEX, ({ metadata }) => [metadata.annotations?.[annotations.cluster] ?? ''])
+    for (const informer of [this.#pods, this.#ingresses, this.#routes])
+      informer.addIndex(CLUSTER_INDEX, ({ metadata }) => [metadata.annotations?.[annotations.cluster] ?? ''])
   }
 
   static async start(options: LiveOptions): Promise<LiveState> {
@@ -80,7 +90,15 @@ export class LiveState {
   }
 
   async #start(): Promise<void> {
-    const informers = [this.#clusters, this.#pods, this.#nodes, this.#events]
+    const informers = [
+      this.#clusters,
+      this.#pods,
+      this.#nodes,
+      this.#events,
+      this.#ingresses,
+      this.#routes,
+      this.#gateways,
+    ]
     await Promise.all(informers.map((informer) => informer.ready()))
     for (const informer of informers) informer.onEvent(() => this.#changed())
     await this.#measure()
@@ -188,7 +206,13 @@ export class LiveState {
     const count = (...phases: string[]) =>
       pods.filter((pod) => phases.includes(pod['status']?.phase ?? 'Pending')).length
     const { status, spec, metadata } = object
-    const wrong = status?.conditions?.find((condition) => condition.status === 'False')
+    const unmet = status?.conditions?.filter((condition) => condition.status === 'False') ?? []
+    const wrong = unmet.find(({ type }) => type === 'Ready') ?? unmet[0]
+    const urls = listUrls({
+      ingresses: this.#ingresses.byIndex(CLUSTER_INDEX, id),
+      routes: this.#routes.byIndex(CLUSTER_INDEX, id),
+      getGateway: (namespace, name) => this.#gateways.get(namespace, name),
+    })
     const wait = status?.waitMilliseconds
     const used = this.#usedBy(pods)
     const podProblems = summarizePodProblems(pods)
@@ -215,6 +239,8 @@ export class LiveState {
       ...(used !== undefined && { used }),
       ...(wait !== undefined && { wait: wait / 1000 }),
       ...(wrong !== undefined && { problem: wrong.message }),
+      ...(urls.length > 0 && { urls: { shown: urls.slice(0, MAX_URLS), total: urls.length } }),
+      ...(status?.unsyncedObjects !== undefined && { unsynced: status.unsyncedObjects }),
       ...(podProblems !== undefined && { podProblems }),
       ...(status?.store !== undefined && {
         store: { ...status.store, share: computeShare(status.store.used, status.store.limit) },

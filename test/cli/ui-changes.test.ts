@@ -35,7 +35,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
   /** Asserts that nothing scrolls sideways on a phone or a desktop. */
   async function checkLayout(name) {
     const folder = process.env['TENANTRY_PICTURES']
-    for (const width of [390, 1280]) {
+    for (const width of [375, 1280]) {
       await page.setViewportSize({ width, height: 800 })
       for (const colorScheme of folder === undefined ? [] : ['dark', 'light']) {
         await page.emulateMedia({ colorScheme })
@@ -149,6 +149,11 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     // The unschedulable pod does not count.
     await region('Usage over time').getByRole('img', { name: 'CPU requested: between 0 and 500m' }).waitFor()
     await checkLayout('cluster')
+    await show('')
+    await page.locator('.tile.alarm').getByText('2 objects not synced').waitFor()
+    await page.getByRole('row', { name: /^shop .*2 objects not synced/ }).waitFor()
+    await show('tenantry/shop')
+    await ingress.waitFor()
     await tenant.delete(resources.ingresses, 'front', at)
     await click('Check again')
     await ingress.waitFor({ state: 'detached' })
@@ -263,6 +268,77 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     assert.deepEqual(pageErrors, [])
   })
 
+  test('shows a cluster that is not Ready as such, and searches labels and classes', async () => {
+    const metadata = { name: 'broken', labels: { preview: 'true', pr: '17' } }
+    const spec = {
+      init: { manifests: [{ inline: '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {in/valid: a}}' }] },
+      sleep: { afterIdle: '1d' },
+    }
+    await host.create(resources.virtualclusters, { metadata, spec }, onHost)
+    await page.getByRole('row', { name: /^broken .*pr=17.*in\/valid.* Not ready/ }).waitFor()
+    await page.locator('.tile', { hasText: 'Virtual clusters' }).getByText('1 running').waitFor()
+    await checkLayout('not-ready')
+    const searches = { 'pr=17 preview': 'broken', team: 'shop', 'pr=1': '', 'not ready': 'broken', '': 'broken,shop' }
+    for (const [words, expected] of Object.entries(searches)) {
+      await page.getByRole('searchbox').fill(words)
+      const names = page.locator('table').first().locator('td:first-child > a[href^="#"]')
+      const listNames = async () =>
+        (await page.getByText('Nothing found.').isVisible()) ? '' : (await names.allTextContents()).join()
+      await eventually(`"${words}" finds "${expected}"`, async () => (await listNames()) === expected)
+    }
+    await show('tenantry/broken')
+    await heading('broken Not ready')
+    await page.getByText('after 1d idle').waitFor()
+    assert.equal(await page.getByRole('button', { name: 'Extend' }).count(), 0)
+    await page.getByText('Settings and rules as YAML').click()
+    await page.locator('pre').getByText('afterIdle: 1d').waitFor()
+    await checkLayout('manifest')
+    await host.delete(resources.virtualclusters, 'broken', onHost)
+  })
+
+  test('links to the host names that an Ingress has on the host', async () => {
+    await host.create(resources.ingressclasses, {
+      metadata: { name: 'public' },
+      spec: { controller: 'example.com/ingress' },
+    })
+    const patches = [
+      { kind: 'Ingress', path: 'spec.rules[*].host', expression: "value + '.' + cluster.name + '.apps.example'" },
+    ]
+    const body = { spec: { rules: { ingressClasses: ['public'], patches } } }
+    await host.patch(resources.virtualclusterclasses, 'team', { type: 'merge', body })
+    const spec = { ingressClassName: 'public', rules: [{ host: 'web' }, { host: 'api' }] }
+    await tenant.create(resources.ingresses, { metadata: { name: 'web' }, spec }, at)
+    await show('')
+    await page.getByRole('row', { name: /^shop .*http:\/\/api\.shop\.apps\.example and 1 more/ }).waitFor()
+    await checkLayout('overview-urls')
+    await show('tenantry/shop')
+    const url = page.getByRole('link', { name: 'http://web.shop.apps.example' })
+    assert.deepEqual(
+      [await url.getAttribute('href'), await url.getAttribute('rel')],
+      ['http://web.shop.apps.example/', 'noopener noreferrer'],
+    )
+    await checkLayout('urls')
+    await tenant.delete(resources.ingresses, 'web', at)
+    await url.waitFor({ state: 'detached' })
+  })
+
+  test('extends a time to live, by a time and from now', async () => {
+    await show('tenantry/shop')
+    for (const [duration, fromNow, left] of [
+      ['6h', false, /^4[12]h left$/],
+      ['47h', true, /^4[67]h left$/],
+    ]) {
+      await click('Extend')
+      await page.getByRole('dialog').getByRole('textbox').fill(duration)
+      await page.getByLabel('Count from now').setChecked(fromNow)
+      if (fromNow) await checkLayout('extend')
+      await click('Extend', page.getByRole('dialog'))
+      await page.getByText(left).waitFor()
+      await page.getByRole('dialog').waitFor({ state: 'detached' })
+    }
+    assert.deepEqual(pageErrors, [])
+  })
+
   test('rejects other sites, other host names, a cookie without the token, and invalid requests', async () => {
     const { send, own } = await signIn(link)
     const shop = await refer('shop')
@@ -282,6 +358,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     assert.match(await send('create', { ...onHost, name: 'a', set: 'x' }), /^400 .*unknown field/)
     assert.match(await send('create', { ...onHost, name: 'a', ttl: 'x'.repeat(5000) }), /^400 .*at most/)
     assert.match(await send('create', { ...onHost, name: 'a', kubernetesVersion: 'v1.20' }), /a release from v1\.31/)
+    assert.match(await send('extend', { ...shop, duration: 'never' }), /^400 .*duration is/)
     assert.match(await send('constructor', {}), /^404 /)
 
     // The browser sends the cookie along with a request from another port of this machine.
@@ -340,6 +417,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     const changes = {
       create: { ...onHost, name: 'new' },
       fork: { ...shop, forkName: 'new' },
+      extend: { ...shop, duration: '1h' },
       pause: shop,
       resume: shop,
       delete: shop,
@@ -353,7 +431,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     assert.match(await readOnly.send('readLogs', logs), /^200 /)
     assert.match(await viewer.send('readLogs', logs), /^422 .*secrets.*forbidden/)
     await page.goto(links[1])
-    await page.getByText('You may not list virtualclusters, pods, nodes, events in the whole host').waitFor()
+    await page.getByText('You may not list virtualclusters, pods, nodes, events, ingresses in the whole host').waitFor()
     await page.getByRole('link', { name: 'shop' }).click()
     await page.getByText(/^Only pods on the host are shown: .*forbidden/).waitFor()
     await click('Pause')

@@ -71,7 +71,7 @@ test('the page', { skip }, async () => {
     assert.equal(await outside(), 0)
     await page.setViewportSize({ width: 1280, height: 800 })
 
-    await page.getByText(/^Pod default\/big: Unschedulable: /).waitFor()
+    await page.getByText(/^1 object not synced; Pod default\/big: Unschedulable: /).waitFor()
     const names = () => page.locator('table').first().locator('td:first-child a').allTextContents()
     assert.deepEqual(await names(), ['team-a', 'team-b'])
     for (let i = 0; i < 2; i++) await page.getByRole('button', { name: 'Name' }).click()

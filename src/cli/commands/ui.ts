@@ -23,7 +23,7 @@ export const command: Command = {
     'allow-changes': {
       type: 'boolean',
       description:
-        'let the page create, fork, pause, resume and delete virtual clusters and download kubeconfigs, with your permissions',
+        'let the page create, fork, extend, pause, resume and delete virtual clusters and download kubeconfigs, with your permissions',
       default: 'read-only',
     },
     'no-open': { type: 'boolean', description: 'print the link without opening a browser' },

@@ -1,8 +1,10 @@
 /** The changes that the dashboard can make. Each runs the code of the command of the same name. */
 import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
+import { parseTtl } from '../../manager/api/ttl.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { deleteOne } from '../../operations/deletion.ts'
+import { extendCluster, hasTtl } from '../../operations/expiry.ts'
 import { waitUntilForked } from '../../operations/fork.ts'
 import { waitUntilRunning } from '../../operations/readiness.ts'
 import type { Changes, ClusterReference, Outcome } from '../../ui/contract.ts'
@@ -52,6 +54,11 @@ export function createChanges(shared: OpenHost): Changes {
         const object = buildFork(input, cluster, source.namespace)
         await submit(host, object)
         return { warnings: await describeFork(host, await waitUntilForked(host, object, TIMEOUT_SECONDS), cluster) }
+      }),
+    extend: ({ duration, fromNow = false, ...reference }) =>
+      change('extend', reference, async (host, cluster) => {
+        const message = await extendCluster(host, reference, { durationMs: parseTtl(duration)!, fromNow })
+        return hasTtl(cluster) ? DONE : { warnings: [message] }
       }),
     pause: (reference) => setPaused(reference, true),
     resume: (reference) => setPaused(reference, false),

@@ -50,6 +50,12 @@ export function createQueries(shared: OpenHost): Queries {
             : await listUnsyncedObjects(await buildExplainOptions(host, tenant, cluster))
         return { rows: all.slice(0, MAX_UNSYNCED_ROWS), total: all.length }
       }),
+    getManifest: (reference) =>
+      runRequest(shared, `cannot read virtual cluster "${reference.name}"`, async (host) => {
+        const cluster = await getReferenced(host, reference)
+        const { managedFields: _, ...metadata } = cluster.metadata
+        return { text: formatYaml({ ...cluster, metadata }) }
+      }),
     getPod: ({ podNamespace, pod, ...reference }) =>
       query(`cannot read pod "${pod}"`, reference, async (tenant) => {
         const object = await tenant.get(resources.pods, pod, { namespace: podNamespace })
