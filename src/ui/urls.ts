@@ -1,5 +1,6 @@
 /** Derives the URLs of a virtual cluster from its host objects, which have the host names that patches result in. */
 import type { KubeObject } from '../machinery/object.ts'
+import type { IngressSpec } from '../machinery/types/kinds.ts'
 
 export interface Published {
   readonly ingresses: readonly KubeObject[]
@@ -7,14 +8,6 @@ export interface Published {
   readonly routes: readonly KubeObject[]
   /** Returns undefined if the Gateway is missing, or if the user may not read it. */
   readonly getGateway: (namespace: string, name: string) => KubeObject | undefined
-}
-
-interface IngressSpec {
-  readonly rules?: readonly {
-    readonly host?: string
-    readonly http?: { readonly paths?: readonly { readonly path?: string }[] }
-  }[]
-  readonly tls?: readonly { readonly hosts?: readonly string[] }[]
 }
 
 interface RouteSpec {

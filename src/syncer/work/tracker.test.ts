@@ -56,6 +56,17 @@ test('PendingTracker reports queued, hanging and delayed work within 4 seconds, 
   assert.equal(timers.size, 0)
 })
 
+test('PendingTracker lists rejected work at once and delayed work once it is reported, until it succeeds', async () => {
+  const { tracker, advance, run } = setUp()
+  run('rejected', REJECTED)
+  run('delayed', delayed('later'))
+  tracker.noteQueued('t', 'queued', 'queued')
+  assert.deepEqual([...tracker.listBlocked('t')], ['rejected'])
+  await advance(4000)
+  run('rejected', 'created')
+  assert.deepEqual([...tracker.listBlocked('t')], ['delayed'])
+})
+
 test('PendingTracker reports nothing for a delay that passes, and forgets the work', async () => {
   const { tracker, timers, reports, advance, run } = setUp()
   run('a', delayed('later'))
