@@ -121,6 +121,20 @@ for (const placement of ['namespaces', 'single'] as const)
       return items.some((one) => one['reason'] === 'Issued' && one['involvedObject'].name === 'web')
     })
 
+    // The Secret is mirrored, so a change of it would be rejected if it passed this policy.
+    const rule = { operations: ['UPDATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['secrets'] }
+    const expression = "Object{metadata: Object.metadata{labels: {'altered': 'yes'}}}"
+    const policy = {
+      matchConstraints: { resourceRules: [rule] },
+      mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }],
+      reinvocationPolicy: 'Never',
+    }
+    await client.create(resources.mutatingadmissionpolicies, { metadata: { name: 'label' }, spec: policy })
+    await client.create(resources.mutatingadmissionpolicybindings, {
+      metadata: { name: 'label' },
+      spec: { policyName: 'label' },
+    })
+
     // Changed, without a word in the status.
     const rotate = (key: string) =>
       host.client.patch(
@@ -136,6 +150,7 @@ for (const placement of ['namespaces', 'single'] as const)
       })
     await rotate('rotated')
     await waitForKey('rotated')
+    await client.delete(resources.mutatingadmissionpolicies, 'label')
 
     // Labels and annotations follow the host's; those that the tenant has added stay.
     const relabel = (of: Client, name: string, place: { namespace: string }, labels: object) =>

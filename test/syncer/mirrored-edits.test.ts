@@ -80,6 +80,24 @@ test('a mirrored volume accepts its policy and metadata, and rejects the rest', 
   await client.update(volumes, changed)
 })
 
+test('a write of a controller is judged as that of the tenant once a policy of the tenant has changed it', async (t) => {
+  const rule = { operations: ['UPDATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['persistentvolumes'] }
+  const expression = "[JSONPatch{op: 'add', path: '/spec/capacity/storage', value: object.metadata.labels.size}]"
+  const metadata = { name: 'resize' }
+  const spec = {
+    matchConstraints: { resourceRules: [rule] },
+    mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }],
+    reinvocationPolicy: 'Never',
+  }
+  await client.create(resources.mutatingadmissionpolicies, { metadata, spec })
+  await client.create(resources.mutatingadmissionpolicybindings, { metadata, spec: { policyName: metadata.name } })
+  t.after(() => client.delete(resources.mutatingadmissionpolicies, metadata.name))
+  const label = (size) =>
+    tenant.client.patch(volumes, volume, { type: 'merge', body: { metadata: { labels: { size } } } })
+  await assert.rejects(label('1'), /spec\.capacity is mirrored/)
+  await label('1Gi')
+})
+
 test('a volume that the tenant creates cannot pass for a mirrored one', async () => {
   const { metadata, spec } = await client.get(volumes, volume)
   const copy = {

@@ -3,7 +3,7 @@
  * built-in plug-ins see the change. Each policy and webhook opts in through its `reinvocationPolicy`.
  */
 export class Reinvocation {
-  /** Whether a webhook or policy changed the object in the first run. */
+  /** Whether a webhook or policy changed the object. */
   wanted = false
   /** This is the second run. */
   again = false
@@ -16,6 +16,10 @@ export class Reinvocation {
     return memory
   }
 }
+
+/** Whether a webhook or policy has changed the object. The tenant controls both, so such a write has no privilege of the engine. */
+export const isAlteredByTenant = (request: { readonly reinvocation?: Reinvocation } | undefined): boolean =>
+  request?.reinvocation?.wanted === true
 
 /** Tracks which of a plug-in's webhooks or policies are reinvoked: those after which the object changed. */
 export class ReinvocationTracker {

@@ -3,6 +3,7 @@
  * copies up to date. The Secret and its copy are garbage-collected with the object.
  */
 import { ignoreNotFound } from '../../client/errors.ts'
+import { exemptWrites } from '../../client/middleware/acting.ts'
 import { resources } from '../../client/resources.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { apiVersionOf, type KubeObject, type OwnerReference, type StringMap } from '../../machinery/object.ts'
@@ -89,7 +90,7 @@ export async function copyGeneratedSecrets(
       [annotations.revision]: hostObject.metadata.resourceVersion!,
       [SOURCE_VERSION_ANNOTATION]: secret.metadata.resourceVersion!,
     }
-    const { client } = session.tenant
+    const client = exemptWrites(session.tenant.client)
     if (existing === undefined) {
       const metadata = { name, namespace, labels, annotations: copyAnnotations, ownerReferences: [ownedBy(object)] }
       const { type, data }: Secret = secret

@@ -10,6 +10,7 @@ import { warn } from '../../registry/core.ts'
 import { HOST_SERVICE_VIEW, mirrorsHostService } from '../../registry/services/host-service.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import { admissionDenied } from '../errors.ts'
+import { isAlteredByTenant } from '../reinvocation.ts'
 import { findChangedField } from './fields.ts'
 import { checkNodeUpdate } from './nodes.ts'
 import {
@@ -23,7 +24,7 @@ import {
 /** The annotations by which a class is the default. The host decides them. */
 const DEFAULT_CLASS_ANNOTATION = /\.kubernetes\.io\/is-default-class$/
 
-const isInternal = ({ call }: AdmissionRequest): boolean => isEngine(call.user)
+const isInternal = (request: AdmissionRequest): boolean => isEngine(request.call.user) && !isAlteredByTenant(request)
 
 /** The rule `fromHost` marks its objects with a label, and all other mirrored objects have an annotation. */
 const isFromHost = ({ metadata }: KubeObject): boolean => metadata.labels?.[VIEW_ANNOTATION] === 'shown'

@@ -13,6 +13,7 @@ import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { type Steps, finish } from '../../../machinery/schema/index.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../../admission/contract.ts'
+import { isAlteredByTenant } from '../../admission/reinvocation.ts'
 import { PROCESS_USER, SYNCER_USER } from '../../authn/engine.ts'
 import { checkIdentity, checkVersion, copyServerFields, keepMetadata } from './change-metadata.ts'
 import { stateOf } from '../cluster-state.ts'
@@ -278,7 +279,7 @@ class Changing extends ObjectWrite {
     object.metadata.resourceVersion = old.metadata.resourceVersion ?? ''
     setManagers(object.metadata, managedFields)
     object.metadata = orderedMeta(object.metadata)
-    this.#trusted = decidesAddresses(call, object)
+    this.#trusted = decidesAddresses(call, object) && !isAlteredByTenant(this.#request)
     if (storage.prefix === 'core/services/' && this.#change.subresource === '') {
       this.reservation = core.services.update(object, old, { trusted: this.#trusted, dryRun: call.dryRun === true })
     }

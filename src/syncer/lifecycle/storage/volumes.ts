@@ -89,7 +89,7 @@ async function removeDataFinalizer({ tenant }: Session, { metadata }: KubeObject
  * @throws StatusError Conflict or NotFound
  */
 export async function syncImportedContent(session: Session, imported: VolumeSnapshotContent): Promise<void> {
-  const { client } = session.tenant
+  const client = exemptWrites(session.tenant.client)
   const stored = resolveContent(imported, session)
   if (imported.metadata.deletionTimestamp === undefined) {
     if (stored?.status === undefined || equalJson(stored.status, imported.status)) return
@@ -124,5 +124,8 @@ export async function recordBinding(
     metadata: { uid: target.metadata.uid, resourceVersion: target.metadata.resourceVersion },
     spec: kind === 'VolumeSnapshot' ? { volumeSnapshotRef: reference } : { claimRef: reference },
   }
-  await session.tenant.client.patch(getVolumeResource(kind), target.metadata.name!, { type: 'merge', body })
+  await exemptWrites(session.tenant.client).patch(getVolumeResource(kind), target.metadata.name!, {
+    type: 'merge',
+    body,
+  })
 }
