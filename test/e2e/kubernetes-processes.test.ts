@@ -5,9 +5,10 @@ import { dirname } from 'node:path'
 import { test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
-import { findControlPlane, KUBERNETES_VERSION, skipWithout } from '../support/kubernetes.ts'
+import { Kubectl } from '../support/kubectl.ts'
+import { findControlPlane, findKubectl, KUBERNETES_VERSION, skipWithout } from '../support/kubernetes.ts'
 import { ManagerProcess } from '../support/manager-process.ts'
-import { deploy, running } from '../support/managers.ts'
+import { at, deploy, running } from '../support/managers.ts'
 import { Writes } from '../support/writes.ts'
 
 const programs = findControlPlane()
@@ -64,4 +65,27 @@ test('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kuber
       const listUids = ({ items }) => items.map(({ metadata }) => metadata.uid)
       assert.deepEqual(listUids(await manager.host.client.list(resources.pods)), listUids(hostPods))
     })
+
+  await t.test(
+    'the command in the condition repeats a move that the death of kube-apiserver has rolled back',
+    async () => {
+      const { host } = manager
+      const waitForReason = (reason) =>
+        eventually(`VersionApplied has the reason ${reason}`, async () => {
+          const { status } = await host.get('red')
+          const found = status.conditions.find(({ type }) => type === 'VersionApplied')
+          return found.reason === reason && { ...status, message: found.message }
+        })
+      const featureGates = { APIResponseCompression: false }
+      const body = { spec: { kubernetes: { featureGates } } }
+      await host.client.patch(resources.virtualclusters, 'red', { type: 'merge', body }, at)
+      const next = /^\S*\/kube-apiserver .*APIResponseCompression/
+      process.kill(await eventually('the next kube-apiserver starts', () => findDescendant(next)), 'SIGKILL')
+      const { message } = await waitForReason('RolledBack')
+      using kubectl = new Kubectl(findKubectl()!, host.kubeconfig)
+      await kubectl.run(/"kubectl (annotate .*)"$/.exec(message)![1])
+      assert.deepEqual((await waitForReason('Applied')).kubernetes.featureGates, featureGates)
+      await running(tenant, 2)
+    },
+  )
 })

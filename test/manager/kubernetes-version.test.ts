@@ -124,13 +124,22 @@ suite('spec.kubernetes', () => {
     await host.phase('broken', 'Running')
   })
 
-  test('the previous server serves again when the next one fails, which only the next manager tries again', async () => {
+  test('the previous server serves again when the next one fails, which only an annotation or the next manager tries again', async () => {
     await patch('red', { spec: { kubernetes: { version: KUBERNETES_VERSION } } })
     const { phase, message } = await waitForCondition('red', 'VersionApplied', 'RolledBack')
     assert.equal(phase, 'Running')
     assert.match(message, /^the own API server stays in use: .*this program is broken/s)
     await assertServes('red')
+    const command = `kubectl annotate --overwrite -n ${at.namespace} virtualcluster red tenantry.dev/retry-version=`
+    assert.ok(message.endsWith(`"${command}1"`), message)
+    const first = readFileSync(host.path('starts'), 'utf8')
+    await patch('red', { metadata: { annotations: { 'tenantry.dev/retry-version': '1' } } })
+    await eventually('the next attempt is rolled back', async () =>
+      (await waitForCondition('red', 'VersionApplied', 'RolledBack')).message.endsWith(`"${command}2"`),
+    )
+    await assertServes('red')
     const starts = readFileSync(host.path('starts'), 'utf8')
+    assert.notEqual(starts, first)
     await patch('red', { spec: { weight: 3 } })
     await waitForCondition('red', 'VersionApplied', 'RolledBack')
     assert.equal(readFileSync(host.path('starts'), 'utf8'), starts)

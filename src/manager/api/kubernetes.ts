@@ -47,12 +47,14 @@ export const KNOWN_VERSIONS: readonly string[] = [
 
 /** Allows one downgrade, or one upgrade that skips a minor version, to the version that it names. */
 export const ACCEPT_VERSION_ANNOTATION = 'tenantry.dev/accept-version'
+/** Each new value repeats a move that was rolled back. */
+export const RETRY_VERSION_ANNOTATION = 'tenantry.dev/retry-version'
 /** `spec.version` of the Cluster API control plane: see {@link applyMinimumVersion}. */
 export const MINIMUM_VERSION_ANNOTATION = 'tenantry.dev/minimum-version'
 
 const VERSION_PATTERN = 'v1[.][1-9][0-9]([.](0|[1-9][0-9]?))?'
 
-const getMinor = (version: string): number => Number(version.split('.')[1])
+export const getMinor = (version: string): number => Number(version.split('.')[1])
 const formatMinor = (version: string): string => `v1.${getMinor(version)}`
 
 export const ACCEPTED_VERSIONS = `${formatMinor(KNOWN_VERSIONS[0]!)} to ${formatMinor(KUBERNETES_VERSION)}`

@@ -22,7 +22,7 @@ export const REASONS = {
     VersionUnavailable:
       'The manager cannot get the programs for `spec.kubernetes.version`. The message gives the cause.',
     StartFailed: 'kube-apiserver rejects the settings of a new virtual cluster. See the condition VersionApplied.',
-    Moving: 'The annotation `tenantry.dev/accept-version` has allowed a move to another API server, which is starting.',
+    Moving: 'An annotation has allowed or repeated a move to another API server, which is starting.',
     Initializing: 'The API server is serving, and `spec.init` is being applied for the first time.',
     InitFailed: 'The API server is serving, but `spec.init` has never been applied. See the condition Initialized.',
     Restoring: 'The virtual cluster is being restored from a backup, or is waiting for one.',
@@ -130,9 +130,11 @@ export const REASONS = {
     VersionUnavailable:
       'The programs are missing, cannot be downloaded, or do not exist for this platform. A previous API server keeps serving.',
     WaitingForPod: 'The previous API server serves until the next pod is ready. See the condition ControlPlanePod.',
-    Moving: 'The annotation `tenantry.dev/accept-version` has allowed the move, and the next API server is starting.',
+    Moving:
+      'The annotation `tenantry.dev/accept-version` or `tenantry.dev/retry-version` has started the move to the next API server.',
     StartFailed: 'The programs reject the settings of a new virtual cluster, such as an unknown feature gate.',
-    RolledBack: 'The next API server has not become ready, and the previous one serves. The message gives the cause.',
+    RolledBack:
+      'The next API server has not become ready, and the previous one serves. The message gives the cause, and the command that tries again.',
   },
   Limited: {
     NamedNamespaces: 'The manager has RBAC permissions in some namespaces only. The message lists the restrictions.',

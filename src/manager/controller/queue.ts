@@ -7,7 +7,7 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { isDeletionConfirmed } from '../api/deletion.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { isImporting } from '../api/import.ts'
-import { ACCEPT_VERSION_ANNOTATION, MINIMUM_VERSION_ANNOTATION } from '../api/kubernetes.ts'
+import { ACCEPT_VERSION_ANNOTATION, MINIMUM_VERSION_ANNOTATION, RETRY_VERSION_ANNOTATION } from '../api/kubernetes.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import {
   CLUSTER_NAME_LABEL,
@@ -169,6 +169,7 @@ export function needsReconcile(event: InformerEvent<VirtualCluster>, { stateId, 
     [WAKE_ANNOTATION]: undefined,
     [ACCEPT_VERSION_ANNOTATION]: undefined,
     [MINIMUM_VERSION_ANNOTATION]: undefined,
+    [RETRY_VERSION_ANNOTATION]: undefined,
   }
   const [before, after] = [old.metadata.annotations, now.metadata.annotations]
   const defaults = now.status?.class?.defaults

@@ -61,6 +61,13 @@ export interface Syncing {
   weight: number
 }
 
+interface FailedMove {
+  readonly server: UpstreamServer | undefined
+  readonly message: string
+  /** The value of RETRY_VERSION_ANNOTATION during the attempt. */
+  readonly retry: string | undefined
+}
+
 /** The delay before a control plane that has exited is restarted. */
 export const RESTART_DELAY_MS = 1000
 
@@ -83,8 +90,8 @@ export class ClusterRuntime {
   /** Whether a step waits for a dormant control plane to start. */
   reconcilesOnUse = false
 
-  /** The API server that has not become ready. Each attempt interrupts the previous one, so this runtime makes no other. */
-  failedMove: { readonly server: UpstreamServer | undefined; readonly message: string } | undefined
+  /** The API server that has not become ready. Each attempt interrupts the previous one, so only a user starts another. */
+  failedMove: FailedMove | undefined
 
   /** See `Observed`. */
   isWakeRequested = false

@@ -1,6 +1,12 @@
 /** Moves a cluster between API servers. The previous one serves until the next one can start, and again if that fails. */
 import { equalJson } from '../../../machinery/equality.ts'
-import { describeServer, isDecisionPending, type UpstreamServer } from '../../api/kubernetes.ts'
+import type { Owner } from '../../../syncer/host/control-plane-services.ts'
+import {
+  describeServer,
+  isDecisionPending,
+  RETRY_VERSION_ANNOTATION,
+  type UpstreamServer,
+} from '../../api/kubernetes.ts'
 import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { Blocker } from '../../lifecycle/states.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
@@ -23,6 +29,12 @@ const RETRY_START_MS = 60_000
 
 const shorten = (cause: string): string => cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')
 
+/** @param retry the value of the annotation during the failed attempt */
+function formatRetryHint({ namespace, name }: Owner, retry = ''): string {
+  const next = /^\d{1,9}$/.test(retry) ? Number(retry) + 1 : 1
+  return `Change spec.kubernetes, or try again with "kubectl annotate --overwrite -n ${namespace} virtualcluster ${name} ${RETRY_VERSION_ANNOTATION}=${next}"`
+}
+
 /** @param run makes the control plane run with one API server */
 export async function ensureServer(
   context: ReconcileContext,
@@ -33,7 +45,10 @@ export async function ensureServer(
   const { runtime, signal } = current
   const wanted = settings.server
   const previous = findPrevious(context, current, settings)
-  if (previous === undefined || !equalJson(runtime.failedMove?.server, wanted)) runtime.failedMove = undefined
+  const retry = current.object.metadata.annotations?.[RETRY_VERSION_ANNOTATION]
+  const isRetry = runtime.failedMove !== undefined && retry !== undefined && retry !== runtime.failedMove.retry
+  if (isRetry || previous === undefined || !equalJson(runtime.failedMove?.server, wanted))
+    runtime.failedMove = undefined
 
   const attempt = async (server: Server): Promise<Placed> => {
     const isRunning = equalJson(runtime.running?.server, server)
@@ -47,8 +62,8 @@ export async function ensureServer(
     return addCondition(placed, 'False', reason, `${describeServer(previous!.server)} stays in use: ${message}`)
   }
   const rollBack = (cause: string): Promise<Placed> => {
-    const message = `${describeServer(wanted)} has not become ready: ${shorten(cause)}. To try again, change spec.kubernetes`
-    runtime.failedMove = { server: wanted, message }
+    const message = `${describeServer(wanted)} has not become ready: ${shorten(cause)}. ${formatRetryHint(runtime.owner, retry)}`
+    runtime.failedMove = { server: wanted, message, retry }
     return keepPrevious({ reason: 'RolledBack', message }).catch((error: unknown) => {
       // Both have failed, so the cause may lie elsewhere.
       runtime.failedMove = undefined
@@ -61,8 +76,8 @@ export async function ensureServer(
 
   if (runtime.failedMove !== undefined)
     return keepPrevious({ reason: 'RolledBack', message: runtime.failedMove.message })
-  // The status would otherwise say throughout the move that the move is rejected.
-  if (previous !== undefined && isDecisionPending(context.statusWriter.getLatest(current.object))) {
+  // The status would otherwise say throughout the move that the move is rejected or has failed.
+  if (previous !== undefined && (isRetry || isDecisionPending(context.statusWriter.getLatest(current.object)))) {
     const message = `${describeServer(wanted)} is replacing ${describeServer(previous.server)}`
     const conditions = [['VersionApplied', 'False', 'Moving', message] as const]
     await current.reportProgress({ state: 'Starting', blocker: { reason: 'Moving', message }, conditions })
