@@ -307,6 +307,20 @@ suite('import from kube-apiserver', { skip }, () => {
     assert.ok(!(await namesOf(host, resources.virtualclusters)).includes('blocked'))
   })
 
+  test('a kind that the Kubernetes version lacks fails a dry run and an import, also under a class', async () => {
+    await source.create(resources.deviceclasses, { metadata: { name: 'gpu' }, spec: {} })
+    const spec = { defaults: { kubernetes: { version: 'v1.33' } } }
+    await host.create(resources.virtualclusterclasses, { metadata: { name: 'older' }, spec })
+    const unserved = /^deviceclasses\.resource\.k8s\.io +1 .*does not serve this resource/m
+    for (const flags of ['--set kubernetes.version=v1.33 --dry-run', '--class older --dry-run', '--class older']) {
+      const { code, stdout, stderr } = await runImport(`older ${flags}`)
+      assert.equal(code, 1, stderr)
+      assert.match(stdout, unserved)
+    }
+    assert.doesNotMatch((await runImport('older --set kubernetes.version=v1.34 --dry-run')).stdout, unserved)
+    assert.ok(!(await namesOf(host, resources.virtualclusters)).includes('older'))
+  })
+
   test('an import and its dry run fail for a missing class, and create nothing', async () => {
     for (const words of ['classless --class nope --dry-run', 'classless --class nope']) {
       const { code, stderr } = await runImport(words)

@@ -99,8 +99,9 @@ export const command: Command = {
     if (input.options['dry-run'] === true) {
       const inventory = await readInventory(source, options)
       const destination = await inspectHost(input, manifest, inventory)
-      const plan = planImport(inventory, readOptions(input, destination ?? manifest))
-      const failed = [...inventory.failed, ...predictObstacles(plan, options, destination?.storageClasses)]
+      const predicted = readOptions(input, destination ?? manifest)
+      const plan = planImport(inventory, predicted)
+      const failed = [...inventory.failed, ...predictObstacles(plan, predicted, destination?.storageClasses)]
       const copied = countByResource(plan.stages.flatMap(({ objects }) => objects))
       printReport(input, name, { copied, skipped: plan.skipped, warnings: plan.warnings, failed })
       const assumed = listAssumedClasses(plan, destination?.storageClasses ?? [])
@@ -208,6 +209,7 @@ function readOptions(input: Input, { spec }: Pick<VirtualCluster, 'spec'>): Impo
     excludedResources: new Set(readList('exclude-resources')),
     storageClasses: new Map(pairs),
     ownNodes: spec.nodes === 'own',
+    kubernetesVersion: spec.kubernetes?.version,
   }
 }
 

@@ -46,6 +46,8 @@ export interface ImportOptions {
   readonly storageClasses: ReadonlyMap<string, string>
   /** Whether the virtual cluster has only its own nodes, and so needs its own storage and node agents. */
   readonly ownNodes: boolean
+  /** `spec.kubernetes.version` of the virtual cluster. @default the own API server */
+  readonly kubernetesVersion?: string | undefined
 }
 
 export interface PlannedObject extends SourceObject {

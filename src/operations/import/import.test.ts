@@ -201,6 +201,14 @@ test('findObstacles names unserved resources and missing StorageClasses, unless 
   assert.match(reasons['default/typo'], /"fsat".*--map-storage-class typo=CLASS/)
 })
 
+test('predictObstacles reports the kinds that the Kubernetes version of the virtual cluster lacks', () => {
+  const objects = [source('deviceclasses', 'gpu'), source('configmaps', 'default/settings')]
+  const predict = (kubernetesVersion) =>
+    reasonsOf(predictObstacles(plan(objects), { ...OPTIONS, kubernetesVersion }, undefined))
+  for (const version of ['v1.33', 'v1.31.4']) assert.deepEqual(Object.keys(predict(version)), ['gpu'])
+  for (const version of ['v1.34', '', undefined]) assert.deepEqual(predict(version), {})
+})
+
 test('writePlan names the fields of an existing object that differs, and does not count it as copied', async () => {
   await using cluster = await createCluster({ nodes: 0 })
   const metadata = { name: 'db' }

@@ -9,6 +9,7 @@ import { isUnserved } from '../errors.ts'
 import { STORAGE_CLASSES } from './adapt.ts'
 import { Findings, formatResource } from './contract.ts'
 import type { Finding, ImportOptions, Plan, PlannedObject } from './contract.ts'
+import { isServed } from './served.ts'
 import { CRDS } from './skips.ts'
 
 /** The syncer of a new cluster may not have mirrored the host's classes yet. */
@@ -21,13 +22,16 @@ type Mapping = Pick<ImportOptions, 'storageClasses'>
  * Finds the obstacles that are certain before the virtual cluster exists. Pure.
  * @param offered undefined if the StorageClasses are unknown
  */
-export function predictObstacles(plan: Plan, options: Mapping, offered: readonly string[] | undefined): Finding[] {
+export function predictObstacles(
+  plan: Plan,
+  options: Mapping & Pick<ImportOptions, 'kubernetesVersion'>,
+  offered: readonly string[] | undefined,
+): Finding[] {
   // The host's rules may add CRDs of other groups.
   const builtInGroups = new Set(typeTable.resources.map(({ group }) => group))
-  const unserved = groupWithoutCrd(plan).filter(([first]) => {
-    const { group, version, resource } = first!.resource
-    return builtInGroups.has(group) && typeTable.resource(group, version, resource) === undefined
-  })
+  const unserved = groupWithoutCrd(plan).filter(
+    ([first]) => builtInGroups.has(first!.resource.group) && !isServed(first!.resource, options.kubernetesVersion),
+  )
   return [
     ...describeUnserved(unserved.flat()),
     ...(offered === undefined ? [] : findMissingClasses(plan, options, offered)),
