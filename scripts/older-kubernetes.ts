@@ -11,11 +11,11 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { findControlPlane, kubernetesDir, OLDER_VERSIONS } from '../test/support/kubernetes.ts'
+import { findControlPlane, kubernetesDir, OLDER_VERSIONS, UPGRADE_VERSIONS } from '../test/support/kubernetes.ts'
 
 const PROGRAMS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
 
-const wanted = process.argv.length > 2 ? process.argv.slice(2) : OLDER_VERSIONS
+const wanted = process.argv.length > 2 ? process.argv.slice(2) : [...OLDER_VERSIONS, ...UPGRADE_VERSIONS]
 process.exitCode = wanted.every((version) => fetchVersion(version)) ? 0 : 1
 
 /** Returns whether the version is available or not needed. */

@@ -6,7 +6,13 @@ import { kinds } from '../../src/manager/cluster-api/contract.ts'
 import { Clusterctl, skipWithoutClusterApi } from '../support/clusterctl.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
-import { findControlPlane, findKubectl, skipWithout } from '../support/kubernetes.ts'
+import {
+  findControlPlane,
+  findKubectl,
+  skipWithout,
+  skipWithoutUpgrade,
+  UPGRADE_VERSIONS,
+} from '../support/kubernetes.ts'
 import { Management, type ManagementPrograms } from '../support/management.ts'
 import { goProgram } from '../support/programs.ts'
 import { Tenantry } from '../support/tenantry.ts'
@@ -14,6 +20,7 @@ import { Tenantry } from '../support/tenantry.ts'
 const kubernetes = findControlPlane()
 const kubectl = findKubectl()
 const at = { namespace: 'clusters' }
+const [OLDER, NEWER] = UPGRADE_VERSIONS
 const patient = { timeout: 310_000 }
 const APPLICATION = `
 apiVersion: apps/v1
@@ -32,7 +39,11 @@ metadata: { name: web }
 spec: { selector: { app: web }, ports: [{ port: 80 }] }
 `
 
-const skip = skipWithout(kubernetes, 'Kubernetes') || skipWithout(kubectl, 'kubectl') || skipWithoutClusterApi()
+const skip =
+  skipWithout(kubernetes, 'Kubernetes') ||
+  skipWithout(kubectl, 'kubectl') ||
+  skipWithoutClusterApi() ||
+  skipWithoutUpgrade()
 
 test('the lifecycle of a Cluster, from its template to its deletion', { skip, timeout: 1_800_000 }, async (t) => {
   const programs: ManagementPrograms = {
@@ -66,9 +77,14 @@ test('the lifecycle of a Cluster, from its template to its deletion', { skip, ti
     await first.kubectl.run('apply -f -', { stdin: created })
     await available(first, name)
   }
+  const readVersion = async () => {
+    using tenant = new Kubectl(kubectl!, await ctl.run(`get kubeconfig red ${on(first)}`))
+    return JSON.parse(await tenant.run('get --raw /version')).gitVersion
+  }
 
   await t.test('clusterctl generate cluster | kubectl apply', async () => {
-    await generate('red', '--flavor sandboxed --kubernetes-version v1.36.4')
+    await generate('red', `--flavor sandboxed --kubernetes-version ${OLDER}`)
+    assert.equal(await readVersion(), OLDER)
     const red = await first.client.get(kinds.clusters, 'red', at)
     assert.equal(red['status'].phase, 'Provisioned')
     assert.ok(red['spec'].controlPlaneEndpoint.port > 0)
@@ -103,8 +119,9 @@ test('the lifecycle of a Cluster, from its template to its deletion', { skip, ti
       first.kubectl.run(`wait -n ${at.namespace} --for=condition=RollingOut=${is} cluster/red --timeout=300s`, patient)
     await raise('v1.38.0')
     await rolling(true)
-    await raise('v1.37.1')
+    await raise(NEWER)
     await rolling(false)
+    assert.equal(await readVersion(), NEWER)
   })
 
   await t.test('one of a ClusterClass', async () => {

@@ -3,10 +3,13 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { after, before, suite, test } from 'node:test'
+import { ignoreNotFound } from '../../src/client/errors.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { createCluster, createVirtualCluster } from '../../src/index.ts'
+import { typeTable } from '../../src/machinery/types/index.ts'
+import { isServed } from '../../src/operations/import/served.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import {
@@ -16,6 +19,8 @@ import {
   OLDER_VERSIONS,
   olderControlPlane,
   skipWithout,
+  skipWithoutUpgrade,
+  UPGRADE_VERSIONS,
 } from '../support/kubernetes.ts'
 import { at, deploy, ManagedHost, running } from '../support/managers.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
@@ -27,6 +32,7 @@ const skipOldest = skipWithout(
   `Kubernetes ${OLDEST}`,
   'run "node scripts/older-kubernetes.ts"',
 )
+const skipUpgrade = skipWithoutUpgrade()
 const where = { namespace: 'default' }
 
 suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kubernetes') }, () => {
@@ -89,6 +95,21 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     await running(tenant, 2)
     assert.deepEqual([await describeObjects(tenant), await host.listSyncedObjects()], original)
   }
+  const deployApplication = async () => {
+    tenant = await connect('red')
+    const service = { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }
+    await tenant.create(resources.services, service, where)
+    await deploy(tenant)
+    original = [await describeObjects(tenant), await host.listSyncedObjects()]
+  }
+  /** Compares the prediction of `import --dry-run` with discovery. */
+  const assertPredictedKinds = async (version) => {
+    for (const [path, known] of Map.groupBy(typeTable.resources, (one) => `${one.group}/${one.version}`)) {
+      const text = await ignoreNotFound(tenant.raw('GET', path.startsWith('/') ? `/api${path}` : `/apis/${path}`))
+      const served = JSON.parse(text ?? '{"resources":[]}').resources.map(({ name }) => name)
+      for (const one of known) assert.equal(isServed(one, version), served.includes(one.resource), one.resource)
+    }
+  }
 
   before(async () => {
     host = parts.use(await ManagedHost.start())
@@ -104,11 +125,8 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     await run(`create red --timeout 300 --kubernetes-version ${KUBERNETES_VERSION.replace(/\.\d+$/, '')}`)
     await assertServer(KUBERNETES_VERSION)
     assert.match(await run('status red'), /Engine: +dedicated\nAPI server: kube-apiserver v1\./)
-    tenant = await connect('red')
-    const service = { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }
-    await tenant.create(resources.services, service, where)
-    await deploy(tenant)
-    original = [await describeObjects(tenant), await host.listSyncedObjects()]
+    await deployApplication()
+    await assertPredictedKinds(KUBERNETES_VERSION)
   })
 
   test('create names a version that the folder lacks', async () => {
@@ -159,6 +177,7 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
       async () => (await host.get('red')).metadata.annotations['tenantry.dev/accept-version'] === undefined,
     )
     await assertNothingChanged()
+    await assertPredictedKinds(OLDEST)
     assert.match(await run('explain deployment/web --cluster red'), /web-/)
     const restore = `restore ${host.path('newer')} --timeout 300`
     assert.match((await tryRun(restore)).stderr, /is a downgrade/)
@@ -227,6 +246,23 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     }
     assert.equal((await host.get('oldest')).status.dataVersion, KUBERNETES_VERSION)
     await run('delete older oldest')
+  })
+
+  test('an upgrade by one minor version needs no decision, and keeps the same', { skip: skipUpgrade }, async () => {
+    const [from, to] = UPGRADE_VERSIONS
+    await run(`create red --timeout 300 --kubernetes-version ${from}`)
+    await assertServer(from)
+    await deployApplication()
+    await assertPredictedKinds(from)
+    const kubeconfig = await readKubeconfig('red')
+    await run(upgrade(`--kubernetes-version ${to}`))
+    await assertServer(to)
+    await assertNothingChanged()
+    await assertPredictedKinds(to)
+    assert.equal(await readKubeconfig('red'), kubeconfig)
+    const { metadata } = await tenant.get(resources.deployments, 'web', where)
+    assert.equal(metadata.annotations['deployment.kubernetes.io/revision'], '1')
+    await run('delete red')
   })
 
   test('the library passes the version and the feature gates', { skip: skipOldest }, async () => {

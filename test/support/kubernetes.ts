@@ -7,6 +7,8 @@ import { delimiter, join } from 'node:path'
 export const KUBERNETES_VERSION = 'v1.37.1'
 /** Kubernetes versions for older hosts. scripts/older-kubernetes.ts fetches them. */
 export const OLDER_VERSIONS = ['v1.31.4', 'v1.34.3'] as const
+/** Two consecutive minor versions, for upgrades. The same script fetches them. */
+export const UPGRADE_VERSIONS = ['v1.33.4', OLDER_VERSIONS[1]] as const
 
 /** True in `npm test`, which uses none of these programs except kubectl, so that it behaves the same everywhere. */
 const quick = process.env['TENANTRY_TESTS'] === 'quick'
@@ -86,6 +88,12 @@ export function skipWithout(
   if (process.env['CI'] === 'true') throw new Error(reason)
   return reason
 }
+
+/** The `skip` option of a test that needs the programs of {@link UPGRADE_VERSIONS}. */
+export const skipWithoutUpgrade = (): string | false =>
+  UPGRADE_VERSIONS.map((version) =>
+    skipWithout(findUpstream(version), `Kubernetes ${version}`, 'run "node scripts/older-kubernetes.ts"'),
+  ).find(Boolean) ?? false
 
 /** The `skip` option of a control test, which repeats a test on real Kubernetes to show that the test is correct. */
 export function skipControl(found: string | undefined, what: string): string | false {

@@ -4,7 +4,7 @@
  * and this fixture does the work of cert-manager.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { asAccount } from './account.ts'
@@ -81,8 +81,8 @@ export class Management implements AsyncDisposable {
       join(plane.dir, 'cluster-api.log'),
     )
     const account = kubectl.file('tenantry', await asAccount(client, plane.kubeconfig, 'tenantry', 'tenantry'))
-    // This folder has the programs of no Kubernetes version, so every control plane gets the own API server.
-    await start(`manager --kubeconfig ${account} --store memory --kubernetes-dir ${import.meta.dirname}`)
+    const versions = dirname(programs.kubernetes)
+    await start(`manager --kubeconfig ${account} --store memory --kubernetes-dir ${versions} --memory-limit 4Gi`)
     await eventually('the Cluster API accepts objects', async () => {
       processes.check()
       await kubectl.run('create --dry-run=server -f -', { stdin: PROBE })
