@@ -115,6 +115,7 @@ class EmbeddedCluster implements Cluster {
     this.#options = options
     this.#range = range
     this.#activity = new ActivityMeter(options.runtime.clock, this)
+    this.#activity.ignoredClients = options.ignoredClients
     this.usedAt = options.runtime.clock.steady()
     this.#address = toDialAddress(options.address ?? '127.0.0.1')
     this.#serviceIp = options.serviceIp ?? firstAddress(options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
@@ -303,6 +304,10 @@ class EmbeddedCluster implements Cluster {
       this.#components?.server.setIssuer(url, this.#identity.used)
     }
     return (this.#issuerChange = this.#issuerChange?.then(change, change) ?? change())
+  }
+
+  setIgnoredClients(clients: ClusterOptions['ignoredClients']): void {
+    this.#activity.ignoredClients = clients
   }
 
   setTokenGrants(tokenGrants: ClusterOptions['tokenGrants']): void {

@@ -9,6 +9,7 @@ import type { AuditPolicy } from '../apiserver/audit/policy.ts'
 import type { AuditOutput } from '../apiserver/audit/record.ts'
 import type { LegacyAccount } from '../apiserver/authn/legacy-token.ts'
 import type { PlainTokenSource } from '../apiserver/authn/bearer.ts'
+import type { IgnoredClients } from '../apiserver/http/activity.ts'
 import type { CheckedAuthentication } from '../apiserver/authn/oidc/config.ts'
 import type { FrontProxyOptions } from '../apiserver/authn/front-proxy.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
@@ -114,6 +115,8 @@ export interface ClusterOptions {
   readonly tls?: { readonly certificate: string; readonly key: string; readonly clientCa: string }
   /** The limited kubeconfig tokens that are accepted. @default none */
   readonly tokenGrants?: readonly TokenGrant[] | undefined
+  /** The clients whose requests do not reset `Cluster.idleMs`. @default none */
+  readonly ignoredClients?: IgnoredClients | undefined
   /** Static bearer tokens. @default none */
   readonly staticTokens?: PlainTokenSource
   /** The audit policy and the output of the audit log. @default no audit log */
@@ -225,6 +228,7 @@ export interface Cluster extends AsyncDisposable {
   setAuthentication(authentication: CheckedAuthentication | undefined): void
   /** Replaces the grants. The token of a removed grant is rejected from the next request on. */
   setTokenGrants(grants: ClusterOptions['tokenGrants']): void
+  setIgnoredClients(clients: IgnoredClients | undefined): void
   /** Changes the issuer of new service account tokens. Earlier tokens stay valid. */
   setServiceAccountIssuer(url: string | undefined): Promise<void>
   /** Replaces the pod guard. A cluster that started without a guard does not enforce the new one. */

@@ -1,5 +1,6 @@
 /** Measures how long ago a user last worked with a cluster, which decides when it goes to sleep or leaves memory. */
 import type { Clock } from '../../client/clock.ts'
+import { matchGlob } from '../../machinery/glob.ts'
 import { isEngine } from '../authn/engine.ts'
 import { AUTHENTICATED } from '../authn/username.ts'
 import type { UserInfo } from '../contract.ts'
@@ -23,6 +24,18 @@ export function isActivity(info: RequestInfo, requester: UserInfo): boolean {
   return requester.groups.includes(AUTHENTICATED) && requester.extra?.[POD_NAME_EXTRA] === undefined
 }
 
+/** Patterns in which `*` matches any text. A client that matches one of either list is ignored. */
+export interface IgnoredClients {
+  readonly users?: readonly string[]
+  readonly userAgents?: readonly string[]
+}
+
+/** @param user the caller before impersonation, or undefined if the name is unknown */
+export function isIgnored(ignored: IgnoredClients | undefined, user: string | undefined, userAgent = ''): boolean {
+  if (ignored?.userAgents?.some((pattern) => matchGlob(pattern, userAgent)) === true) return true
+  return user !== undefined && ignored?.users?.some((pattern) => matchGlob(pattern, user)) === true
+}
+
 export interface WorkReport {
   /** The number of requests of clients since the start, including watches and probes. */
   readonly requests: number
@@ -36,6 +49,8 @@ export interface WorkSource {
 }
 
 export class ActivityMeter {
+  /** The clients whose requests are no activity. */
+  ignoredClients: IgnoredClients | undefined
   readonly #source: WorkSource
   #requests = 0
   #openRequests = 0

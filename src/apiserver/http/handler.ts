@@ -16,7 +16,7 @@ import type { HeldSeat } from '../fairshare/fairshare.ts'
 import type { ClusterMetrics } from '../metrics/cluster.ts'
 import type { FlowSeries } from '../metrics/flow.ts'
 import type { RouteMetrics } from '../metrics/requests.ts'
-import { IDLE_PATH, isActivity, isClient, isProbe, WORK_PATH } from './activity.ts'
+import { IDLE_PATH, isActivity, isClient, isIgnored, isProbe, WORK_PATH } from './activity.ts'
 import { authorizeRequest } from './authorize.ts'
 import type { HandlerOptions } from './contract.ts'
 import { bodyVerb, plainRoute } from './metrics/counting.ts'
@@ -354,7 +354,7 @@ async function authenticateRequest(
     reply.announces = long || requester === undefined
   }
   if (requester === undefined) throw errors.unauthorized()
-  reply.isActive = isActivity(info, requester)
+  reply.isActive = isActivity(info, requester) && !isIgnored(options.activity?.ignoredClients, requester.name, exchange.headers['user-agent'])
   if (isClient(requester)) (reply.activity = options.activity)?.begin(reply.isActive)
   const as = impersonate(exchange.headers, attributes, options.api.authorizer, options.metrics?.access)
   if (as === undefined) return requester

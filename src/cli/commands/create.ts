@@ -82,10 +82,28 @@ export const command: Command = {
       description: 'go to sleep at these times, such as "0 20 * * 1-5"',
       default: 'never',
     },
+    'sleep-wake-schedule': {
+      type: 'string',
+      value: 'CRON',
+      description: 'wake up at these times, such as "0 8 * * 1-5"',
+      default: 'never',
+    },
+    'sleep-ignore-user': {
+      type: 'string',
+      value: 'PATTERN',
+      multiple: true,
+      description: 'API user that neither keeps it awake nor wakes it; * matches any text',
+    },
+    'sleep-ignore-user-agent': {
+      type: 'string',
+      value: 'PATTERN',
+      multiple: true,
+      description: 'user agent of API clients that neither keep it awake nor wake it, such as "argocd*"',
+    },
     'sleep-time-zone': {
       type: 'string',
       value: 'ZONE',
-      description: 'time zone of --sleep-schedule, such as Europe/Berlin',
+      description: 'time zone of both schedules, such as Europe/Berlin',
       default: 'UTC',
     },
     values: {

@@ -6,7 +6,7 @@ import { DELETION_BLOCK_SCHEMA, DELETION_PROTECTION_SCHEMA } from './deletion.ts
 import { DNS_SCHEMA, DNS_STATUS_SCHEMA } from './dns.ts'
 import { selectFields, type SpecField } from './fields.ts'
 import { FORK_STATUS_SCHEMA, FROM_RULE, FROM_SCHEMA } from './fork.ts'
-import { NEXT_SLEEP_SCHEMA, SLEEP_SCHEMA } from './sleep.ts'
+import { NEXT_SLEEP_SCHEMA, NEXT_WAKE_SCHEMA, SLEEP_SCHEMA } from './sleep.ts'
 import { INIT_SCHEMA, INIT_STATUS_SCHEMA } from './init.ts'
 import { TEXT_SOURCE_PROPERTIES } from './key-reference.ts'
 import { KUBECONFIG_SECRETS_SCHEMA } from './kubeconfig-secrets.ts'
@@ -255,6 +255,7 @@ export const virtualClusterCrd: KubeObject = {
                   },
                   endpoint: { type: 'string', description: 'The URL of the API server.' },
                   nextSleep: NEXT_SLEEP_SCHEMA,
+nextWake: NEXT_WAKE_SCHEMA,
                   lifecycle: LIFECYCLE_SCHEMA,
                   version: { type: 'string', description: 'The Kubernetes version of the API server.' },
                   kubernetes: KUBERNETES_STATUS_SCHEMA,

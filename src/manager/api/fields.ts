@@ -63,7 +63,7 @@ export const FIELDS = {
   expose:                { mutable: 'always',      class: 'merge',    escalation: 'compared', fork: false, restoreAsCopy: false, clusterApi: true,  effect: 'configure' },
   controlPlaneResources: { mutable: 'always',      class: 'merge',    escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'restart' },
   serviceCIDR:           { mutable: 'never',       class: 'creation', escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },
-  sleep:                 { mutable: 'always',      class: 'merge',    escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },
+  sleep:                 { mutable: 'always',      class: 'merge',    escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'configure' },
   backup:                { mutable: 'always',      class: 'merge',    escalation: 'replaced', fork: false, restoreAsCopy: false, clusterApi: true,  effect: 'none' },
   authentication:        { mutable: 'always',      class: 'replace',  escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'configure' },
   authenticationFrom:    { mutable: 'always',      class: 'replace',  escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'configure' },

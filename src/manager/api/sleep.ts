@@ -1,4 +1,4 @@
-/** `spec.sleep` and `status.nextSleep` of a VirtualCluster, with their schemas. */
+/** `spec.sleep`, `status.nextSleep` and `status.nextWake` of a VirtualCluster, with their schemas. */
 import { DURATION_PATTERN } from '../../machinery/duration.ts'
 
 export interface SleepSpec {
@@ -6,11 +6,15 @@ export interface SleepSpec {
   readonly afterIdle?: string
   /** The times at which the cluster goes to sleep, in the format of a CronJob. '' disables it. @default never */
   readonly schedule?: string
-  /** The IANA time zone of `schedule`. @default 'UTC' */
+  /** The times at which a sleeping cluster wakes, in the format of a CronJob. '' disables it. @default never */
+  readonly wakeSchedule?: string
+  /** The API clients that neither keep the cluster awake nor wake it. `*` matches any text. @default none */
+  readonly ignoreClients?: { readonly users?: readonly string[]; readonly userAgents?: readonly string[] }
+  /** The IANA time zone of both schedules. @default 'UTC' */
   readonly timeZone?: string
 }
 
-/** The next time of the schedule, which a manager that was down at that time still honours. */
+/** The next time of a schedule, which a manager that was down at that time still honours. */
 export interface NextSleep {
   readonly time: string
   readonly schedule: string
@@ -19,6 +23,16 @@ export interface NextSleep {
 
 /** Any value wakes a sleeping virtual cluster. The manager removes the annotation once the cluster runs. */
 export const WAKE_ANNOTATION = 'tenantry.dev/wake'
+
+export const MAX_CLIENT_PATTERNS = 32
+export const MAX_CLIENT_PATTERN_LENGTH = 512
+
+const describePatterns = (description: string) => ({
+  type: 'array',
+  maxItems: MAX_CLIENT_PATTERNS,
+  items: { type: 'string', minLength: 1, maxLength: MAX_CLIENT_PATTERN_LENGTH },
+  description,
+})
 
 export const SLEEP_SCHEMA = {
   type: 'object',
@@ -38,10 +52,24 @@ export const SLEEP_SCHEMA = {
       description:
         'The times at which it goes to sleep even if it is in use, in the format of a CronJob, such as "0 20 * * 1-5".',
     },
+    wakeSchedule: {
+      type: 'string',
+      maxLength: 256,
+      description: 'The times at which it wakes if it is asleep, in the format of a CronJob, such as "0 8 * * 1-5".',
+    },
+    ignoreClients: {
+      type: 'object',
+      description:
+        'The API clients that neither keep it awake nor wake it, and get 503 while it sleeps. One matching pattern suffices, and * matches any text.',
+      properties: {
+        users: describePatterns('User names before impersonation, such as system:serviceaccount:monitoring:*.'),
+        userAgents: describePatterns('Values of the header User-Agent, such as argocd*.'),
+      },
+    },
     timeZone: {
       type: 'string',
       maxLength: 64,
-      description: 'The IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.',
+      description: 'The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.',
     },
   },
 }
@@ -53,5 +81,14 @@ export const NEXT_SLEEP_SCHEMA = {
     time: { type: 'string', format: 'date-time', description: 'When the virtual cluster goes to sleep.' },
     schedule: { type: 'string', description: 'The schedule that the time was computed from.' },
     timeZone: { type: 'string', description: 'The time zone that the time was computed in.' },
+  },
+}
+
+export const NEXT_WAKE_SCHEMA = {
+  type: 'object',
+  description: 'The next time of spec.sleep.wakeSchedule, while the virtual cluster is asleep.',
+  properties: {
+    ...NEXT_SLEEP_SCHEMA.properties,
+    time: { type: 'string', format: 'date-time', description: 'When the virtual cluster wakes.' },
   },
 }

@@ -235,6 +235,7 @@ export interface VirtualClusterStatus {
   readonly backup?: BackupStatus
   readonly lifecycle?: LifecycleStatus
   readonly nextSleep?: NextSleep
+  readonly nextWake?: NextSleep
   readonly init?: InitStatus
   /** The exits of a manager for which this cluster is blamed. Removing the field lifts a quarantine. */
   readonly quarantine?: QuarantineStatus

@@ -2,16 +2,13 @@
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel, isQuarantined } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION, type SleepSpec } from '../api/sleep.ts'
-import { LOST_STATE_ANNOTATION } from '../api/virtual-cluster.ts'
-import type { Idleness, Incident, Observed } from '../lifecycle/plan.ts'
-import { getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
+import { LOST_STATE_ANNOTATION, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { SCHEDULE_CHECK_MS, type Idleness, type Incident, type Observed } from '../lifecycle/plan.ts'
+import { computeNextWake, getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
 import { isForkPending } from '../runtime/actions/fork.ts'
 import type { ReconcileContext, Subject } from '../runtime/context.ts'
 import { explainOutdated } from '../state/outdated.ts'
 import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
-
-/** The wall clock may be set, so the time of a schedule is compared at least this often. */
-const SCHEDULE_CHECK_MS = 10 * 60_000
 
 /** Returns what the object and the runtime show by themselves, which is enough for a foreign or a deleted cluster. */
 export function observeRecords(
@@ -30,6 +27,8 @@ export function observeRecords(
     stop: readStop(status),
     isDrained: runtime?.isDrained === true,
     isWakeRequested: runtime?.isWakeRequested === true || metadata.annotations?.[WAKE_ANNOTATION] !== undefined,
+    wakeCause: runtime?.isWakeRequested === true ? runtime.wakeCause : `the annotation ${WAKE_ANNOTATION}`,
+    nextWake: status?.nextWake,
     hasUpload: false,
     incident: undefined,
     reportedIncident: readIncident(status),
@@ -39,10 +38,11 @@ export function observeRecords(
   }
 }
 
-export async function observe(context: ReconcileContext, subject: Subject): Promise<Observed> {
+/** @param spec the valid spec that is in force. Without one, the recorded time of the wake stays. */
+export async function observe(context: ReconcileContext, subject: Subject, spec: VirtualClusterSpec | undefined): Promise<Observed> {
   const { transfers } = context
   const { object, state, runtime } = subject
-  if (await wasUsedDuringDrain(context, subject)) runtime.isWakeRequested = true
+  if (await wasUsedDuringDrain(context, subject)) runtime.requestWake('an API request')
   if (!isQuarantined(object)) await transfers.fetchUpload(state.id)
   const hasUpload =
     transfers.hasUpload(state.id) && (isQuarantined(object) || !transfers.isRestoreInterrupted(state.id))
@@ -50,7 +50,11 @@ export async function observe(context: ReconcileContext, subject: Subject): Prom
   const needsCopy = runtime.running === undefined && isForkPending(context, subject)
   runtime.hasCurrentData = state.state === 'kept' && incident === undefined && !needsCopy && !hasUpload
   const orphaned = transfers.isRestoreRequested(object) ? undefined : explainOrphaned(state)
-  return { ...observeRecords(context, subject), orphaned, needsCopy, hasUpload, incident }
+  const records = observeRecords(context, subject)
+  // A replica of an earlier release leaves the time in the status when it wakes the cluster.
+  const recorded = records.stop?.next === 'Asleep' ? records.nextWake : undefined
+  const nextWake = spec === undefined ? recorded : computeNextWake(spec.sleep, recorded, records.now)
+  return { ...records, nextWake, orphaned, needsCopy, hasUpload, incident }
 }
 
 /** For a cluster whose settings this reconciliation has applied, so that no change waits for the next start. */

@@ -57,7 +57,7 @@ export class Pass {
     let isApplied = false
     for (let round = 0; round < MAX_ROUNDS && this.#catchUp(); round++) {
       const { subject, choice } = this
-      const observed = await step(observe(context, subject))
+      const observed = await step(observe(context, subject, choice.settings?.spec))
       const idleness = isApplied ? await observeIdleness(context, subject, choice.settings?.spec.sleep) : undefined
       const next = plan(describeDesired(subject.object, choice), { ...observed, isDelayed, idleness })
       if (next.recheckMs !== undefined) runtime.enqueue(next.recheckMs)
@@ -101,7 +101,8 @@ export class Pass {
     const { status } = statusWriter.getLatest(object)
     const { state } = runtime
     const stop = readStop(status)
-    const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), incident: readIncident(status) }
+    const { nextWake = status?.nextWake, wakeCause } = this.#unreported ?? {}
+    const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), nextWake, wakeCause, incident: readIncident(status) }
     const message = isTerminating(error)
       ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
@@ -196,7 +197,7 @@ export class Pass {
     runtime.isStatusUncertain = false
     const afterIdle = this.choice.settings?.spec.sleep?.afterIdle
     const isUploading = transfers.isRestoreRequested(object)
-    for (const event of listEvents(latest.status, status, { now, afterIdle, isUploading }))
+    for (const event of listEvents(latest.status, status, { now, afterIdle, wakeCause: carriedOut.wakeCause, isUploading }))
       context.event(object, ...event)
   }
 }

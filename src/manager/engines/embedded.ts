@@ -31,6 +31,7 @@ export function buildClusterOptions(spec: StartSpec, { runtime, settings, host, 
     serviceAccountIssuer: spec.serviceAccountIssuer,
     credentialsVersion: spec.credentialsVersion,
     tokenGrants: spec.tokenGrants,
+    ignoredClients: spec.ignoredClients,
     lazyStart: true,
     ...(spec.authentication !== undefined && { authentication: spec.authentication }),
     audit: spec.audit && { policy: spec.audit, output: audit },
@@ -46,6 +47,7 @@ export function buildClusterOptions(spec: StartSpec, { runtime, settings, host, 
 /** Applies the settings that need no restart. */
 export async function applySettings(cluster: Cluster, spec: ControlPlaneSpec, audit: AuditOutput): Promise<void> {
   cluster.setTokenGrants(spec.tokenGrants)
+  cluster.setIgnoredClients(spec.ignoredClients)
   await cluster.setNames(spec.names)
   await cluster.setServiceAccountIssuer(spec.serviceAccountIssuer)
   cluster.setPodGuard(isOnHost(spec) ? createPodGuard(spec.pods) : undefined)

@@ -8,7 +8,7 @@ import type { Client } from '../../client/contract.ts'
 import type { TokenGrant } from '../../cluster/authentication/kubeconfig-tokens.ts'
 import type { RestoreSource } from '../../cluster/backup/restore.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import type { WorkReport } from '../../apiserver/http/activity.ts'
+import type { IgnoredClients, WorkReport } from '../../apiserver/http/activity.ts'
 import type { ObservedRevision } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
 import type { EngineName } from '../api/engine-name.ts'
@@ -40,6 +40,8 @@ export interface ControlPlaneSpec {
   readonly credentialsVersion?: string | undefined
   /** The entries of `spec.kubeconfigSecrets` that have a limited token. @default none */
   readonly tokenGrants?: readonly TokenGrant[] | undefined
+  /** `spec.sleep.ignoreClients` */
+  readonly ignoredClients?: IgnoredClients | undefined
   /** @default no audit log */
   readonly audit?: AuditPolicy
   /** The rules by which the API server rejects pods (syncer/policy/isolation.ts). */

@@ -42,6 +42,7 @@ const HARMLESS = {
   serviceCIDR: "only the tenant's own pods route its addresses",
   'sleep.{afterIdle,schedule,timeZone}':
     'it only stops the virtual cluster, and the value of a class is protected like its other defaults',
+  'sleep.{wakeSchedule,ignoreClients.users,ignoreClients.userAgents}': 'it only chooses when a sleeping cluster starts',
   'backup.schedule': 'it only chooses when the manager writes to a storage that was checked',
   'backup.timeZone': 'the same',
   paused: 'it only stops the virtual cluster',

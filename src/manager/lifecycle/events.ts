@@ -9,6 +9,8 @@ export interface EventFacts {
   readonly now: number
   /** The effective `spec.sleep.afterIdle`. */
   readonly afterIdle: string | undefined
+  /** See `Plan`. */
+  readonly wakeCause?: string | undefined
   /** Whether a client is about to upload a backup, so that the wait for it is expected. */
   readonly isUploading: boolean
 }
@@ -19,7 +21,7 @@ const find = (status: VirtualClusterStatus | undefined, wanted: Condition['type'
 export function* listEvents(
   before: VirtualClusterStatus | undefined,
   after: VirtualClusterStatus,
-  { now, afterIdle, isUploading }: EventFacts,
+  { now, afterIdle, wakeCause, isUploading }: EventFacts,
 ): Generator<LifecycleEvent> {
   const findChanged = (type: Condition['type']): Condition | undefined =>
     find(after, type)?.message === find(before, type)?.message ? undefined : find(after, type)
@@ -36,6 +38,8 @@ export function* listEvents(
   if (failure) yield ['Warning', 'Failed', failure.message]
   if (ready && phase === 'Waiting' && ready.reason !== 'WaitingForSource' && ready.reason !== 'SourceUnconfirmed')
     yield [isUploading && ready.reason === 'Restoring' ? 'Normal' : 'Warning', ready.reason, ready.message]
+  if (wakeCause !== undefined && before !== undefined && isAsleep({ status: before }) && !isAsleep({ status: after }))
+    yield ['Normal', 'Waking', `the virtual cluster is waking up because of ${wakeCause}`]
   if (phase === 'Running' && before?.phase !== phase)
     yield ['Normal', phase, `the API server is serving at ${endpoint!}`]
   if (phase === 'Paused' && before?.phase !== phase) yield ['Normal', phase, 'the virtual cluster was paused']

@@ -2,6 +2,7 @@
 import { timestamp } from '../../machinery/codec/times.ts'
 import type { IncidentKind, Stop } from '../api/lifecycle.ts'
 import type { QuarantineLevel } from '../api/quarantine.ts'
+import type { NextSleep } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION } from '../api/virtual-cluster.ts'
 import type { Blocker, State } from './states.ts'
 
@@ -48,6 +49,10 @@ export interface Observed {
   readonly isDrained: boolean
   /** By a request, by the annotation, or because the certificates must be renewed. */
   readonly isWakeRequested: boolean
+  /** What has requested the wake, as the end of a sentence. */
+  readonly wakeCause?: string | undefined
+  /** The time of `spec.sleep.wakeSchedule` that ends a present or a beginning sleep. */
+  readonly nextWake?: NextSleep | undefined
   readonly hasUpload: boolean
   readonly incident: Incident | undefined
   readonly reportedIncident: IncidentKind | undefined
@@ -63,6 +68,10 @@ export interface Plan {
   readonly blocker?: Blocker | undefined
   /** The value for `status.lifecycle.stop` until the cluster runs again. */
   readonly stop?: Stop | undefined
+  /** The value for `status.nextWake`, if the stop is a sleep. */
+  readonly nextWake?: NextSleep | undefined
+  /** Why a sleep ends, if this plan ends one. */
+  readonly wakeCause?: string | undefined
   /** The value for `status.lifecycle.incident` until the cluster runs again. */
   readonly incident?: IncidentKind | undefined
   /** `apply`: continue with the data that is present. `reject`: the annotation is not about this incident. */
@@ -73,6 +82,8 @@ export interface Plan {
 
 /** The delay of a sleep while the cluster is pinned. */
 const POSTPONE_MS = 1000
+/** The wall clock may be set, so the time of a schedule is compared at least this often. */
+export const SCHEDULE_CHECK_MS = 10 * 60_000
 
 type Facts = Desired & Observed & { readonly verdict: Plan['decision'] }
 export type Row = (facts: Facts) => Plan | false
@@ -86,7 +97,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   drain: (facts) => needsDrain(facts) && { state: 'Draining', blocker: findBlocker(facts) },
   paused: (facts) => facts.isPaused && (block(findIncidentWhilePaused(facts)) || { state: 'Paused' }),
   blocked: (facts) => block(findBlocker(facts)),
-  asleep: ({ stop }) => stop?.next === 'Asleep' && { state: 'Asleep' },
+  asleep: planAsleep,
   restore: ({ hasUpload }) => hasUpload && { state: 'Restoring' },
   sleep: planSleep,
   unload: ({ idleness }) => idleness?.mayUnload === true && !idleness.isPinned && { state: 'Unloaded' },
@@ -94,9 +105,10 @@ export const ROWS: Readonly<Record<string, Row>> = {
 
 export function plan(desired: Desired, observed: Observed): Plan {
   const verdict = judgeDecision(desired, observed)
-  const stop = updateStop(desired, observed, verdict)
+  const wakeCause = findWakeCause(desired, observed, verdict)
+  const stop = updateStop(desired, observed, wakeCause !== undefined)
   const facts = { ...desired, ...observed, stop, verdict }
-  const common = { stop, decision: verdict, incident: observed.incident?.reason }
+  const common = { stop, nextWake: observed.nextWake, wakeCause, decision: verdict, incident: observed.incident?.reason }
   for (const row of Object.values(ROWS)) {
     const found = row(facts)
     if (found !== false) return { ...common, ...found }
@@ -115,20 +127,35 @@ function beginStop(next: Stop['next'], generation: number, now: number): Stop {
   return { since: timestamp(now), next, drained: false, generation }
 }
 
-function updateStop(desired: Desired, observed: Observed, verdict: Plan['decision']): Stop | undefined {
+function findWakeCause({ isPaused, generation, spec }: Desired, observed: Observed, verdict: Plan['decision']): string | undefined {
+  const { stop, isWakeRequested, wakeCause = 'a request', nextWake, hasUpload, now } = observed
+  if (stop?.next !== 'Asleep' || isPaused) return undefined
+  if (isWakeRequested) return wakeCause
+  if (nextWake !== undefined && Date.parse(nextWake.time) <= now) return 'spec.sleep.wakeSchedule'
+  // An invalid edit has nothing to apply, so it wakes nothing.
+  if (generation > stop.generation && spec === 'current') return 'a change of the spec'
+  if (hasUpload) return 'a restore'
+  return verdict === 'apply' ? `the annotation ${LOST_STATE_ANNOTATION}` : undefined
+}
+
+function updateStop(desired: Desired, observed: Observed, wakes: boolean): Stop | undefined {
   const { isPaused, generation, spec } = desired
-  const { stop, isDrained, isWakeRequested, hasUpload, needsCopy, orphaned, now } = observed
+  const { stop, isDrained, needsCopy, orphaned, now } = observed
   const isCreated = !needsCopy && orphaned === undefined && spec !== 'unbound'
   if (stop === undefined) return isPaused && isCreated ? beginStop('Paused', generation, now) : undefined
-  // An invalid edit has nothing to apply, so it wakes nothing.
-  const isEdited = generation > stop.generation && spec === 'current'
-  const staysAsleep = stop.next === 'Asleep' && !(isWakeRequested || isEdited || hasUpload || verdict === 'apply')
+  const staysAsleep = stop.next === 'Asleep' && !wakes
   return { ...stop, next: isPaused ? 'Paused' : staysAsleep ? 'Asleep' : 'Serving', drained: stop.drained || isDrained }
 }
 
 /** An earlier process may have started the pods again and ended before it wrote the status, so each process looks once. */
 function needsDrain({ stop, isDrained }: Facts): boolean {
   return stop !== undefined && (!stop.drained || (stop.next !== 'Serving' && !isDrained))
+}
+
+function planAsleep({ stop, nextWake, now }: Facts): Plan | false {
+  if (stop?.next !== 'Asleep') return false
+  if (nextWake === undefined) return { state: 'Asleep' }
+  return { state: 'Asleep', recheckMs: Math.min(Math.ceil(Date.parse(nextWake.time) - now), SCHEDULE_CHECK_MS) }
 }
 
 function planSleep({ idleness, quarantine, generation, now }: Facts): Plan | false {

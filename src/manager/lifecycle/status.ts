@@ -93,6 +93,7 @@ export function computeStatus(
     ...outcome.fields,
     // A time of the schedule that passes while the cluster is stopped has no effect.
     ...(lifecycle?.stop && { nextSleep: undefined }),
+    nextWake: lifecycle?.stop?.next === 'Asleep' ? plan.nextWake : undefined,
     phase: computePhase(outcome, cause),
     lifecycle,
     replica: facts.replica,

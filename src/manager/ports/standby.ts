@@ -5,7 +5,7 @@
 import { IssuerDocuments } from '../../apiserver/authn/public-issuer.ts'
 import type { Exchange } from '../../apiserver/exchange.ts'
 import type { FairShare } from '../../apiserver/fairshare/fairshare.ts'
-import { isProbe } from '../../apiserver/http/activity.ts'
+import { isIgnored, isProbe, type IgnoredClients } from '../../apiserver/http/activity.ts'
 import { estimateRequestBytes } from '../../apiserver/http/handler.ts'
 import { Query } from '../../apiserver/http/query.ts'
 import { decodePath, parseRequest } from '../../apiserver/http/request.ts'
@@ -15,7 +15,7 @@ import { getTlsCredentials } from '../../cluster/listener.ts'
 import { ProxiedListener, rejectMoved } from '../../cluster/proxied.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
 import type { RouteTarget } from './router.ts'
-import { classifyCaller, type Trust } from './callers.ts'
+import { classifyCaller, describeRequest, type Trust } from './callers.ts'
 import { relay } from './relay.ts'
 import { loadIssuerKey } from '../../cluster/pki/identity.ts'
 import { formatAdminKubeconfig } from '../../cluster/pki/kubeconfig.ts'
@@ -25,7 +25,8 @@ export interface StandbyOptions {
   readonly id: string
   readonly fairShare: Pick<FairShare, 'admitConnection' | 'admitLongRunning'>
   readonly clock: Clock
-  onWake(): void
+  /** @param cause completes the sentence of the event */
+  onWake(cause: string): void
   onError(error: unknown): void
 }
 
@@ -34,6 +35,7 @@ export interface StandbySettings extends Trust {
   readonly endpoint: RouteTarget['endpoint']
   /** The URL of the cluster's own token issuer. */
   readonly serviceAccountIssuer: string | undefined
+  readonly ignoredClients: IgnoredClients | undefined
 }
 
 /** The time limit of a request in the API server. */
@@ -41,6 +43,7 @@ const WAKE_TIMEOUT_MS = 60_000
 /** How long requests get the cause of a failed wake, instead of requesting another start. */
 const FAILURE_TTL_MS = 5000
 const MAX_WATCH_MS = 30 * 60_000
+const IGNORED_MESSAGE = 'the virtual cluster is asleep, and this client does not wake it because of spec.sleep.ignoreClients; run "tenantry resume" to wake it'
 const JSON_TYPE = { 'content-type': 'application/json' }
 const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf'
 
@@ -136,9 +139,16 @@ export class Standby {
           throw errors.serviceUnavailable('the virtual cluster is asleep, and its own pods do not wake it')
         release = fairShare.admitLongRunning(id, estimateRequestBytes(exchange))
         // A watch with initial events is how client-go lists.
-        if (info.verb === 'watch' && query.get('sendInitialEvents') !== 'true')
-          return await this.#watch(exchange, query)
-        await this.#wake(exchange)
+        const isWatch = info.verb === 'watch' && query.get('sendInitialEvents') !== 'true'
+        if (isWatch && Number(query.get('resourceVersion')) > 0) return await this.#watch(exchange, query)
+        const userAgent = exchange.headers['user-agent']
+        // With Retry-After, client-go would repeat the request ten times before it reports the cause.
+        if (isIgnored(this.#settings.ignoredClients, caller.name, userAgent)) throw errors.serviceUnavailable(IGNORED_MESSAGE)
+        if (isWatch)
+          throw errors.serviceUnavailable(
+            'the virtual cluster is asleep, and a watch does not wake it; list the objects first, which does',
+          )
+        await this.#wake(exchange, describeRequest(caller, userAgent))
       }
       await this.#relay(exchange)
     } catch (error) {
@@ -152,11 +162,11 @@ export class Standby {
   }
 
   /** @throws StatusError if the wake fails, or has just failed */
-  async #wake(exchange: Exchange): Promise<void> {
+  async #wake(exchange: Exchange, cause: string): Promise<void> {
     const { signal } = this.#attempt
     const isRecent = this.#failure !== undefined && this.#options.clock.steady() - this.#failure.at < FAILURE_TTL_MS
     if (!isRecent && !this.#ended.signal.aborted) {
-      this.#options.onWake()
+      this.#options.onWake(cause)
       await this.#waitForEnd(exchange, WAKE_TIMEOUT_MS, signal)
     }
     if ((isRecent || signal.aborted) && !this.#ended.signal.aborted)
@@ -165,10 +175,6 @@ export class Standby {
 
   /** Nothing changes in a sleeping cluster, so the watch has no events. It ends with the wake, and the client resumes it. */
   async #watch(exchange: Exchange, query: Query): Promise<void> {
-    if (!(Number(query.get('resourceVersion')) > 0))
-      throw errors.serviceUnavailable(
-        'the virtual cluster is asleep, and a watch does not wake it; list the objects first, which does',
-      )
     const isProtobuf = exchange.headers['accept']?.startsWith(PROTOBUF_TYPE) === true
     const stream = exchange.stream(200, isProtobuf ? { 'content-type': `${PROTOBUF_TYPE};stream=watch` } : JSON_TYPE)
     const timeoutMs = Number(query.get('timeoutSeconds')) * 1000

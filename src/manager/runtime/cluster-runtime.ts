@@ -95,6 +95,7 @@ export class ClusterRuntime {
 
   /** See `Observed`. */
   isWakeRequested = false
+  wakeCause: string | undefined
   isDrained = false
   /** Whether the last drain has left host pods that do not terminate. */
   hasStuckPods = false
@@ -201,6 +202,12 @@ export class ClusterRuntime {
     if (this.state !== 'Unloaded') return
     this.enter('Starting')
     this.enqueue()
+  }
+
+  /** Keeps the first cause for the event. The caller requests a reconciliation, unless one is running. */
+  requestWake(cause: string): void {
+    if (!this.isWakeRequested) this.wakeCause = cause
+    this.isWakeRequested = true
   }
 
   /** Responds to the requests that wait in the standby. A later request may request the wake again. */

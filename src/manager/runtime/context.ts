@@ -49,7 +49,7 @@ export interface ReconcileContext extends RuntimeServices {
   /** Whether states are kept only in memory and are lost when this process exits. */
   readonly volatile: boolean
   readonly now: () => number
-  createStandby(keyspace: string, settings: StandbySettings, onWake: () => void): Standby
+  createStandby(keyspace: string, settings: StandbySettings, onWake: (cause: string) => void): Standby
   /** Records an event on the VirtualCluster. */
   event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
 }

@@ -13,6 +13,7 @@ import type { NamespaceRules } from './namespace-metadata.ts'
 import type { WorkloadIdentityRule } from './workload-identity.ts'
 import type { ServiceMapping } from './service-mappings.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import { matchGlob } from '../../machinery/glob.ts'
 import type { ImageMirrors } from './image-mirrors.ts'
 import type { PatchRule } from './patches/rule.ts'
 
@@ -230,22 +231,6 @@ export function matches(patterns: readonly string[], key: string): boolean {
       matchGlob(pattern.slice(0, at), key.slice(0, slash)) && matchGlob(pattern.slice(at + 1), key.slice(slash + 1))
     )
   })
-}
-
-/** `*` matches any string, including the empty one. There is no backtracking, so no pattern can be slow. */
-export function matchGlob(pattern: string, text: string): boolean {
-  if (!pattern.includes('*')) return pattern === text
-  const pieces = pattern.split('*')
-  const first = pieces.shift()!
-  const last = pieces.pop()!
-  if (!text.startsWith(first)) return false
-  let at = first.length
-  for (const piece of pieces) {
-    const found = text.indexOf(piece, at)
-    if (found < 0) return false
-    at = found + piece.length
-  }
-  return text.length - at >= last.length && text.endsWith(last)
 }
 
 /**

@@ -8,7 +8,7 @@ import { hash } from 'node:crypto'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { DOMAIN } from '../identity.ts'
-import { matchGlob } from '../policy/host-rules.ts'
+import { matchGlob } from '../../machinery/glob.ts'
 import type { Descriptor, Tenant, TenantView } from '../types.ts'
 
 /** On the tenant's account: `namespace/name` of the host account, which the cloud's trust policy must name. */

@@ -16,6 +16,8 @@ type Claims = Readonly<Record<string, unknown>>
 
 /** The CEL cost budget for all expressions of one token. */
 const BUDGET = 10_000_000
+/** The budget for claims that anybody can have written. */
+const UNVERIFIED_BUDGET = 10_000
 
 /** A token's claims cannot be mapped to a user. */
 class ClaimsError extends Error {}
@@ -34,20 +36,31 @@ export function userOfClaims(
   }
 }
 
+/** Returns the user name that a token claims, without any check of the token. The result must grant nothing. */
+export function readClaimedUsername(jwt: JwtAuthenticator, programs: CheckedAuthentication['programs'], claims: Claims): string | undefined {
+  try {
+    return new Mapping(jwt, programs, claims, UNVERIFIED_BUDGET).username()
+  } catch (error) {
+    if (error instanceof ClaimsError || error instanceof DecodedSizeError) return undefined
+    throw error
+  }
+}
+
 class Mapping {
   readonly #jwt: JwtAuthenticator
   readonly #programs: CheckedAuthentication['programs']
   readonly #claims: Claims
-  readonly #budget = { left: BUDGET, perCall: BUDGET }
+  readonly #budget: { left: number; perCall: number }
 
-  constructor(jwt: JwtAuthenticator, programs: CheckedAuthentication['programs'], claims: Claims) {
+  constructor(jwt: JwtAuthenticator, programs: CheckedAuthentication['programs'], claims: Claims, budget = BUDGET) {
+    this.#budget = { left: budget, perCall: budget }
     this.#jwt = jwt
     this.#programs = programs
     this.#claims = claims
   }
 
   user(): UserInfo {
-    const name = this.#username()
+    const name = this.username()
     const groups = this.#groups()
     const uid = this.#uid()
     const extra = this.#extra()
@@ -74,7 +87,7 @@ class Mapping {
     return value
   }
 
-  #username(): string {
+  username(): string {
     const { claim = '', expression = '', prefix = '' } = this.#jwt.claimMappings.username
     if (expression !== '') {
       const value = this.#evaluate(expression, 'username claim expression')

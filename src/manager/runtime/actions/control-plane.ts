@@ -127,6 +127,7 @@ function buildSpec(
     serviceIp: addresses.service.addresses[0],
     serviceCidr: object.spec.serviceCIDR,
     storeLimit,
+    ignoredClients: object.spec.sleep?.ignoreClients,
     resources: object.spec.controlPlaneResources,
     ...((nodes === 'own' || mixed) && { ownNodes: toApiServerAddress(addresses.exposure?.endpoint), mixed }),
     pods: { isolation, rules, ...(isolation.quota !== undefined && { overheads: context.syncer.overheads }) },

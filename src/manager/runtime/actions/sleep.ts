@@ -26,7 +26,7 @@ export async function keepAsleep(
   if (runtime.standby === undefined || runtime.running !== undefined) await shutDown(context, runtime)
   const opened = await openStandby(context, current, settings)
   if (opened === undefined) {
-    runtime.isWakeRequested = true
+    runtime.requestWake('the renewal of its certificates')
     return undefined
   }
   const { standby, addresses } = opened
@@ -49,7 +49,7 @@ export async function keepAsleep(
 export async function openStandby(
   context: ReconcileContext,
   current: Reconciliation,
-  { access }: ResolvedSettings,
+  { access, spec }: ResolvedSettings,
 ): Promise<{ readonly standby: Standby; readonly addresses: ApiAddresses } | undefined> {
   const { owner, runtime } = current
   const { port } = await openPort(context, current)
@@ -63,7 +63,9 @@ export async function openStandby(
     name: owner.name,
     endpoint: { host, port },
     identity: withNames(stored, { ...naming, addresses: names }),
-    issuers: access.authentication?.config.jwt?.map(({ issuer }) => issuer.url) ?? [],
+    authentication: access.authentication,
+    // The standby of a cluster that cannot start responds to every user with the cause.
+    ignoredClients: current.plan.state === 'Asleep' ? spec.sleep?.ignoreClients : undefined,
     grants: access.tokenGrants ?? [],
     serviceAccountIssuer: access.serviceAccountIssuer,
   }
@@ -74,7 +76,7 @@ export async function openStandby(
   return { standby: runtime.standby, addresses }
 }
 
-function wake(runtime: ClusterRuntime): void {
+function wake(runtime: ClusterRuntime, cause: string): void {
   if (!runtime.isWakeRequested) runtime.enqueue()
-  runtime.isWakeRequested = true
+  runtime.requestWake(cause)
 }

@@ -12,7 +12,22 @@ function convertSleepMode(section: Setting, target: Target): void {
   if (!section.readEnabled()) return
   setField('afterIdle')(section.at('autoSleep.afterInactivity'), target)
   setField('schedule')(section.at('autoSleep.schedule'), target)
+  setField('wakeSchedule')(section.at('autoWakeup.schedule'), target)
   setField('timeZone')(section.at('timeZone'), target)
+}
+
+const IGNORE_PREFIX = 'sleepmode.loft.sh/ignore-'
+/** Its value is a list of patterns, separated by commas. */
+const USER_AGENTS_ANNOTATION = `${IGNORE_PREFIX}user-agents`
+
+function convertAnnotations(annotations: Setting, target: Target): void {
+  for (const entry of annotations.entries())
+    if (entry.name === USER_AGENTS_ANNOTATION) {
+      const userAgents = entry.text()?.split(',').map((pattern) => pattern.trim()).filter((pattern) => pattern !== '')
+      if (userAgents !== undefined) target.set(entry, { sleep: { ignoreClients: { userAgents } } })
+    } else if (entry.name.startsWith(IGNORE_PREFIX))
+      entry.rejectIfSet('requests are ignored by user or user agent only; set `sleep.ignoreClients`')
+    else entry.ignore('a virtual cluster has no workload of its own')
 }
 
 // prettier-ignore
@@ -21,6 +36,7 @@ export const SLEEP_ROWS: readonly Row[] = [
   mapped('sleep.auto.schedule', '`sleep.schedule`', setField('schedule')),
   mapped('sleep.auto.timezone', '`sleep.timeZone`', setField('timeZone')),
   mapped('sleepMode', '`sleep`; application traffic is not activity', convertSleepMode),
-  unsupported('sleep.auto.wakeup sleepMode.autoWakeup', 'any API request wakes it; send one, or run `tenantry resume`, from a CronJob on the host'),
+  mapped('sleep.auto.wakeup.schedule', '`sleep.wakeSchedule`', setField('wakeSchedule')),
+  mapped('controlPlane.statefulSet.annotations', `\`sleep.ignoreClients.userAgents\` for \`${USER_AGENTS_ANNOTATION}\``, convertAnnotations),
   unsupported('sleep.auto.exclude sleepMode.autoSleep.exclude', 'all pods stop; run those that must stay up in another virtual cluster'),
 ]
