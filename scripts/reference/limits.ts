@@ -32,6 +32,7 @@ import { MAX_BUNDLE_BYTES } from '../../src/operations/init-secret-content.ts'
 import { MAX_DOWNLOAD_BYTES } from '../../src/manager/init/download.ts'
 import { MAX_ENCODED_BYTES } from '../../src/manager/init/encode.ts'
 import { HELM_SHARE, MAX_HELM_BYTES } from '../../src/manager/init/helm-local.ts'
+import { MAX_CLIENT_PATTERN_LENGTH, MAX_CLIENT_PATTERNS } from '../../src/manager/api/sleep.ts'
 import { MAX_NAME_LENGTH } from '../../src/manager/api/virtual-cluster.ts'
 import { defaultLimits } from '../../src/store/history.ts'
 import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
@@ -51,6 +52,11 @@ const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
 /** Each row has the subject, its limit, and the behaviour past the limit. */
 export const limits: readonly (readonly [subject: string, limit: string, pastLimit: string])[] = [
   ['Length of a virtual cluster name', `${number(MAX_NAME_LENGTH)} characters`, 'Rejected as invalid'],
+  [
+    'Patterns in each list of `spec.sleep.ignoreClients`',
+    `${MAX_CLIENT_PATTERNS}, of ${MAX_CLIENT_PATTERN_LENGTH} characters each`,
+    'Rejected as invalid',
+  ],
   [
     'Virtual clusters with pods, per manager',
     `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,

@@ -391,6 +391,13 @@ export const MANAGER_PERMISSIONS: readonly Permission[] = [
     clusterWide: true,
   },
   {
+    group: 'storage.k8s.io',
+    resources: ['csidrivers'],
+    verbs: ['list', 'watch'],
+    purpose: 'reports a driver that the rule csiDrivers names and the host lacks',
+    clusterWide: true,
+  },
+  {
     group: 'resource.k8s.io',
     resources: ['resourceclaims'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],

@@ -130,6 +130,7 @@ export class Manager {
         for (const owner of this.#dns.listOwnersWithServers()) this.enqueue(owner)
       },
       onSharedServices: (id) => this.#runtimes.findById(id)?.enqueue(),
+      onNamedObject: (object) => this.#runtimes.list().forEach((runtime) => runtime.noticeHostObject(object)),
       onOverheads: () => {
         for (const object of this.#informer?.list() ?? [])
           if (object.status?.isolation?.quota !== undefined) this.enqueue(toOwner(object))

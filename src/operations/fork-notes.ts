@@ -8,10 +8,11 @@ import { selectInheritedFields, type ForkStatus } from '../manager/api/fork.ts'
 import { revertUnappliedEdits } from '../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { openTenant } from './connect/tenant.ts'
+import type { PublishedKind } from './fork-host-names.ts'
 import type { Host } from './virtual-clusters.ts'
 
 const GATEWAY_GROUP = 'gateway.networking.k8s.io'
-const ROUTE_KINDS = ['HTTPRoute', 'GRPCRoute', 'TLSRoute']
+const KINDS: readonly PublishedKind[] = ['Ingress', 'HTTPRoute', 'GRPCRoute', 'TLSRoute']
 const MAX_WARNINGS = 10
 const TIMEOUT_MS = 10_000
 
@@ -57,7 +58,7 @@ function describeVolumes({ claims, volumes }: ForkStatus, volumesOption: string)
 /** A paused fork has no API server, so its source is read instead. */
 async function describeCopiedHostNames(host: Host, fork: VirtualCluster, source: VirtualCluster): Promise<string[]> {
   const unchecked = (cause: string) => [
-    `note: Ingresses and routes keep the host names of the source, and were not checked: ${cause}`,
+    `note: Ingresses and routes may have host names of the source, and were not checked: ${cause}`,
   ]
   const running = [fork, source].find(({ status }) => status?.phase === 'Running')
   if (running === undefined) return unchecked('neither cluster is running')
@@ -65,7 +66,7 @@ async function describeCopiedHostNames(host: Host, fork: VirtualCluster, source:
     await using cleanup = new AsyncDisposableStack()
     const client = await openTenant(host, running, cleanup)
     cleanup.defer(() => client.close())
-    const warnings = await listWarnings(client, AbortSignal.timeout(TIMEOUT_MS))
+    const warnings = await listWarnings(client, fork, source)
     const more = warnings.length - MAX_WARNINGS
     return [
       ...warnings.slice(0, MAX_WARNINGS),
@@ -76,23 +77,29 @@ async function describeCopiedHostNames(host: Host, fork: VirtualCluster, source:
   }
 }
 
-async function listWarnings(client: Client, signal: AbortSignal): Promise<string[]> {
-  const routes = await Promise.all(ROUTE_KINDS.map((kind) => discoverKind(client, GATEWAY_GROUP, kind, signal)))
-  const lists = [resources.ingresses, ...routes.filter((resource) => resource !== undefined)].map(async (resource) =>
-    (await client.list(resource, { signal })).items.flatMap((object) => {
+async function listWarnings(client: Client, fork: VirtualCluster, source: VirtualCluster): Promise<string[]> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const list = async (kind: PublishedKind | 'Gateway'): Promise<KubeObject[]> => {
+    const resource = kind === 'Ingress' ? resources.ingresses : await discoverKind(client, GATEWAY_GROUP, kind, signal)
+    return resource === undefined ? [] : (await client.list(resource, { signal })).items
+  }
+  const lists = await Promise.all(KINDS.map(list))
+  if (lists.flat().length === 0) return []
+  const [{ createCollisionCheck }, classes, gateways] = await Promise.all([
+    import('./fork-host-names.ts'),
+    client.list(resources.ingressclasses, { signal }),
+    list('Gateway'),
+  ])
+  const listCollisions = createCollisionCheck(fork, source, { ingressClasses: classes.items, gateways })
+  return KINDS.flatMap((kind, index) =>
+    lists[index]!.flatMap((object) => {
       const { namespace, name } = object.metadata
-      const names = listHostNames(object).join(', ')
+      const names = listCollisions(kind, object).join(', ')
       return names === ''
         ? []
         : [
-            `warning: the ${resource.kind} ${namespace!}/${name!} has host names of the source (${names}); change them in the fork`,
+            `warning: the ${kind} ${namespace!}/${name!} has host names of the source (${names}); change them in the fork`,
           ]
     }),
   )
-  return (await Promise.all(lists)).flat()
-}
-
-function listHostNames(object: KubeObject): string[] {
-  const spec: { hostnames?: string[]; rules?: { host?: string }[] } = object['spec'] ?? {}
-  return [...new Set(spec.hostnames ?? spec.rules?.flatMap(({ host }) => host ?? []))]
 }

@@ -10,6 +10,7 @@ import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress
 import { listHostPods, withdrawPods } from './lifecycle/pod/shutdown.ts'
 import type { HostAddresses } from './policy/network-isolation.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
+import type { NamedObject } from './policy/named-objects.ts'
 import type { RuleProblem } from './policy/tenant-rules.ts'
 import type { Informers } from './resources/registry.ts'
 import type { MappingProblem } from './policy/service-mappings.ts'
@@ -59,6 +60,11 @@ export class Syncer {
   /** Returns the parts of a tenant's rules that the host does not serve, or does not permit the manager to read. */
   findRuleProblems(tenant: RulesOwner): Promise<readonly RuleProblem[]> {
     return this.#engine.hostContext.findProblems(tenant)
+  }
+
+  /** Returns a problem for each object that the host lacks. From then on, `onNamedObject` reports when that changes. */
+  findMissingObjects(objects: readonly NamedObject[]): Promise<readonly RuleProblem[]> {
+    return this.#engine.hostContext.namedObjects.findMissing(objects)
   }
 
   /** Resolves when the objects that are mirrored from the host have been written to a virtual cluster, or tried once. */

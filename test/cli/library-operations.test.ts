@@ -116,8 +116,15 @@ for (const [title, library] of Object.entries({ tenantry: published, 'tenantry/i
     })
 
     it('forks paused, warns about copied host names, and resumes and pauses', async () => {
-      await using source = await library.createVirtualCluster({ host, name: 'source' })
-      const ingress = { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } }
+      await using source = await library.createVirtualCluster({
+        host,
+        name: 'source',
+        rules: { ingressClasses: ['public'] },
+      })
+      const ingress = {
+        metadata: { name: 'web' },
+        spec: { ingressClassName: 'public', rules: [{ host: 'shop.example' }] },
+      }
       await source.client.create(resources.ingresses, ingress, inDefault)
       await library.createVirtualCluster({ host, name: 'source', upgrade: true, weight: 4 })
 

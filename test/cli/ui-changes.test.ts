@@ -69,7 +69,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
 
   before(async () => {
     cli = parts.use(new Tenantry())
-    await start(`up --nodes 1 --data-dir ${join(cli.home, 'data')}`)
+    await start(`up --nodes 1 --rules {"ingressClasses":["public*"]} --data-dir ${join(cli.home, 'data')}`)
     connection = await loadKubeconfig({ path: join(cli.home, 'data/host.kubeconfig') })
     host = parts.adopt(new HttpsClient(connection), (client) => client.close())
     const defaults = { isolation: { quota: { pods: '4' } } }
@@ -235,7 +235,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
   test('forks, pauses, resumes and deletes', async () => {
     await tenant.create(
       resources.ingresses,
-      { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } },
+      { metadata: { name: 'web' }, spec: { ingressClassName: 'public', rules: [{ host: 'shop.example' }] } },
       at,
     )
     await show('tenantry/shop')

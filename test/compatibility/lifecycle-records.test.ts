@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readIncident, readStop } from '../../src/manager/api/lifecycle.ts'
+import { computeNextWake } from '../../src/manager/lifecycle/sleep-timing.ts'
 import { PortClaims } from '../../src/manager/ports/claims.ts'
 import { ValidSpecs } from '../../src/manager/state/valid-specs.ts'
 
@@ -22,6 +23,12 @@ test('a status without the field lifecycle is read from its conditions', () => {
   assert.deepEqual(readStop(status), lifecycle.stop)
   assert.equal(readStop({ ...status, phase: 'Pausing' }).drained, false)
   assert.equal(readIncident({ phase: 'Waiting', conditions: [{ type: 'Ready', reason: 'StateLost' }] }), 'StateLost')
+})
+
+test('status.nextWake is honoured after its time has passed', () => {
+  const stored = { time: '2026-12-28T07:00:00Z', schedule: '0 8 * * *', timeZone: 'Europe/Berlin' }
+  const sleep = { wakeSchedule: '0 8 * * *', timeZone: 'Europe/Berlin' }
+  assert.deepEqual(computeNextWake(sleep, stored, Date.parse('2027-01-05T12:00:00Z')), stored)
 })
 
 test('the last valid spec and the port are read from the registry', () => {

@@ -107,7 +107,7 @@ function rights(programs: string | undefined, current: boolean): void {
     writeFileSync(file('own'), await asAccount(host, readFileSync(file('host'), 'utf8'), 'tenantry', 'tenantry'))
     children.push(
       await cli.start(
-        `manager --kubeconfig ${file('own')} --store memory --rules {"ingressClasses":["public"],"gatewayClasses":["public"],"priorityClasses":["public"],"deviceClasses":["public"],"workloadIdentity":{"annotations":{"role":["*"]}}}`,
+        `manager --kubeconfig ${file('own')} --store memory --rules {"ingressClasses":["public"],"gatewayClasses":["public"],"priorityClasses":["public"],"deviceClasses":["public"],"csiDrivers":["public"],"workloadIdentity":{"annotations":{"role":["*"]}}}`,
       ),
     )
   })

@@ -18,6 +18,15 @@ export const COMMON_EXAMPLES: Examples = {
     ['invalidate', 'a', { after: 30, hasty: true }],
     ['write', 'a'],
   ],
+  'a scheduled wake survives the end of the manager and an invalid edit': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['addPod', 'a'],
+    ['idle', 'a'],
+    ['wakeOnSchedule', 'a'],
+    ['idle', 'a'],
+    ['invalidate', 'a'],
+    ['wakeOnSchedule', 'a', { fault: 'kill' }],
+  ],
   'a cluster stays asleep when its ConfigMap is recreated': [
     ['create', 'a', { traits: ['sleep', 'config'] }],
     ['addPod', 'a'],

@@ -240,6 +240,18 @@ export const COMMON_OPERATIONS = {
       return system.idle()
     },
   },
+  wakeOnSchedule: {
+    weight: 8,
+    settles: 'around',
+    applies: (cluster) => cluster.isAsleep,
+    async run({ system, name, cluster }) {
+      if (cluster.reached?.state !== 'Asleep') return
+      // The time is stored like an edit, so no fault may lose the wake.
+      cluster.setAsleep(false, 'edit')
+      cluster.update()
+      await system.reachWakeTime(name)
+    },
+  },
   backUp: {
     weight: 3,
     settles: 'before',

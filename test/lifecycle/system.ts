@@ -39,7 +39,7 @@ export interface View {
 }
 
 export interface System {
-  /** A `spec.sleep` that is due after {@link idle}, and never otherwise. */
+  /** A `spec.sleep` that is due after {@link idle} and {@link reachWakeTime}, and never otherwise. */
   readonly sleep: object
   create(name: Name, spec: object): Promise<void>
   patch(name: Name, body: object, subresource?: 'status'): Promise<void>
@@ -58,6 +58,8 @@ export interface System {
   setReplicas(count: 1 | 2): Promise<void>
   restart(): Promise<void>
   idle(): Promise<void>
+  /** Moves the recorded time of a sleeping cluster's wake schedule to a moment in the next seconds. */
+  reachWakeTime(name: Name): Promise<void>
   now(): number
   /** Starts `operation`, and lets the fault hit the cluster's holder after this many units of progress. */
   interrupt(operation: () => Promise<void>, name: Name, after: number, fault: Fault | undefined): Promise<void>

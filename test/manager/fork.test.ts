@@ -144,12 +144,12 @@ describe('tenantry fork', () => {
   })
 
   it('warns about copied host names, and does not start a pod that waits for an unknown node', async () => {
-    await host.create('shop')
+    await host.create('shop', { spec: { rules: { ingressClasses: ['public'] } } })
     await host.phase('shop', 'Running')
     const shop = await connect('shop')
     await shop.create(
       resources.ingresses,
-      { metadata: { name: 'web' }, spec: { rules: [{ host: 'shop.example' }] } },
+      { metadata: { name: 'web' }, spec: { ingressClassName: 'public', rules: [{ host: 'shop.example' }] } },
       inDefault,
     )
     const containers = [{ name: 'a', image: 'a' }]

@@ -102,6 +102,59 @@ suite('spec.sleep', () => {
     await remove('idle')
   })
 
+  test('ignored clients neither keep a cluster awake nor wake it, and its schedule does, also after a restart', async () => {
+    const secret =
+      'kubeconfigSecrets[0].name=argo,kubeconfigSecrets[0].format=argocd,kubeconfigSecrets[0].clusterRole=view'
+    const users = '--sleep-ignore-user tenantry:kubeconfig:* --sleep-ignore-user system:serviceaccount:default:default'
+    const flags = `--sleep-after 10m --sleep-wake-schedule @hourly --sleep-ignore-user-agent kustomize-controller/*`
+    // The next full hour comes after the sleep.
+    clock.jump(HOUR - (clock.now() % HOUR))
+    const created = await run(`create polled ${flags} ${users} --set ${secret}`)
+    assert.equal(created.code, 0, created.stderr)
+    const admin = await readConnection(host, 'polled')
+    const { server, ca } = admin
+    const { data } = await eventually('the Secret is written', () => host.client.get(resources.secrets, 'argo', at))
+    const clients = [
+      { server, ca, token: JSON.parse(atob(data.config)).bearerToken },
+      { server, ca, token: await eventually('a token', async () => createToken((await getPlane('polled'))!.admin)) },
+      { ...admin, userAgent: 'kustomize-controller/v1.6.0 (linux/amd64)' },
+    ]
+    const poll = (path) => Promise.all(clients.map(async (client) => (await send(client, path)).code))
+    const waitForWake = (cause) =>
+      eventually(`the event names ${cause}`, async () => {
+        clock.jump(1000)
+        const { items } = await host.client.list(resources.events, at)
+        return items.some(
+          (one) => one['reason'] === 'Waking' && one['involvedObject'].name === 'polled' && cause.test(one['message']),
+        )
+      })
+    clock.jump(HOUR / 10)
+    assert.deepEqual(await poll('/api'), [200, 200, 200])
+    clock.jump(HOUR / 10)
+    assert.match((await host.phase('polled', 'Sleeping')).status!.nextWake!.time, /:00:00Z$/)
+
+    await restart()
+    await eventually('the endpoint is open', () => send(admin, '/livez'))
+    for (const path of ['/api', '/version', MAPS, `${MAPS}?watch=true`, `${MAPS}?watch=true&sendInitialEvents=true`])
+      assert.deepEqual(await poll(path), [503, 503, 503], path)
+    const rejected = await openResponse(clients[0], MAPS)
+    assert.equal(rejected.headers['retry-after'], undefined)
+    assert.match(JSON.parse((await rejected.toArray()).join('')).message, /asleep.*spec\.sleep\.ignoreClients/)
+    assert.equal(await getPhase('polled'), 'Sleeping')
+
+    assert.equal((await send({ ...admin, userAgent: 'kubectl/v1' }, MAPS)).code, 200)
+    await waitForWake(/because of an API request of the user "kubernetes-admin" with the user agent "kubectl\/v1"$/)
+    assert.equal((await host.phase('polled', 'Running')).status!.nextWake, undefined)
+    clock.jump(HOUR / 5)
+    await host.phase('polled', 'Sleeping')
+    await manager[Symbol.asyncDispose]()
+    clock.jump(0.7 * HOUR)
+    await start()
+    await waitForWake(/because of spec\.sleep\.wakeSchedule$/)
+    await host.phase('polled', 'Running')
+    await remove('polled')
+  })
+
   for (const engine of ['packed', 'dedicated'])
     test(`a ${engine} cluster sleeps on schedule, and answers concurrent writes that wake it`, async () => {
       await host.create(engine, { spec: { engine, sleep: { schedule: '30 * * * *', timeZone: 'Asia/Kathmandu' } } })

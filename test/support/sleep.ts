@@ -9,13 +9,19 @@ import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { at, type ManagedHost } from './managers.ts'
 
+type Sender = Connection & { readonly userAgent?: string }
+
 export async function readConnection({ client }: Pick<ManagedHost, 'client'>, name: string): Promise<Connection> {
   const secret = await client.get(resources.secrets, `${name}-kubeconfig`, at)
   return parseKubeconfig(Buffer.from(secret['data'].kubeconfig as string, 'base64').toString())
 }
 
-export function openResponse(to: Connection, path: string, body?: object): Promise<IncomingMessage> {
-  const headers = { 'content-type': 'application/json', ...(to.token && { authorization: `Bearer ${to.token}` }) }
+export function openResponse(to: Sender, path: string, body?: object): Promise<IncomingMessage> {
+  const headers = {
+    'content-type': 'application/json',
+    ...(to.userAgent && { 'user-agent': to.userAgent }),
+    ...(to.token && { authorization: `Bearer ${to.token}` }),
+  }
   const tls = { servername: to.tlsServerName, ca: to.ca, cert: to.clientCertificate, key: to.clientKey }
   return new Promise((resolve, reject) =>
     request(to.server + path, { ...tls, headers, method: body ? 'POST' : 'GET', agent: false }, resolve)
@@ -25,7 +31,7 @@ export function openResponse(to: Connection, path: string, body?: object): Promi
 }
 
 /** A GET, or a POST if there is a body. */
-export async function send(to: Connection, path: string, body?: object): Promise<{ code: number; body: string }> {
+export async function send(to: Sender, path: string, body?: object): Promise<{ code: number; body: string }> {
   const response = await openResponse(to, path, body)
   return { code: response.statusCode!, body: await text(response) }
 }

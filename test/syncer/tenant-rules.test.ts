@@ -149,6 +149,12 @@ before(async () => {
   })
   await client.create(resources.deviceclasses, { metadata: { name: 'gpu' }, spec: {} })
   await client.create(resources.ingressclasses, { metadata: { name: 'public' }, spec: { controller: 'example.com/c' } })
+  const listeners = [{ name: 'http', port: 80, protocol: 'HTTP' }]
+  await client.create(
+    gatewayResource('Gateway'),
+    { metadata: { name: 'edge' }, spec: { gatewayClassName: 'edge', listeners } },
+    home,
+  )
   await client.create(secrets, { metadata: { name: 'shared', labels: { shared: 'yes' } } }, home)
 
   await eventually('the namespace default', () =>
@@ -318,4 +324,56 @@ test('after a restart, the data of withdrawn kinds stays until it is deleted', a
     await own.delete(resource, name, at)
     await waitForHost(resource, 0)
   }
+})
+
+test('RulesApplied names each host object that a rule names and the host lacks, until the object appears', async () => {
+  const named = (name) => ({ metadata: { name } })
+  const listeners = [{ name: 'http', port: 80, protocol: 'HTTP' }]
+  const objects = [
+    ['ingressClasses', resources.ingressclasses, { spec: { controller: 'example.com/c' } }],
+    ['storageClasses', resources.storageclasses, { provisioner: 'example.com/p' }],
+    [
+      'volumeAttributesClasses',
+      resources.volumeattributesclasses,
+      { driverName: 'example.com', parameters: { a: 'b' } },
+    ],
+    ['volumeSnapshotClasses', volumeSnapshotClasses, { driver: 'example.com', deletionPolicy: 'Delete' }],
+    ['deviceClasses', resources.deviceclasses, { spec: {} }],
+    ['runtimeClasses', resources.runtimeclasses, { handler: 'late' }],
+    ['priorityClasses', resources.priorityclasses, { value: 1 }],
+    ['gatewayClasses', gatewayResource('GatewayClass'), { spec: { controllerName: 'example.com/c' } }],
+    ['csiDrivers', resources.csidrivers, { spec: {} }],
+    ['kubeconfigNamespaces', resources.namespaces, {}],
+    ['gateways', gatewayResource('Gateway'), { spec: { gatewayClassName: 'late', listeners } }],
+    ['serviceAccount', resources.serviceaccounts, {}],
+  ] as const
+  const rules = {
+    ...Object.fromEntries(objects.map(([rule]) => [rule, ['late', 'any-*']])),
+    gateways: ['tenantry/late'],
+    serviceAccount: 'late',
+    fromHost: [{ resource: 'configmaps', namespace: 'late' }],
+  }
+  await host.create('early', { spec: { placement: 'single', rules } })
+  const early = await connect('early')
+  const readCondition = async () => conditionOf((await host.get('early')).status, 'RulesApplied')
+  assert.match((await readCondition()).message, /rule fromHost: the host cluster has no Namespace late:/)
+  await early.create(ingresses, { ...named('web'), spec: { ingressClassName: 'late', rules: [{ host: 'a' }] } }, at)
+  await waitForEvent(early, 'web', /is late, which the rule ingressClasses allows, but that IngressClass is not found/)
+  await early.create(claims, claimOf('data', { storageClassName: 'late' }), at)
+  await waitForEvent(early, 'data', /the rule storageClasses allows, but that StorageClass is not found/)
+  for (const [rule, resource, body] of objects) {
+    const notice = `rule ${rule}: the host cluster has no ${resource.kind} ${resource.namespaced ? 'tenantry/' : ''}late:`
+    assert.ok((await readCondition()).message.includes(notice), notice)
+    await host.client.create(resource, { ...named('late'), ...body }, resource.namespaced ? home : {})
+    await eventually(`${rule} is in effect`, async () => !(await readCondition()).message.includes(notice))
+  }
+  assert.equal((await readCondition()).status, 'True')
+
+  // The manager's own rules name this class.
+  await host.create('plain')
+  await host.phase('plain', 'Running')
+  await host.client.delete(resources.storageclasses, 'slow')
+  await eventually('the deletion is reported', async () =>
+    conditionOf((await host.get('plain')).status, 'RulesApplied')?.message.includes('has no StorageClass slow'),
+  )
 })

@@ -179,10 +179,34 @@ spec:
                           type: string
                           maxLength: 256
                           description: The times at which it goes to sleep even if it is in use, in the format of a CronJob, such as "0 20 * * 1-5".
+                        wakeSchedule:
+                          type: string
+                          maxLength: 256
+                          description: The times at which it wakes if it is asleep, in the format of a CronJob, such as "0 8 * * 1-5".
+                        ignoreClients:
+                          type: object
+                          description: The API clients that neither keep it awake nor wake it, and get 503 while it sleeps. One matching pattern suffices, and * matches any text.
+                          properties:
+                            users:
+                              type: array
+                              maxItems: 32
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 512
+                              description: User names before impersonation, such as system:serviceaccount:monitoring:*.
+                            userAgents:
+                              type: array
+                              maxItems: 32
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 512
+                              description: Values of the header User-Agent, such as argocd*.
                         timeZone:
                           type: string
                           maxLength: 64
-                          description: The IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                          description: The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.
                     paused:
                       type: boolean
                       description: Stops the pods and then the API server. All objects and volumes are kept.
@@ -1178,10 +1202,34 @@ spec:
                                   type: string
                                   maxLength: 256
                                   description: The times at which it goes to sleep even if it is in use, in the format of a CronJob, such as "0 20 * * 1-5".
+                                wakeSchedule:
+                                  type: string
+                                  maxLength: 256
+                                  description: The times at which it wakes if it is asleep, in the format of a CronJob, such as "0 8 * * 1-5".
+                                ignoreClients:
+                                  type: object
+                                  description: The API clients that neither keep it awake nor wake it, and get 503 while it sleeps. One matching pattern suffices, and * matches any text.
+                                  properties:
+                                    users:
+                                      type: array
+                                      maxItems: 32
+                                      items:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 512
+                                      description: User names before impersonation, such as system:serviceaccount:monitoring:*.
+                                    userAgents:
+                                      type: array
+                                      maxItems: 32
+                                      items:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 512
+                                      description: Values of the header User-Agent, such as argocd*.
                                 timeZone:
                                   type: string
                                   maxLength: 64
-                                  description: The IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                                  description: The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.
                             paused:
                               type: boolean
                               description: Stops the pods and then the API server. All objects and volumes are kept.

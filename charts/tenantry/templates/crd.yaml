@@ -231,10 +231,34 @@ spec:
                       type: string
                       maxLength: 256
                       description: The times at which it goes to sleep even if it is in use, in the format of a CronJob, such as "0 20 * * 1-5".
+                    wakeSchedule:
+                      type: string
+                      maxLength: 256
+                      description: The times at which it wakes if it is asleep, in the format of a CronJob, such as "0 8 * * 1-5".
+                    ignoreClients:
+                      type: object
+                      description: The API clients that neither keep it awake nor wake it, and get 503 while it sleeps. One matching pattern suffices, and * matches any text.
+                      properties:
+                        users:
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                          description: User names before impersonation, such as system:serviceaccount:monitoring:*.
+                        userAgents:
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                          description: Values of the header User-Agent, such as argocd*.
                     timeZone:
                       type: string
                       maxLength: 64
-                      description: The IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                      description: The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.
                 paused:
                   type: boolean
                   description: Stops the pods and then the API server. All objects and volumes are kept.
@@ -1018,6 +1042,20 @@ spec:
                     timeZone:
                       type: string
                       description: The time zone that the time was computed in.
+                nextWake:
+                  type: object
+                  description: The next time of spec.sleep.wakeSchedule, while the virtual cluster is asleep.
+                  properties:
+                    time:
+                      type: string
+                      format: date-time
+                      description: When the virtual cluster wakes.
+                    schedule:
+                      type: string
+                      description: The schedule that the time was computed from.
+                    timeZone:
+                      type: string
+                      description: The time zone that the time was computed in.
                 lifecycle:
                   type: object
                   description: What the next manager must know about the state of the virtual cluster.
@@ -1604,10 +1642,34 @@ spec:
                           type: string
                           maxLength: 256
                           description: The times at which it goes to sleep even if it is in use, in the format of a CronJob, such as "0 20 * * 1-5".
+                        wakeSchedule:
+                          type: string
+                          maxLength: 256
+                          description: The times at which it wakes if it is asleep, in the format of a CronJob, such as "0 8 * * 1-5".
+                        ignoreClients:
+                          type: object
+                          description: The API clients that neither keep it awake nor wake it, and get 503 while it sleeps. One matching pattern suffices, and * matches any text.
+                          properties:
+                            users:
+                              type: array
+                              maxItems: 32
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 512
+                              description: User names before impersonation, such as system:serviceaccount:monitoring:*.
+                            userAgents:
+                              type: array
+                              maxItems: 32
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 512
+                              description: Values of the header User-Agent, such as argocd*.
                         timeZone:
                           type: string
                           maxLength: 64
-                          description: The IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
+                          description: The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.
                     paused:
                       type: boolean
                       description: Stops the pods and then the API server. All objects and volumes are kept.

@@ -285,6 +285,13 @@ rules:
       - list
       - watch
   - apiGroups:
+      - storage.k8s.io
+    resources:
+      - csidrivers
+    verbs:
+      - list
+      - watch
+  - apiGroups:
       - resource.k8s.io
     resources:
       - resourceclaims

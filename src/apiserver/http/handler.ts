@@ -354,7 +354,9 @@ async function authenticateRequest(
     reply.announces = long || requester === undefined
   }
   if (requester === undefined) throw errors.unauthorized()
-  reply.isActive = isActivity(info, requester) && !isIgnored(options.activity?.ignoredClients, requester.name, exchange.headers['user-agent'])
+  reply.isActive =
+    isActivity(info, requester) &&
+    !isIgnored(options.activity?.ignoredClients, requester.name, exchange.headers['user-agent'])
   if (isClient(requester)) (reply.activity = options.activity)?.begin(reply.isActive)
   const as = impersonate(exchange.headers, attributes, options.api.authorizer, options.metrics?.access)
   if (as === undefined) return requester

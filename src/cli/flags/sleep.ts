@@ -5,7 +5,12 @@ import { validateSleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { readString, readStrings, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 
-const FLAGS = { afterIdle: 'sleep-after', schedule: 'sleep-schedule', wakeSchedule: 'sleep-wake-schedule', timeZone: 'sleep-time-zone' } as const
+const FLAGS = {
+  afterIdle: 'sleep-after',
+  schedule: 'sleep-schedule',
+  wakeSchedule: 'sleep-wake-schedule',
+  timeZone: 'sleep-time-zone',
+} as const
 const CLIENT_FLAGS = { users: 'sleep-ignore-user', userAgents: 'sleep-ignore-user-agent' } as const
 
 /** @param given the value from files and `--set`, over which the options take precedence. @throws CliError */

@@ -255,7 +255,7 @@ export const virtualClusterCrd: KubeObject = {
                   },
                   endpoint: { type: 'string', description: 'The URL of the API server.' },
                   nextSleep: NEXT_SLEEP_SCHEMA,
-nextWake: NEXT_WAKE_SCHEMA,
+                  nextWake: NEXT_WAKE_SCHEMA,
                   lifecycle: LIFECYCLE_SCHEMA,
                   version: { type: 'string', description: 'The Kubernetes version of the API server.' },
                   kubernetes: KUBERNETES_STATUS_SCHEMA,

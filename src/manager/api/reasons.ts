@@ -65,7 +65,7 @@ export const REASONS = {
   RulesApplied: {
     Applied: 'The host rules of the virtual cluster are in effect.',
     Incomplete:
-      'A rule needs an API or a permission that the host lacks, or conflicts with the spec. The message names it. The other rules apply.',
+      'A rule needs an object, an API or a permission that the host lacks, or conflicts with the spec. The message names it. The other rules apply.',
   },
   ClassApplied: {
     Applied: 'The current version of the class is in force.',

@@ -39,7 +39,11 @@ export function observeRecords(
 }
 
 /** @param spec the valid spec that is in force. Without one, the recorded time of the wake stays. */
-export async function observe(context: ReconcileContext, subject: Subject, spec: VirtualClusterSpec | undefined): Promise<Observed> {
+export async function observe(
+  context: ReconcileContext,
+  subject: Subject,
+  spec: VirtualClusterSpec | undefined,
+): Promise<Observed> {
   const { transfers } = context
   const { object, state, runtime } = subject
   if (await wasUsedDuringDrain(context, subject)) runtime.requestWake('an API request')

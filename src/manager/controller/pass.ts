@@ -102,7 +102,13 @@ export class Pass {
     const { state } = runtime
     const stop = readStop(status)
     const { nextWake = status?.nextWake, wakeCause } = this.#unreported ?? {}
-    const recorded = { state, stop: stop && (this.#unreported?.stop ?? stop), nextWake, wakeCause, incident: readIncident(status) }
+    const recorded = {
+      state,
+      stop: stop && (this.#unreported?.stop ?? stop),
+      nextWake,
+      wakeCause,
+      incident: readIncident(status),
+    }
     const message = isTerminating(error)
       ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
@@ -197,7 +203,12 @@ export class Pass {
     runtime.isStatusUncertain = false
     const afterIdle = this.choice.settings?.spec.sleep?.afterIdle
     const isUploading = transfers.isRestoreRequested(object)
-    for (const event of listEvents(latest.status, status, { now, afterIdle, wakeCause: carriedOut.wakeCause, isUploading }))
+    for (const event of listEvents(latest.status, status, {
+      now,
+      afterIdle,
+      wakeCause: carriedOut.wakeCause,
+      isUploading,
+    }))
       context.event(object, ...event)
   }
 }

@@ -106,6 +106,20 @@ export function testEngine(
       assert.ok(revision >= Number(metadata.resourceVersion) && idleMs > 0)
     })
 
+    await t.test('the requests of an ignored client do not reset the idle time', async () => {
+      for (const [ignoredClients, isReset] of [
+        [{ users: ['kubernetes-*'] }, false],
+        [{ userAgents: ['tenantry'] }, false],
+        [{ users: ['other'], userAgents: ['argocd*'] }, true],
+      ]) {
+        assert.equal(await plane.configure({ ...spec, ignoredClients }), 'applied')
+        const before = performance.now()
+        await read('first')
+        const { idleMs } = await plane.activity()
+        assert.equal(idleMs < performance.now() - before, isReset, JSON.stringify(ignoredClients))
+      }
+    })
+
     await t.test('configure applies names, the audit policy and the store limit', async () => {
       const named = { tlsServerName: 'red.example' }
       await assert.rejects(write('audited', named), /red\.example/)

@@ -108,7 +108,13 @@ export function plan(desired: Desired, observed: Observed): Plan {
   const wakeCause = findWakeCause(desired, observed, verdict)
   const stop = updateStop(desired, observed, wakeCause !== undefined)
   const facts = { ...desired, ...observed, stop, verdict }
-  const common = { stop, nextWake: observed.nextWake, wakeCause, decision: verdict, incident: observed.incident?.reason }
+  const common = {
+    stop,
+    nextWake: observed.nextWake,
+    wakeCause,
+    decision: verdict,
+    incident: observed.incident?.reason,
+  }
   for (const row of Object.values(ROWS)) {
     const found = row(facts)
     if (found !== false) return { ...common, ...found }
@@ -127,7 +133,11 @@ function beginStop(next: Stop['next'], generation: number, now: number): Stop {
   return { since: timestamp(now), next, drained: false, generation }
 }
 
-function findWakeCause({ isPaused, generation, spec }: Desired, observed: Observed, verdict: Plan['decision']): string | undefined {
+function findWakeCause(
+  { isPaused, generation, spec }: Desired,
+  observed: Observed,
+  verdict: Plan['decision'],
+): string | undefined {
   const { stop, isWakeRequested, wakeCause = 'a request', nextWake, hasUpload, now } = observed
   if (stop?.next !== 'Asleep' || isPaused) return undefined
   if (isWakeRequested) return wakeCause

@@ -41,15 +41,26 @@ export function validateSleep({ sleep, nodes = 'shared' }: Partial<VirtualCluste
 }
 
 /** Returns `status.nextSleep`. @throws InvalidSpecError */
-export const computeNextSleep = (sleep: SleepSpec | undefined, previous: NextSleep | undefined, now: number): NextSleep | undefined =>
-  computeNext(sleep ?? {}, 'schedule', previous, now)
+export const computeNextSleep = (
+  sleep: SleepSpec | undefined,
+  previous: NextSleep | undefined,
+  now: number,
+): NextSleep | undefined => computeNext(sleep ?? {}, 'schedule', previous, now)
 
 /** Returns `status.nextWake`. @throws InvalidSpecError */
-export const computeNextWake = (sleep: SleepSpec | undefined, previous: NextSleep | undefined, now: number): NextSleep | undefined =>
-  computeNext(sleep ?? {}, 'wakeSchedule', previous, now)
+export const computeNextWake = (
+  sleep: SleepSpec | undefined,
+  previous: NextSleep | undefined,
+  now: number,
+): NextSleep | undefined => computeNext(sleep ?? {}, 'wakeSchedule', previous, now)
 
 /** Keeps a time that was computed from the same schedule, even if it has passed, unless the other schedule overrules it. */
-function computeNext(sleep: SleepSpec, field: ScheduleField, previous: NextSleep | undefined, now: number): NextSleep | undefined {
+function computeNext(
+  sleep: SleepSpec,
+  field: ScheduleField,
+  previous: NextSleep | undefined,
+  now: number,
+): NextSleep | undefined {
   const { [field]: schedule = '', timeZone = 'UTC' } = sleep
   if (schedule === '') return undefined
   const isKnown = previous?.schedule === schedule && previous.timeZone === timeZone
@@ -83,7 +94,7 @@ function parseCalendar(text = ''): Schedule | undefined {
 /** Returns the last time of a schedule up to `now`, or `first`. A bisection bounds the work after a long outage. */
 function findLatest(schedule: Schedule, first: number, now: number, zone: string | undefined): number {
   let latest = first
-  for (let end = now; end - latest >= MINUTE_MS; ) {
+  for (let end = now; end - latest >= MINUTE_MS;) {
     const middle = Math.floor((latest + end) / 2)
     const next = nextTime(schedule, middle, zone) ?? Infinity
     if (next <= now) latest = next

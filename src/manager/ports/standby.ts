@@ -43,7 +43,8 @@ const WAKE_TIMEOUT_MS = 60_000
 /** How long requests get the cause of a failed wake, instead of requesting another start. */
 const FAILURE_TTL_MS = 5000
 const MAX_WATCH_MS = 30 * 60_000
-const IGNORED_MESSAGE = 'the virtual cluster is asleep, and this client does not wake it because of spec.sleep.ignoreClients; run "tenantry resume" to wake it'
+const IGNORED_MESSAGE =
+  'the virtual cluster is asleep, and this client does not wake it because of spec.sleep.ignoreClients; run "tenantry resume" to wake it'
 const JSON_TYPE = { 'content-type': 'application/json' }
 const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf'
 
@@ -143,7 +144,8 @@ export class Standby {
         if (isWatch && Number(query.get('resourceVersion')) > 0) return await this.#watch(exchange, query)
         const userAgent = exchange.headers['user-agent']
         // With Retry-After, client-go would repeat the request ten times before it reports the cause.
-        if (isIgnored(this.#settings.ignoredClients, caller.name, userAgent)) throw errors.serviceUnavailable(IGNORED_MESSAGE)
+        if (isIgnored(this.#settings.ignoredClients, caller.name, userAgent))
+          throw errors.serviceUnavailable(IGNORED_MESSAGE)
         if (isWatch)
           throw errors.serviceUnavailable(
             'the virtual cluster is asleep, and a watch does not wake it; list the objects first, which does',

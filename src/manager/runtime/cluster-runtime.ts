@@ -7,6 +7,7 @@
  * reconciliation. A runtime owns no timer.
  */
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import type { ObjectName } from '../../syncer/from-host/named-objects.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 import type { ProxySpec } from '../api/expose-proxy.ts'
 import type { ObjectUid, StateId } from '../api/ids.ts'
@@ -87,6 +88,8 @@ export class ClusterRuntime {
   proxy: ProxySpec | undefined
   /** The fingerprint of the token grants whose roles and accounts were looked up. */
   checkedGrants: string | undefined
+  /** The host objects on whose existence the condition RulesApplied depends. */
+  namedObjects: readonly ObjectName[] = []
   /** Whether a step waits for a dormant control plane to start. */
   reconcilesOnUse = false
 
@@ -170,6 +173,12 @@ export class ClusterRuntime {
 
   enqueue(delayMs?: number): void {
     this.#services.enqueue(this.owner, delayMs)
+  }
+
+  /** Requests a reconciliation if the rules name a host object that was created or deleted. */
+  noticeHostObject({ kind, namespace, name }: ObjectName): void {
+    if (this.namedObjects.some((one) => one.kind === kind && one.namespace === namespace && one.name === name))
+      this.enqueue()
   }
 
   /** Gives up what the state has no use for, except the control plane. */

@@ -129,7 +129,7 @@ test('convertValues maps the keys for shared nodes', () => {
       'sync.toHost.networkPolicies.enabled',
       'sync.fromHost.nodes.enabled',
       'controlPlane.backingStore',
-      'controlPlane.statefulSet',
+      'controlPlane.statefulSet.highAvailability',
       'telemetry',
     ],
   )
@@ -395,4 +395,15 @@ test('snapshots.auto becomes spec.backup, and a storage that Tenantry lacks is r
     [`{type: s3, s3: {url: 's3://saved'}}`, 's3.url'],
   ])
     assert.deepEqual(Object.keys(convert(withStorage(storage)).rejected), [`snapshots.auto.storage.${key}`])
+})
+
+test('convertValues maps the wake schedule and the ignored user agents', () => {
+  const sleep = { wakeSchedule: '0 8 * * 1-5' }
+  assertSpec('sleep: {auto: {wakeup: {schedule: 0 8 * * 1-5}}}', { sleep })
+  assertSpec('sleepMode: {enabled: true, autoWakeup: {schedule: 0 8 * * 1-5}}', { sleep })
+  const annotate = (entry) => `controlPlane: {statefulSet: {annotations: {team: a, sleepmode.loft.sh/${entry}}}}`
+  assertSpec(annotate('ignore-user-agents: "argo*, probe/1"'), {
+    sleep: { ignoreClients: { userAgents: ['argo*', 'probe/1'] } },
+  })
+  assert.match(Object.values(convert(annotate('ignore-verbs: get')).rejected).join(), /set `sleep.ignoreClients`/)
 })

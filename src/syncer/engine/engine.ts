@@ -6,6 +6,7 @@ import type { FairQueue } from '../../client/queue.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { syncServiceCidrs } from '../from-host/service-cidrs.ts'
 import { ServiceRanges } from '../from-host/service-ranges.ts'
+import type { ObjectName } from '../from-host/named-objects.ts'
 import { Host } from '../host/host.ts'
 import { HostNamespaces } from '../host/namespaces.ts'
 import { labels } from '../identity.ts'
@@ -38,6 +39,8 @@ export interface EngineOptions extends WorkerOptions {
   newQueue(): FairQueue<Work>
   /** Called when the pod overheads of the host's RuntimeClasses may have changed. */
   onOverheads?(): void
+  /** Called when a host object that a rule may name is created or deleted: see `Syncer.findMissingObjects`. */
+  onNamedObject?(object: ObjectName): void
   /** Called when the addresses of the host's nodes, pods or Services have changed. */
   onHostAddresses?(): void
   /** Called when the problems of a tenant's rules `hostServices` and `publishedServices` change. */
@@ -123,6 +126,7 @@ export class Engine {
       sessions,
       ranges: () => this.ranges.known.flat(),
       onClasses: () => options.onOverheads?.(),
+      onNamedObject: (object) => options.onNamedObject?.(object),
       onAddresses: () => options.onHostAddresses?.(),
       warn: (message) => options.onError?.(message, {}),
       steady,

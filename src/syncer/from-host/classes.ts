@@ -14,14 +14,13 @@ import { OptionalInformer, type RuleWatch } from '../host/optional-informer.ts'
 import { volumeSnapshotClasses } from '../resources/storage/snapshot-api.ts'
 import type { ClassRule } from '../policy/class-selectors.ts'
 import { matches, offersClasses, type HostRules } from '../policy/host-rules.ts'
+import { CLASS_RULE_OF } from '../policy/named-objects.ts'
 import type { ClassKind, HostPriorityClass, HostRuntimeClass } from '../types.ts'
 import { isMirrored, MIRROR_MARKER } from '../resources/classes.ts'
 import type { PartialObject } from '../policy/partial-object.ts'
 
 interface ClassKindSpec {
   readonly resource: Resource
-  /** The rule that lists the offered classes, which is also their key in `classSelectors`. */
-  readonly rule: ClassRule
   /** Annotations that are mirrored, because the tenant's API server acts on them. */
   readonly annotations: readonly string[]
   /** The mirrored fields other than metadata. Parameters are never mirrored, because they name host objects. */
@@ -42,40 +41,34 @@ const preempts = (host: KubeObject): boolean => host['preemptionPolicy'] !== 'Ne
 const KINDS = {
   IngressClass: {
     resource: resources.ingressclasses,
-    rule: 'ingressClasses',
     annotations: ['ingressclass.kubernetes.io/is-default-class'],
     mirroredFields: ({ spec }) => ({ spec: pick(spec as KubeObject, 'controller') }),
   },
   StorageClass: {
     resource: resources.storageclasses,
-    rule: 'storageClasses',
     annotations: ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class'],
     mirroredFields: (host) =>
       pick(host, 'provisioner', 'reclaimPolicy', 'volumeBindingMode', 'allowVolumeExpansion', 'allowedTopologies'),
   },
   VolumeAttributesClass: {
     resource: resources.volumeattributesclasses,
-    rule: 'volumeAttributesClasses',
     annotations: [],
     // The API requires at least one parameter.
     mirroredFields: (host) => ({ ...pick(host, 'driverName'), parameters: { of: 'the host' } }),
   },
   VolumeSnapshotClass: {
     resource: volumeSnapshotClasses,
-    rule: 'volumeSnapshotClasses',
     annotations: ['snapshot.storage.kubernetes.io/is-default-class'],
     mirroredFields: (host) => pick(host, 'driver', 'deletionPolicy'),
   },
   DeviceClass: {
     resource: resources.deviceclasses,
-    rule: 'deviceClasses',
     annotations: [],
     // The device selectors and the driver configuration stay private to the host.
     mirroredFields: ({ spec }) => ({ spec: pick((spec ?? {}) as KubeObject, 'extendedResourceName') }),
   },
   RuntimeClass: {
     resource: resources.runtimeclasses,
-    rule: 'runtimeClasses',
     annotations: [],
     // The host applies the scheduling constraints.
     mirroredFields: (host) => pick(host, 'handler', 'overhead'),
@@ -83,7 +76,6 @@ const KINDS = {
   },
   PriorityClass: {
     resource: resources.priorityclasses,
-    rule: 'priorityClasses',
     annotations: [],
     mirroredFields: (host) => pick(host, 'value', 'preemptionPolicy', 'description'),
     // Higher values are reserved for the host's system components.
@@ -97,7 +89,6 @@ const KINDS = {
       kind: 'GatewayClass',
       namespaced: false,
     },
-    rule: 'gatewayClasses',
     annotations: [],
     // Clients wait for the Accepted condition.
     mirroredFields: (host) => ({
@@ -126,8 +117,8 @@ export class ClassSyncer {
   /** Watches the classes that these rules may offer, and resolves when their caches are filled. */
   async watch(rules: HostRules): Promise<void> {
     for (const kind of CLASS_KINDS) {
-      const { rule, offeredByIsolation = false }: ClassKindSpec = KINDS[kind]
-      if (!offeredByIsolation && !offersClasses(rules, rule)) continue
+      const { offeredByIsolation = false }: ClassKindSpec = KINDS[kind]
+      if (!offeredByIsolation && !offersClasses(rules, CLASS_RULE_OF[kind])) continue
       this.#watched.add(kind)
       await this.#informers[kind].ready()
     }
@@ -140,8 +131,8 @@ export class ClassSyncer {
 
   /** Returns the watch of each class kind that these rules may offer, with the name of the rule. */
   listWatches(rules: HostRules): readonly RuleWatch[] {
-    return CLASS_KINDS.filter((kind) => offersClasses(rules, KINDS[kind].rule)).map((kind) => {
-      const { rule } = KINDS[kind]
+    return CLASS_KINDS.filter((kind) => offersClasses(rules, CLASS_RULE_OF[kind])).map((kind) => {
+      const rule = CLASS_RULE_OF[kind]
       return {
         rule: rules.classSelectors[rule] === undefined ? rule : 'classSelectors',
         informer: this.#informers[kind],
@@ -169,8 +160,8 @@ export class ClassSyncer {
   }
 
   #listOffered(kind: ClassKind, rules: HostRules): readonly KubeObject[] {
-    const { rule, isEligible }: ClassKindSpec = KINDS[kind]
-    const isListed = createClassFilter(rules, rule)
+    const { isEligible }: ClassKindSpec = KINDS[kind]
+    const isListed = createClassFilter(rules, CLASS_RULE_OF[kind])
     return this.#informers[kind].list().filter((host) => isListed(host) && (isEligible?.(host, rules) ?? true))
   }
 

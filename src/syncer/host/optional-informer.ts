@@ -25,7 +25,7 @@ export const EMPTY_INFORMER: Informer = {
 /** Initial delay before a failed availability check is retried. */
 const INITIAL_RETRY_DELAY_MS = 1000
 
-type Selection = Pick<InformerOptions, 'namespace' | 'labelSelector'>
+type Selection = Pick<InformerOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'transform'>
 type Handler = (event: InformerEvent) => void
 
 /** A watch of the host that a host rule needs. */
@@ -50,6 +50,7 @@ export class OptionalInformer implements Informer {
   #checkFailed = false
   #first: Promise<void> | undefined
   #isStopped = false
+  #isForbidden = false
 
   /**
    * @param selection a label selector, or one with a namespace
@@ -75,6 +76,11 @@ export class OptionalInformer implements Informer {
     return this.#missing
   }
 
+  /** Whether the resource is unavailable for lack of a permission, so that objects may exist. */
+  get isForbidden(): boolean {
+    return this.#isForbidden
+  }
+
   /** The resource, in the version that is served. */
   get resource(): Resource {
     return this.#resource
@@ -90,6 +96,7 @@ export class OptionalInformer implements Informer {
       // Other errors are transient, and the informer retries by itself.
       if (code !== 403 && code !== 200 && this.#missing !== undefined) return
       const { kind, group } = resource
+      this.#isForbidden = code === 403
       this.#missing =
         code === 403
           ? `the host administrator has not granted the manager RBAC permissions for ${kind}${group === '' ? '' : ` of ${group}`}`
@@ -100,6 +107,7 @@ export class OptionalInformer implements Informer {
       return
     }
     const { kind, group, version } = this.#versions[0]!
+    this.#isForbidden = false
     this.#missing = `the host cluster does not serve ${kind} of ${group}/${version}`
     this.#close()
   }

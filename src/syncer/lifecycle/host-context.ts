@@ -25,6 +25,7 @@ import { CrdSyncer } from '../from-host/crds.ts'
 import { HostAddressBook } from '../host/addresses.ts'
 import { IngressHostOwnership } from './ingress-hosts.ts'
 import { FromHostSyncer } from '../from-host/objects.ts'
+import { NamedObjects, type ObjectName } from '../from-host/named-objects.ts'
 import { ControlPlaneEndpoints } from '../host/control-plane-services.ts'
 import { listRenamedServices } from '../resources/service/traits.ts'
 import { HostStorage } from '../resources/storage/host-storage.ts'
@@ -53,6 +54,8 @@ export interface HostContextOptions {
   ranges(): readonly string[]
   /** Called when the host's classes change. */
   onClasses?(): void
+  /** See {@link NamedObjects}. */
+  onNamedObject?(object: ObjectName): void
   /** Called when the host's addresses change. */
   onAddresses?(): void
   /** Logs a warning for the host administrator. */
@@ -62,6 +65,7 @@ export interface HostContextOptions {
 }
 
 export class HostContext {
+  readonly namedObjects: NamedObjects
   readonly #options: HostContextOptions
   readonly #addresses: EndpointAddressPolicy
   readonly #addressBook: HostAddressBook
@@ -101,6 +105,7 @@ export class HostContext {
     this.#classes = new ClassSyncer(client)
     this.#crds = new CrdSyncer(client, steady)
     this.#fromHost = new FromHostSyncer(client)
+    this.namedObjects = new NamedObjects(client, (object) => options.onNamedObject?.(object))
     this.#hostnames = rules.exclusiveHosts
       ? new IngressHostOwnership({
           host,
@@ -175,6 +180,7 @@ export class HostContext {
     await this.#classes.rediscover()
     await this.#hostnames?.refresh()
     await this.#fromHost.rediscover()
+    await this.namedObjects.rediscover()
   }
 
   get addresses(): HostAddresses {

@@ -10,6 +10,7 @@ import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Ingress, IngressBackend, IngressSpec } from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
+import { explainMissingClass } from './classes.ts'
 import { ACTIONS_PREFIX } from './publishing/annotation-rewrites.ts'
 import { listAnnotatedServices, translateAnnotationReferences } from './publishing/annotation-references.ts'
 import { publishAnnotations } from './publishing/annotations.ts'
@@ -44,7 +45,7 @@ const CONDITIONS_PREFIX = 'alb.ingress.kubernetes.io/conditions.'
 const MAX_KEY_NAME_LENGTH = 63
 
 const specOf = ({ spec }: PartialObject<Ingress>): IngressSpec => spec ?? {}
-const classOf = (ingress: KubeObject): string | undefined =>
+export const getIngressClassName = (ingress: KubeObject): string | undefined =>
   specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.[CLASS_ANNOTATION]
 
 const backendsOf = ({ defaultBackend, rules = [] }: IngressSpec): readonly IngressBackend[] => [
@@ -106,7 +107,7 @@ export const ingresses: Descriptor = {
   references: listServices,
 
   uses(ingress, view) {
-    if (view.classOf('IngressClass', classOf(ingress) ?? '') !== 'host') return []
+    if (view.classOf('IngressClass', getIngressClassName(ingress) ?? '') !== 'host') return []
     const { namespace = '' } = ingress.metadata
     const certificates = (specOf(ingress).tls ?? []).flatMap(({ secretName = '' }) =>
       secretName === '' ? [] : [`Secret/${namespace}/${secretName}`],
@@ -117,11 +118,13 @@ export const ingresses: Descriptor = {
   toHost(ingress: Ingress, view, host): Translation {
     const { placement } = view.tenant
     const namespace = ingress.metadata.namespace!
-    const className = classOf(ingress)
+    const className = getIngressClassName(ingress)
     const servedBy = className === undefined ? undefined : view.classOf('IngressClass', className)
     // A controller in the virtual cluster serves it.
     if (servedBy === 'own') return { absent: undefined }
     if (servedBy === undefined) {
+      const missing = className === undefined ? undefined : explainMissingClass(view, 'IngressClass', className)
+      if (missing !== undefined) return { absent: `spec.ingressClassName is ${className!}, ${missing}` }
       const offered = view.offered('IngressClass')
       const problem =
         className === undefined ? 'is not set' : `is ${className}, which the host administrator does not offer`

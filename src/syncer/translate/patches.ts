@@ -15,10 +15,10 @@ import { compilePatch, getNamedKey, MAX_PATCH_COST, type CompiledPatch } from '.
 import { formatPath, listAtPath, updateAtPath, type Location, type Update } from '../policy/patches/path.ts'
 import { appliesToKind, type PatchRule } from '../policy/patches/rule.ts'
 import { findTypeError } from '../policy/patches/value-type.ts'
-import type { Descriptor, TenantView } from '../types.ts'
+import type { Descriptor, TenantName, TenantView } from '../types.ts'
 import { DecodeBudget, DecodedSizeError } from '../../machinery/codec/decoded-size.ts'
 
-export type PatchScope = Pick<TenantView, 'rules' | 'tenant'>
+export type PatchScope = Pick<TenantView, 'rules'> & { readonly tenant: TenantName }
 type PatchedKind = Pick<Descriptor, 'kind' | 'resource' | 'explanation'>
 
 export interface PatchResult {

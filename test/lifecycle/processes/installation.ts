@@ -27,9 +27,11 @@ const PROGRESS_MS = 10
 
 type Check = (name: Name, view: View) => void
 
+/** Half a year away. An operation moves its recorded time into the past. */
+const DISTANT_SCHEDULE = `0 0 1 ${((new Date().getUTCMonth() + 6) % 12) + 1} *`
+
 export class Installation implements System {
-  /** {@link idle} moves the recorded time of this schedule, which is half a year away, into the past. */
-  readonly sleep = { schedule: `0 0 1 ${((new Date().getUTCMonth() + 6) % 12) + 1} *` }
+  readonly sleep = { schedule: DISTANT_SCHEDULE, wakeSchedule: DISTANT_SCHEDULE }
   readonly #model: Model
   readonly #set: ReplicaSet
   readonly #managers: Managers
@@ -132,12 +134,19 @@ export class Installation implements System {
 
   async idle(): Promise<void> {
     for (const [name, { maySleep, reached }] of this.#model.clusters) {
-      if (!maySleep || reached?.state !== 'Serving') continue
-      await this.patch(name, { status: { nextSleep: { time: timestamp(Date.now() - 1000) } } }, 'status')
-      // A value that requests no transfer only causes a reconciliation.
-      for (const value of ['none', null])
-        await this.patch(name, { metadata: { annotations: { [TRANSFER_ANNOTATION]: value } } })
+      if (maySleep && reached?.state === 'Serving') await this.#moveIntoPast(name, 'nextSleep')
     }
+  }
+
+  reachWakeTime(name: Name): Promise<void> {
+    return this.#moveIntoPast(name, 'nextWake')
+  }
+
+  async #moveIntoPast(name: Name, field: 'nextSleep' | 'nextWake'): Promise<void> {
+    await this.patch(name, { status: { [field]: { time: timestamp(Date.now() - 1000) } } }, 'status')
+    // A value that requests no transfer only causes a reconciliation.
+    for (const value of ['none', null])
+      await this.patch(name, { metadata: { annotations: { [TRANSFER_ANNOTATION]: value } } })
   }
 
   async interrupt(operation: () => Promise<void>, name: Name, after: number, fault: Fault | undefined): Promise<void> {

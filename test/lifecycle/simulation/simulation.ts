@@ -1,5 +1,6 @@
 /** An installation in virtual time, as its users see it. */
 import assert from 'node:assert/strict'
+import { timestamp } from '../../../src/machinery/codec/times.ts'
 import { TRANSFER_ANNOTATION } from '../../../src/manager/api/virtual-cluster.ts'
 import type { Model } from '../model.ts'
 import { CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type View } from '../system.ts'
@@ -14,11 +15,12 @@ import { World, type Keyspace } from './world.ts'
 const SETTLE_MS = 90_000
 /** Longer than all other steps of a sequence together. */
 const IDLE_HOURS = 10
+const WAKE_DELAY_MS = 4000
 const UPLOAD_MS = 50
 const HOUR_MS = 3_600_000
 
 export class Simulation implements SimulatedSystem {
-  readonly sleep = { afterIdle: `${IDLE_HOURS}h` }
+  readonly sleep = { afterIdle: `${IDLE_HOURS}h`, wakeSchedule: '0 0 29 2 *' }
   readonly #loop: Loop
   readonly #world: World
   readonly #fleet: Fleet
@@ -160,6 +162,13 @@ export class Simulation implements SimulatedSystem {
 
   async idle(): Promise<void> {
     this.#loop.elapsedMs += IDLE_HOURS * HOUR_MS
+  }
+
+  async reachWakeTime(name: Name): Promise<void> {
+    assert.ok(this.#world.host.findCluster(name)!.status!.nextWake, `${name} has no time to wake`)
+    await this.patch(name, { status: { nextWake: { time: timestamp(this.now() + WAKE_DELAY_MS) } } })
+    await this.#loop.run(WAKE_DELAY_MS / 2)
+    if (this.#fleet.findHolder(name) !== undefined) this.#enqueue(name)
   }
 
   async shiftClock(byMs: number): Promise<void> {

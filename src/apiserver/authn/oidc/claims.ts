@@ -37,7 +37,11 @@ export function userOfClaims(
 }
 
 /** Returns the user name that a token claims, without any check of the token. The result must grant nothing. */
-export function readClaimedUsername(jwt: JwtAuthenticator, programs: CheckedAuthentication['programs'], claims: Claims): string | undefined {
+export function readClaimedUsername(
+  jwt: JwtAuthenticator,
+  programs: CheckedAuthentication['programs'],
+  claims: Claims,
+): string | undefined {
   try {
     return new Mapping(jwt, programs, claims, UNVERIFIED_BUDGET).username()
   } catch (error) {

@@ -3,6 +3,7 @@ import { expandHostNames } from '../../../syncer/policy/host-name-rules.ts'
 import { defaultRules, type HostRules } from '../../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { ENFORCE_LABEL, weakensPodSecurity } from '../../../syncer/policy/namespace-metadata.ts'
+import { listNamedObjects } from '../../../syncer/policy/named-objects.ts'
 import type { RuleProblem } from '../../../syncer/policy/tenant-rules.ts'
 import { findWithdrawnRules, type WithdrawnRules } from '../../../syncer/policy/withdrawn-rules.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
@@ -11,6 +12,7 @@ import type { ReconcileContext, Reconciliation } from '../context.ts'
 
 /** No watch reports a granted permission, so rules that wait for the host are checked again after this long. */
 const RECHECK_MS = 15_000
+const MAX_LISTED_PROBLEMS = 20
 
 /** Returns what `rules` withdraw from the rules in the status. The status keeps the result across restarts. */
 export function resolveWithdrawnRules({ status }: VirtualCluster, rules: HostRules): WithdrawnRules | undefined {
@@ -22,7 +24,7 @@ export function resolveWithdrawnRules({ status }: VirtualCluster, rules: HostRul
 /** Returns the condition RulesApplied, which a cluster has only if it has rules of its own or a rule has no effect. */
 export async function describeRules(
   context: ReconcileContext,
-  { object, owner, state }: Reconciliation,
+  { object, owner, state, runtime }: Reconciliation,
   rules: HostRules,
   isolation: IsolationPolicy,
 ): Promise<ConditionUpdate[]> {
@@ -38,9 +40,14 @@ export async function describeRules(
     if (unavailable.length > 0) context.requeue(object, RECHECK_MS)
     problems.push(...unavailable)
   }
+  const named = listNamedObjects(rules, owner, object.spec.placement === 'single' ? owner.namespace : undefined)
+  runtime.namedObjects = named
+  if (named.length > 0) problems.push(...(await context.syncer.findMissingObjects(named)))
   if (problems.length > 0) {
     const lines = new Set(problems.map(({ rule, message }) => `rule ${rule}: ${message}`))
-    return [['RulesApplied', 'False', 'Incomplete', [...lines].join('; ')]]
+    const more = lines.size - MAX_LISTED_PROBLEMS
+    const listed = [...lines.values().take(MAX_LISTED_PROBLEMS), ...(more > 0 ? [`${more} more`] : [])]
+    return [['RulesApplied', 'False', 'Incomplete', listed.join('; ')]]
   }
   return applied('the rules in status.rules are in effect')
 }

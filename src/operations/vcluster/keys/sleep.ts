@@ -23,7 +23,11 @@ const USER_AGENTS_ANNOTATION = `${IGNORE_PREFIX}user-agents`
 function convertAnnotations(annotations: Setting, target: Target): void {
   for (const entry of annotations.entries())
     if (entry.name === USER_AGENTS_ANNOTATION) {
-      const userAgents = entry.text()?.split(',').map((pattern) => pattern.trim()).filter((pattern) => pattern !== '')
+      const userAgents = entry
+        .text()
+        ?.split(',')
+        .map((pattern) => pattern.trim())
+        .filter((pattern) => pattern !== '')
       if (userAgents !== undefined) target.set(entry, { sleep: { ignoreClients: { userAgents } } })
     } else if (entry.name.startsWith(IGNORE_PREFIX))
       entry.rejectIfSet('requests are ignored by user or user agent only; set `sleep.ignoreClients`')

@@ -3,6 +3,7 @@ import type { Resource } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { StringMap } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../../types.ts'
+import { explainMissingClass } from '../classes.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { isCopiedFromHost, labels } from '../../identity.ts'
 import type { LabelSelector } from '../../translate/metadata.ts'
@@ -157,6 +158,9 @@ export const gateways: Descriptor = {
     // With `shouldSync`, the changes of a mirror would not queue its routes.
     if (servedBy === 'own' || isCopiedFromHost(gateway)) return { absent: undefined }
     if (servedBy === undefined) {
+      const missing = explainMissingClass(view, 'GatewayClass', gateway.spec!.gatewayClassName)
+      if (missing !== undefined)
+        return { absent: `spec.gatewayClassName is ${gateway.spec!.gatewayClassName}, ${missing}` }
       const offered = view.offered('GatewayClass').join(', ') || 'none'
       return {
         absent: `spec.gatewayClassName is ${gateway.spec!.gatewayClassName}, which the host administrator does not offer; offered: ${offered}`,
