@@ -10,7 +10,7 @@ import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress
 import { listHostPods, withdrawPods } from './lifecycle/pod/shutdown.ts'
 import type { HostAddresses } from './policy/network-isolation.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
-import type { NamedObject } from './policy/named-objects.ts'
+import type { NamedObject } from './resources/named-objects.ts'
 import type { RuleProblem } from './policy/tenant-rules.ts'
 import type { Informers } from './resources/registry.ts'
 import type { MappingProblem } from './policy/service-mappings.ts'

@@ -8,8 +8,6 @@ const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url
 
 function classify(username, claims) {
   const authentication = checkAuthentication({
-    apiVersion: 'apiserver.config.k8s.io/v1',
-    kind: 'AuthenticationConfiguration',
     jwt: [{ issuer: { url: URL, audiences: ['a'] }, claimMappings: { username } }],
   })
   const headers = { authorization: `Bearer ${encode({ alg: 'PS256' })}.${encode({ iss: URL, ...claims })}.c2ln` }

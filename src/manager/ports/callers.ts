@@ -45,12 +45,13 @@ export function classifyCaller(request: Credentials, trust: Trust, now: number):
   if (!(Number(exp) * 1000 > now)) return 'unknown'
   const jwt = authentication?.config.jwt?.find(({ issuer }) => issuer.url === iss)
   if (jwt !== undefined) return { name: readClaimedUsername(jwt, authentication!.programs, claims), isVerified: false }
+  if (token === undefined) return 'unknown'
   const { issuerKey } = identity
   const keys = [
     tokenKey(loadServiceAccountKey(identity)),
     ...(issuerKey === undefined ? [] : [loadIssuerKey(issuerKey)]),
   ]
-  if (token === undefined || !isSignedBy(token, keys)) return 'unknown'
+  if (!isSignedBy(token, keys)) return 'unknown'
   return (bound as { pod?: object } | undefined)?.pod === undefined ? { name: String(sub), isVerified: true } : 'pod'
 }
 

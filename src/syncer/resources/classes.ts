@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { annotations } from '../identity.ts'
 import { matches } from '../policy/host-rules.ts'
-import { CLASS_RULE_OF } from '../policy/named-objects.ts'
+import { CLASS_RULE_OF } from './named-objects.ts'
 import type { ClassKind, TenantView } from '../types.ts'
 
 type ClassView = Pick<TenantView, 'classOf' | 'offered' | 'rules'>

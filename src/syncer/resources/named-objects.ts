@@ -3,8 +3,8 @@
  * checked where they are copied.
  */
 import type { ClassKind, TenantName } from '../types.ts'
-import type { ClassRule } from './class-selectors.ts'
-import { matches, type HostRules } from './host-rules.ts'
+import type { ClassRule } from '../policy/class-selectors.ts'
+import { matches, type HostRules } from '../policy/host-rules.ts'
 
 export const CLASS_RULE_OF = {
   IngressClass: 'ingressClasses',
