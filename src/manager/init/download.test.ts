@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { createEgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { createCluster } from '../../index.ts'
-import { downloadChart, findChartUrl } from './download.ts'
+import { downloadChart, findChart } from './download.ts'
 
 const credentials = { username: 'me', password: 'word' }
 const BASIC = `Basic ${btoa('me:word')}`
@@ -35,7 +35,10 @@ test('downloadChart applies the egress policy to URLs, names, redirects and inde
     createServer(({ headers }, response) => response.end(`chart ${seen.push(headers.authorization)}`)),
     '127.0.0.2',
   )
-  const entries = { a: [{ urls: [`http://${other}/a.tgz`] }], file: [{ urls: [`file://${import.meta.filename}`] }] }
+  const entries = {
+    a: [{ version: '1.0.0', urls: [`http://${other}/a.tgz`] }],
+    file: [{ version: '1.0.0', urls: [`file://${import.meta.filename}`] }],
+  }
   const own = await listen(
     t,
     createServer(({ url }, response) =>
@@ -57,7 +60,7 @@ test('downloadChart applies the egress policy to URLs, names, redirects and inde
   assert.deepEqual(seen, [undefined], 'credentials stay with the repository')
 })
 
-test('downloadChart pulls from an OCI registry with a token', async (t) => {
+test('downloadChart pulls from an OCI registry with a token, also if an index refers to it', async (t) => {
   await using cluster = await createCluster({ nodes: 0 })
   const { clientCertificate: cert, clientKey: key } = parseKubeconfig(cluster.kubeconfig)
   const layers = [{ mediaType: 'application/vnd.cncf.helm.chart.content.v1.tar+gzip', digest: 'sha256:1' }]
@@ -75,9 +78,33 @@ test('downloadChart pulls from an OCI registry with a token', async (t) => {
   const spec = { chart: `oci://${registry}/team/a`, version: '1.0.0+b' }
   await assert.rejects(download(spec), /failed to verify certificate/)
   assert.equal(await download({ ...spec, insecure: true }), 'chart')
+  const tagged = { ...spec, chart: `${spec.chart}:1.0.0_b`, insecure: true }
+  assert.equal(await download(tagged), 'chart')
+  await assert.rejects(download({ ...tagged, version: '2.0.0' }), /has the tag 1\.0\.0_b, but the version is 2\.0\.0/)
+
+  const references = { tag: tagged.chart, bare: spec.chart, digest: `${spec.chart}@sha256:2` }
+  bodies['/v2/team/a/manifests/sha256:2'] = JSON.stringify({ layers })
+  const entries = Object.entries(references).map(([name, url]) => [name, [{ version: '1.0.0+b', urls: [url] }]])
+  const index = JSON.stringify({ entries: Object.fromEntries(entries) })
+  const server = createServer((_, response) => response.end(index))
+  const repo = `http://${await listen(t, server, '127.0.0.2')}`
+  for (const chart of Object.keys(references))
+    assert.equal(await download({ chart, repo, insecure: true }, ['127.0.0.0/30']), 'chart', chart)
+  await assert.rejects(download({ chart: 'tag', repo }, ['127.0.0.2/32']), /may not connect to this address/)
 })
 
-test('findChartUrl finds an exact version or the newest release, also in a large index', () => {
+test("downloadChart keeps the query of a repository's URL", async (t) => {
+  const index = JSON.stringify({ entries: { a: [{ version: '1.0.0', urls: ['a.tgz'] }] } })
+  const server = createServer(({ url }, response) => response.end(url === '/charts/index.yaml?sig=1' ? index : url))
+  assert.equal(
+    await download({ chart: 'a', repo: `http://${await listen(t, server)}/charts?sig=1` }),
+    '/charts/a.tgz?sig=1',
+  )
+})
+
+const findChartUrl = (...args) => findChart(...args).url
+
+test('findChart finds an exact version or the newest release, also in a large index', () => {
   const describe = (name) =>
     `  ${name}:\n${['2.0.0-rc.1', 'v1.1.0', '1.0.0'].map((version) => `  - urls:\n    - ${name}-${version}.tgz\n    version: ${version}\n`).join('')}`
   for (const count of [3, 10_000]) {
@@ -89,4 +116,13 @@ test('findChartUrl finds an exact version or the newest release, also in a large
     assert.throws(() => findChartUrl(index, 'c1', '3.0.0'), /has no chart c1 3\.0\.0/)
     assert.throws(() => findChartUrl(index, 'none', undefined), /has no chart none/)
   }
+})
+
+test('findChart orders an unsorted index, and prefers an exact version to one with other build metadata', () => {
+  const a = ['1.9.0', '1.10.0+b', '2.0.0-rc.1', '1.2.0+b', '1.2.0'].map((version) => ({ version, urls: [version] }))
+  const index = Buffer.from(JSON.stringify({ entries: { a } }))
+  assert.deepEqual(
+    [undefined, '1.10.0', '1.2.0'].map((wanted) => findChartUrl(index, 'a', wanted)),
+    ['1.10.0+b', '1.10.0+b', '1.2.0'],
+  )
 })

@@ -37,33 +37,49 @@ export const MAX_DOWNLOAD_BYTES = 32 << 20
 /** Parsed YAML takes many times the memory of its text. */
 const MAX_PARSED_BYTES = 1 << 20
 const OCI_MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
-const OCI_CHART = 'application/vnd.cncf.helm.chart.content.v1.tar+gzip'
+/** Helm wrote the second type before version 3.7. */
+const OCI_CHART_TYPES = new Set(['application/vnd.cncf.helm.chart.content.v1.tar+gzip', 'application/tar+gzip'])
+const DOCKER_HUB_HOST = 'registry-1.docker.io'
 
 export async function downloadChart({ spec, credentials }: ChartEntry, options: DownloadOptions): Promise<Buffer> {
   const { chart = '', repo, version, insecure = false } = spec
-  const url = new URL(repo?.replace(/\/?$/, '/') ?? chart.replace(/^oci:/, 'https:'))
+  const url = new URL(repo ?? chart)
   const basic =
     credentials && `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString('base64')}`
   const fetch = { ...options, insecure, origin: url.origin, authorization: basic }
-  if (chart.startsWith('oci:')) return pullFromRegistry(url, version!, fetch)
-  if (repo === undefined) return get(url, fetch)
-  const location = findChartUrl(await get(new URL('index.yaml', url), fetch), chart, version)
-  return get(new URL(location, url), fetch)
+  const getChart = (from: URL, tag: string): Promise<Buffer> =>
+    from.protocol === 'oci:' ? pullFromRegistry(from, tag, fetch) : get(from, fetch)
+  if (repo === undefined) return getChart(url, version ?? '')
+  const found = findChart(await get(resolveInRepository('index.yaml', url), fetch), chart, version)
+  return getChart(resolveInRepository(found.url, url), version ?? found.version)
 }
 
-/** Helm writes the versions of a chart from newest to oldest. @throws Error if the index lacks the version */
-export function findChartUrl(index: Buffer, chart: string, wanted: string | undefined): string {
+/** A relative URL keeps the query of the repository, which may be a signature. */
+function resolveInRepository(location: string, repo: URL): URL {
+  if (URL.canParse(location)) return new URL(location)
+  const url = new URL(location, repo.origin + repo.pathname.replace(/\/?$/, '/'))
+  if (repo.search !== '' && url.origin === repo.origin) url.search = repo.search
+  return url
+}
+
+/** Selects the version that Helm would, whatever the order of the index. @throws Error if the index lacks the version */
+export function findChart(index: Buffer, chart: string, wanted: string | undefined): { url: string; version: string } {
   type Index = { entries?: Record<string, { version?: unknown; urls?: string[] }[]> }
   const trim = (version: unknown): string => String(version).replace(/^v/, '')
   const text = index.length <= MAX_PARSED_BYTES ? index.toString() : cutIndex(index, chart, wanted && trim(wanted))
   const versions = parse<Index>(text, 'index.yaml').entries?.[chart]
-  const found = (Array.isArray(versions) ? versions : []).find(({ version }) =>
-    wanted === undefined ? !/^[^+]*-/.test(trim(version)) : trim(version) === trim(wanted),
-  )
+  const dropBuild = (version: unknown): string => trim(version).split('+', 1)[0]!
+  const { compare } = new Intl.Collator('en', { numeric: true })
+  const matching = (Array.isArray(versions) ? versions : [])
+    .filter(({ version }) =>
+      wanted === undefined ? /^[\d.]+$/.test(dropBuild(version)) : dropBuild(version) === dropBuild(wanted),
+    )
+    .sort((a, b) => compare(dropBuild(b.version), dropBuild(a.version)))
+  const found = matching.find(({ version }) => trim(version) === trim(wanted)) ?? matching[0]
   const url = found?.urls?.[0]
   if (url === undefined)
     throw new Error(`the repository has no chart ${chart}${wanted === undefined ? '' : ` ${wanted}`}`)
-  return url
+  return { url, version: String(found!.version) }
 }
 
 /** Reduces a large index, in the layout that Helm writes, to the likely versions of one chart. */
@@ -90,9 +106,17 @@ function parse<T>(text: string | Buffer, name: string): T {
   }
 }
 
-async function pullFromRegistry(reference: URL, version: string, given: Fetch): Promise<Buffer> {
-  const locate = (path: string): URL => new URL(`/v2${reference.pathname}/${path}`, reference)
-  const manifestUrl = locate(`manifests/${version.replaceAll('+', '_')}`)
+/** Like Helm, it sends the credentials of a repository to the registry that the index names. */
+async function pullFromRegistry(reference: URL, version: string, settings: Fetch): Promise<Buffer> {
+  const [name = '', digest] = reference.pathname.split('@', 2)
+  const [repository = '', tag = version] = name.split(':', 2)
+  const toTag = (text: string): string => text.replaceAll('+', '_')
+  if (toTag(tag) !== toTag(version))
+    throw new Error(`the reference of the chart has the tag ${tag}, but the version is ${version}; correct one of them`)
+  const { origin } = new URL(`https://${reference.host === 'docker.io' ? DOCKER_HUB_HOST : reference.host}`)
+  const given = { ...settings, origin }
+  const locate = (path: string): URL => new URL(`/v2${repository}/${path}`, origin)
+  const manifestUrl = locate(`manifests/${digest ?? toTag(tag)}`)
   let fetch = given
   const manifest = await get(manifestUrl, fetch).catch(async (error: unknown) => {
     if (!(error instanceof HttpError) || !/^bearer /i.test(error.challenge)) throw error
@@ -100,7 +124,7 @@ async function pullFromRegistry(reference: URL, version: string, given: Fetch): 
     return get(manifestUrl, fetch)
   })
   const { layers = [] } = parse<{ layers?: { mediaType: string; digest: string }[] }>(manifest, 'the manifest')
-  const layer = layers.find(({ mediaType }) => mediaType === OCI_CHART)
+  const layer = layers.find(({ mediaType }) => OCI_CHART_TYPES.has(mediaType))
   if (layer === undefined) throw new Error('the artifact in the registry is not a Helm chart')
   return get(locate(`blobs/${layer.digest}`), fetch)
 }
