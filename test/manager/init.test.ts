@@ -180,36 +180,46 @@ describe('spec.init', () => {
     assert.equal((await (await connect('moved')).get(configmaps, 'imported', inDefault)).data.value, 'source')
   })
 
-  it('installs and upgrades charts with Helm, and then applies objects of their kinds', { skip }, async () => {
-    const archive = packageChart({ 'crds/widgets.yaml': CRD })
-    const index = JSON.stringify({ entries: { hello: [{ version: '1.0.0', urls: ['hello-1.0.0.tgz'] }] } })
-    const repository = cleanup.use(
-      createServer(({ url, headers }, response) =>
-        response
-          .writeHead(headers.authorization === `Basic ${btoa('me:word')}` ? 200 : 401)
-          .end(url === '/charts/index.yaml' ? index : archive),
-      ),
-    )
-    await once(repository.listen(0, '127.0.0.1'), 'listening')
-    await host.client.create(
-      secrets,
-      { metadata: { name: 'repo' }, stringData: { username: 'me', password: 'word' } },
-      at,
-    )
-    const repo = `http://127.0.0.1:${repository.address().port}/charts`
-    const chart = { name: 'web', namespace: 'shop', chart: 'hello', repo, credentialsSecret: 'repo' }
-    await host.create('charts', { spec: { init: { manifests: [{ inline: WIDGET }], charts: [chart] } } })
-    await waitFor('charts', 'Ready', 'Serving')
-    const tenant = await connect('charts')
-    const read = async () => (await tenant.get(configmaps, 'web', { namespace: 'shop' })).data
-    await tenant.get(widgets, 'first')
-    assert.deepEqual(await read(), { greeting: 'hello', revision: '1' })
-    await edit('charts', { init: { charts: [{ ...chart, values: 'greeting: bad' }] } })
-    await waitFor('charts', 'Initialized', 'InitFailed', /charts\[0\]: release shop\/web: .*the greeting is bad/)
-    await edit('charts', { init: { charts: [{ ...chart, values: 'greeting: hi' }] } })
-    await waitFor('charts', 'Initialized', 'Applied')
-    assert.deepEqual(await read(), { greeting: 'hi', revision: '2' })
-  })
+  it(
+    'installs and upgrades charts with Helm, after the objects of their namespace and before those of their kinds',
+    { skip },
+    async () => {
+      const archive = packageChart({
+        'crds/widgets.yaml': CRD,
+        'templates/namespace.yaml': '{apiVersion: v1, kind: Namespace, metadata: {name: shop}}',
+        'templates/check.yaml':
+          '{{ if not (lookup "v1" "ConfigMap" "shop" "licence") }}{{ fail "no licence" }}{{ end }}',
+      })
+      const index = JSON.stringify({ entries: { hello: [{ version: '1.0.0', urls: ['hello-1.0.0.tgz'] }] } })
+      const repository = cleanup.use(
+        createServer(({ url, headers }, response) =>
+          response
+            .writeHead(headers.authorization === `Basic ${btoa('me:word')}` ? 200 : 401)
+            .end(url === '/charts/index.yaml' ? index : archive),
+        ),
+      )
+      await once(repository.listen(0, '127.0.0.1'), 'listening')
+      await host.client.create(
+        secrets,
+        { metadata: { name: 'repo' }, stringData: { username: 'me', password: 'word' } },
+        at,
+      )
+      const repo = `http://127.0.0.1:${repository.address().port}/charts`
+      const chart = { name: 'web', namespace: 'shop', chart: 'hello', repo, credentialsSecret: 'repo' }
+      const manifests = [{ inline: WIDGET }, { inline: configMap('licence', '1', 'shop') }]
+      await host.create('charts', { spec: { init: { manifests, charts: [chart] } } })
+      await waitFor('charts', 'Ready', 'Serving')
+      const tenant = await connect('charts')
+      const read = async () => (await tenant.get(configmaps, 'web', { namespace: 'shop' })).data
+      await tenant.get(widgets, 'first')
+      assert.deepEqual(await read(), { greeting: 'hello', revision: '1' })
+      await edit('charts', { init: { charts: [{ ...chart, values: 'greeting: bad' }] } })
+      await waitFor('charts', 'Initialized', 'InitFailed', /charts\[0\]: release shop\/web: .*the greeting is bad/)
+      await edit('charts', { init: { charts: [{ ...chart, values: 'greeting: hi' }] } })
+      await waitFor('charts', 'Initialized', 'Applied')
+      assert.deepEqual(await read(), { greeting: 'hi', revision: '2' })
+    },
+  )
 
   it("does not let a chart's schema read a file of the manager", { skip }, async () => {
     writeFileSync(host.path('private.json'), JSON.stringify({ required: ['content-of-the-file'] }))

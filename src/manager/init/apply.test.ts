@@ -108,6 +108,22 @@ test('applyContent applies only the entries that a stored record lacks', async (
   assert.deepEqual([items.map(({ metadata }) => metadata.name), installed], [['added'], ['added']])
 })
 
+test("applyContent applies the objects of a release's namespace before its chart, and names one that must wait", async (t) => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  const widget = '{apiVersion: example.com/v1, kind: Widget, metadata: {name: a, namespace: shop}}'
+  const inline = [widget, formatMap('Bad, namespace: shop'), formatMap('licence, namespace: shop')].join('\n---\n')
+  const charts = [{ name: 'app', namespace: 'shop', archive: 'H4sI' }]
+  const content = await resolveContent({ manifests: [{ inline }], charts }, read)
+  const install = async () => {
+    const { items } = await cluster.client.list(resources.configmaps, { namespace: 'shop' })
+    throw new Error(`found ${items.map(({ metadata }) => metadata.name).join(',')}`)
+  }
+  await assert.rejects(
+    applyContent(buildTarget(t, cluster), content, install),
+    /shop\/app: found licence; not applied before the chart: spec\.init\.manifests\[0\]: Widget shop\/a: .* no kind/,
+  )
+})
+
 test("applyContent keeps the values from a Secret out of Helm's messages", async (t) => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const messages = []

@@ -12,14 +12,14 @@ import { encodeManifests } from './encode.ts'
 import { deleteAbandonedJob } from './helm-job.ts'
 import { hasRelease, type HelmTarget, type InstallChart } from './helm.ts'
 import { applyObjects, FIELD_MANAGER } from './manifests.ts'
+import { applyPrerequisites, type PostponedObjects } from './prerequisites.ts'
 import { createMask } from './secret-values.ts'
-import type { EncodedObject } from './tasks.ts'
 
 const RECORD = { name: 'tenantry-init', namespace: 'kube-system' }
 /** A chart has a second key in the record, which shows a change of the chart while its values are missing. */
 const toSpecKey = (key: string): string => `spec.${key}`
 
-/** Objects whose kind or namespace is missing are applied after the charts, which may supply it. @throws InitError */
+/** Objects whose kind or namespace is missing are postponed, because a chart may supply it. @throws InitError */
 export async function applyContent(target: HelmTarget, content: InitContent, install: InstallChart): Promise<void> {
   const { client, signal } = target
   const { manifests, charts, missing, helmImage } = content
@@ -52,26 +52,28 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
   for (const chart of charts) if (!isDue(chart)) data[toSpecKey(chart.key)] = digestChartSpec(chart.spec)
   if (!equalJson(before, data)) await save()
 
-  const postponed: [ManifestEntry, EncodedObject[]][] = []
+  const postponed: PostponedObjects = new Map()
   for (const [entry, objects] of await encodeManifests(target, manifests.filter(isDue))) {
     const { postponed: rest } = await applyObjects(target, entry, objects, isImported)
     if (rest.length === 0) await save(entry)
-    else postponed.push([entry, rest])
+    else postponed.set(entry, new Set(rest))
   }
   for (const chart of charts.filter(isDue)) {
     const subject = `${chart.field}: release ${chart.namespace}/${chart.spec.name}`
     const mask = await createMask(target, chart)
-    const onWait = (cause: string): void => target.onWait(`${subject}: ${mask(cause)}`)
-    target.onWait(`${subject}: Helm is running`)
+    const problem = await applyPrerequisites(target, chart, postponed, isImported)
+    const note = problem === undefined ? '' : `; not applied before the chart: ${problem}`
+    const onWait = (cause: string): void => target.onWait(`${subject}: ${mask(cause)}${note}`)
+    target.onWait(`${subject}: Helm is running${note}`)
     if (!isImported || !(await hasRelease(target, chart)))
       await install({ ...target, onWait }, chart, helmImage).catch((error: unknown) => {
-        throw new InitError(`${subject}: ${mask((error as Error).message)}`)
+        throw new InitError(`${subject}: ${mask((error as Error).message)}${note}`)
       })
     data[toSpecKey(chart.key)] = digestChartSpec(chart.spec)
     await save(chart)
   }
   for (const [entry, objects] of postponed) {
-    const { message } = await applyObjects(target, entry, objects, isImported)
+    const { message } = await applyObjects(target, entry, [...objects], isImported)
     if (message !== undefined) throw new InitError(message)
     await save(entry)
   }
