@@ -79,7 +79,12 @@ describe('backups in SeaweedFS', { skip: skipWithoutSeaweedfs() }, () => {
       cli.run(`restore ${words} --s3-endpoint ${s3.endpoint} --kubeconfig ${other.path('kubeconfig')}`, env)
     assert.match((await restore(location, {})).stderr, /needs credentials/)
     assert.match((await restore('s3://backups/prod/tenantry/none/')).stderr, /there is no scheduled backup in/)
-    for (const words of ['s3://backups/prod/tenantry/a', `${location} --as copy`]) {
+    assert.match((await restore('s3://backups/prod/tenantry/a/ --at 1h')).stderr, /there is no backup from/)
+    for (const words of [
+      's3://backups/prod/tenantry/a',
+      `s3://backups/prod/tenantry/a/ --at ${new Date().toISOString()}`,
+      `${location} --as copy`,
+    ]) {
       const { code, stderr } = await restore(words)
       assert.equal(code, 0, stderr)
     }

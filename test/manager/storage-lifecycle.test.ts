@@ -44,9 +44,10 @@ for (const engine of ['packed', 'dedicated'] as const)
         cli[Symbol.dispose]()
       })
 
-      async function run(words: string): Promise<void> {
+      async function run(words: string): Promise<string> {
         const { code, stderr } = await cli.run(`${words} --kubeconfig ${cli.home}/host`)
         assert.equal(code, 0, stderr)
+        return stderr
       }
       async function connect(name: string): Promise<{ client: Client; user: VolumeUser }> {
         const client = await eventually(
@@ -57,7 +58,8 @@ for (const engine of ['packed', 'dedicated'] as const)
       }
       const listWarnings = async (client: Client) =>
         (await client.list(resources.events)).items
-          .filter(({ type }) => type === 'Warning')
+          // The claim `pending` names a missing class on purpose.
+          .filter(({ type, involvedObject }) => type === 'Warning' && involvedObject.name !== 'pending')
           .map(({ message }) => message)
       const clearClaimRef = (client: Client, volume: string) =>
         client.patch(volumes, volume, { type: 'merge', body: { spec: { claimRef: null } } })
@@ -77,7 +79,9 @@ for (const engine of ['packed', 'dedicated'] as const)
         let { client, user } = await connect('red')
         const grown = await user.bind(claimOf('grown'))
         const deleted = await user.bind(claimOf('deleted'))
-        await run(`backup red -o ${file}`)
+        await client.create(claims, claimOf('pending', { storageClassName: 'missing' }), at)
+        const bound = (await client.list(claims)).items.length - 1
+        assert.match(await run(`backup red -o ${file}`), new RegExp(`lacks the volume data of ${bound} bound claims`))
         const larger = { spec: { resources: { requests: { storage: '3Gi' } } } }
         await client.patch(claims, 'grown', { type: 'merge', body: larger }, at)
         await eventually(
@@ -100,6 +104,7 @@ for (const engine of ['packed', 'dedicated'] as const)
         assert.equal((await client.get(volumes, deleted.volume))['spec'].persistentVolumeReclaimPolicy, 'Retain')
         await clearClaimRef(client, newer.volume)
         assert.deepEqual(await user.bind(claimOf('newer', { volumeName: newer.volume })), newer)
+        await client.delete(claims, 'pending', at)
         assert.deepEqual(await listWarnings(client), [])
       })
 

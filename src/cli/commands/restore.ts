@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { timestamp } from '../../machinery/codec/times.ts'
 import {
@@ -7,7 +8,8 @@ import {
   readLocation,
   type Location,
 } from '../../operations/backup/location.ts'
-import { restoreBackup, selectBackups } from '../../operations/backup/restore.ts'
+import { requireOwnDirectory, selectAt } from '../../operations/backup/point-in-time.ts'
+import { restoreBackup, selectBackups, warnIfRecreated } from '../../operations/backup/restore.ts'
 import { spoolBackup } from '../../operations/backup/spool.ts'
 import { applySetFlags } from '../cluster-manifest.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
@@ -23,10 +25,15 @@ import { checkManagerLease } from '../../operations/manager-liveness.ts'
 export const command: Command = {
   name: 'restore',
   summary: 'restore virtual clusters from a backup',
-  usage: 'restore FILE|DIR|s3://URL [NAME …] [--as NAME]',
+  usage: 'restore FILE|DIR|s3://URL [NAME …] [--at TIME] [--as NAME]',
   options: {
     ...hostOptions,
     namespace: { ...hostOptions['namespace']!, default: 'the namespace recorded in the backup' },
+    at: {
+      type: 'string',
+      value: 'TIME',
+      description: 'use the newest backup at or before this time: 10m for ten minutes ago, or 2026-03-10T14:30:00Z',
+    },
     as: { type: 'string', value: 'NAME', description: 'restore as a copy with this name and new keys' },
     'new-volumes': {
       type: 'boolean',
@@ -74,7 +81,8 @@ export const command: Command = {
     const as = readString(input, 'as')
     const copies = as === undefined ? [] : [parseClusterName(as)]
     const namespace = findCommonNamespace(copies, readNamespaceOption(input))
-    using spool = await spoolBackup(readLocationSettings(input), file)
+    const settings = readLocationSettings(input)
+    using spool = await spoolBackup(settings, file)
     const options = {
       as: copies[0]?.name,
       namespace,
@@ -84,17 +92,24 @@ export const command: Command = {
       skipOversized: input.options['skip-oversized'] === true,
       timeoutSeconds: readSeconds(input, 'timeout') ?? 120,
     }
-    const wanted = await selectBackups(spool.path, file, names, options.as)
+    const { selection } = spool
+    // In a directory, the file name has decided. The time in the header is slightly later.
+    const wanted = await selectBackups(spool.path, file, names, options.as, selection ? undefined : settings.at)
+    if (selection?.hasOtherData === true && names.length === 0)
+      for (const { head } of wanted) requireOwnDirectory(file.includes('://') ? file : resolve(file), head)
     await using host = await openHost(input)
     const managerWarning = await checkManagerLease(host.client)
     if (managerWarning !== undefined) printMessage(managerWarning)
+    if (settings.at !== undefined) for (const { head } of wanted) await warnIfRecreated(host, head)
     for (const one of wanted) await restoreBackup(host, one, options)
     return exitCodes.ok
   },
 }
 
-async function printBackups({ directory }: Location): Promise<void> {
-  const rows = (await listBackups(directory)).map(({ name, time }) => [timestamp(time), directory.locate(name)])
+async function printBackups({ directory }: Location, at = Infinity): Promise<void> {
+  const files = await listBackups(directory)
+  const newest = selectAt(files, at, `in ${directory.locate('')}`)
+  const rows = files.slice(files.indexOf(newest)).map(({ name, time }) => [timestamp(time), directory.locate(name)])
   print(undefined, rows, () => formatTable(['TAKEN', 'LOCATION'], rows))
 }
 
@@ -109,11 +124,17 @@ async function inspect(input: Input, file: string): Promise<void> {
       exitCodes.usage,
       'Redirect it to a file or another program.',
     )
+  const settings = readLocationSettings(input)
   try {
-    const location = await openLocation(readLocationSettings(input), file)
-    await (isPrint
-      ? pipeline(await readLocation(location, printMessage), process.stdout, { end: false })
-      : printBackups(location))
+    const location = await openLocation(settings, file)
+    if (!isPrint) return await printBackups(location, settings.at)
+    if (settings.at !== undefined && location.name !== undefined)
+      throw new CliError(
+        `--print with --at needs a directory, but ${file} is one file`,
+        exitCodes.usage,
+        'Remove --at.',
+      )
+    await pipeline((await readLocation(location, settings)).bytes, process.stdout, { end: false })
   } catch (error) {
     throw toCliError(error, `cannot read ${file}`)
   }

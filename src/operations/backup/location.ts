@@ -1,13 +1,15 @@
-/** Finds the backup that the user names: a file, standard input, or the newest one in a directory or below an `s3://` URL. */
+/** Finds the backup that the user names: a file, standard input, or one in a directory or below an `s3://` URL. */
 import { lookup } from 'node:dns/promises'
 import { readFile, stat } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { allowAllEgress } from '../../apiserver/dial/egress-policy.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 import { BUCKET_PATTERN } from '../../manager/api/backup.ts'
 import type { BackupDirectory } from '../../manager/backup/storage/contract.ts'
 import { parseFileNames, type BackupFile } from '../../manager/backup/storage/file-names.ts'
 import { VolumeDirectory } from '../../manager/backup/storage/volume.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { selectAt } from './point-in-time.ts'
 
 export interface LocationSettings {
   /** The environment variables, of which those of the AWS CLI are read. */
@@ -16,6 +18,8 @@ export interface LocationSettings {
   readonly region?: string | undefined
   /** The file with the private key for an encrypted backup. */
   readonly identity?: string | undefined
+  /** Only backups up to this time count, in milliseconds since the epoch. */
+  readonly at?: number | undefined
   notify(line: string): void
 }
 
@@ -88,21 +92,33 @@ export async function listBackups(directory: BackupDirectory): Promise<BackupFil
   )
 }
 
-/** Returns the content of the named file, or of the newest backup in a directory. @throws CliError if that is ambiguous */
+export interface FoundBackup {
+  readonly bytes: AsyncIterable<Uint8Array>
+  /** Set if the backup was selected from a directory. */
+  readonly selection?: { readonly hasOtherData: boolean }
+}
+
+/** Reads the named file, or the newest backup of a directory up to the time `at`. @throws CliError if that is ambiguous */
 export async function readLocation(
   { directory, name }: Location,
-  notify: (line: string) => void,
-): Promise<AsyncIterable<Uint8Array>> {
-  if (name !== undefined) return directory.read(name)
-  const byData = Map.groupBy(await listBackups(directory), ({ dataId }) => dataId)
-  const candidates = [...byData.values()].map((files) => files[0]!)
-  if (candidates.length > 1)
+  { at, notify }: Pick<LocationSettings, 'at' | 'notify'>,
+): Promise<FoundBackup> {
+  if (name !== undefined) return { bytes: await directory.read(name) }
+  const files = await listBackups(directory)
+  const candidates = [...Map.groupBy(files, ({ dataId }) => dataId).values()].map((own) => own[0]!)
+  const hasOtherData = candidates.length > 1
+  if (hasOtherData && at === undefined)
     throw new CliError(
       `${directory.locate('')} has backups of different data, because the virtual cluster was recreated or its data was replaced`,
       exitCodes.usage,
       `Name one file. The last backup of each, newest first: ${candidates.map((file) => directory.locate(file.name)).join(' ')}`,
     )
-  const newest = candidates[0]!
-  notify(`using the newest backup, ${directory.locate(newest.name)}`)
-  return directory.read(newest.name)
+  const file = selectAt(files, at ?? Infinity, `in ${directory.locate('')}`)
+  const choice = at === undefined ? 'the newest backup' : `the backup from ${timestamp(file.time)}`
+  notify(`using ${choice}, ${directory.locate(file.name)}`)
+  if (file.dataId !== files[0]!.dataId)
+    notify(
+      'warning: this backup is of an earlier virtual cluster than the newest backup, or of data that was replaced since',
+    )
+  return { bytes: await directory.read(file.name), selection: { hasOtherData } }
 }

@@ -1,5 +1,6 @@
 /** Restores the virtual clusters of a local backup file on a host. */
 import { createReadStream } from 'node:fs'
+import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
 import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
@@ -7,7 +8,7 @@ import { isReason } from '../../machinery/status.ts'
 import { selectFields } from '../../manager/api/fields.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
-import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { STATE_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
 import { recreateOnHost } from '../new-cluster.ts'
@@ -15,6 +16,7 @@ import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
+import { selectEachAt } from './point-in-time.ts'
 import { readSummaries, type Summary } from './summary.ts'
 import { isServingPreviousSpec, readIncident } from '../../manager/api/lifecycle.ts'
 import { hasAdoptedState } from '../orphans.ts'
@@ -30,12 +32,19 @@ export interface SelectedBackup extends Summary {
   readonly alone: boolean
 }
 
-/** Verifies the file. @param label names it in messages @param names none selects all backups @throws CliError */
+/**
+ * Verifies the file.
+ * @param label names it in messages
+ * @param names none selects all backups
+ * @param at selects only the newest backup of each cluster up to this time
+ * @throws CliError
+ */
 export async function selectBackups(
   file: string,
   label: string,
   names: readonly string[],
   as?: string,
+  at?: number,
 ): Promise<SelectedBackup[]> {
   const found = await readSummaries(createReadStream(file)).catch((error: unknown) => {
     throw error instanceof BackupError
@@ -53,7 +62,8 @@ export async function selectBackups(
       exitCodes.notFound,
       `It contains ${has.join(', ')}.`,
     )
-  const wanted = names.length === 0 ? all : all.filter((one) => names.some((name) => isNamed(one, name)))
+  const named = names.length === 0 ? all : all.filter((one) => names.some((name) => isNamed(one, name)))
+  const wanted = at === undefined ? named : selectEachAt(named, at)
   if (as !== undefined && wanted.length > 1)
     throw new CliError(
       '--as requires exactly one virtual cluster',
@@ -61,6 +71,18 @@ export async function selectBackups(
       `Name one after the file: ${has.join(', ')}.`,
     )
   return wanted
+}
+
+/** Warns if the name of the saved cluster now belongs to another one, which may have no backup of its own yet. */
+export async function warnIfRecreated(host: Host, { virtualCluster, state }: BackupHeader): Promise<void> {
+  const { namespace, name } = virtualCluster
+  const current = await host.client
+    .get(resources.virtualclusters, name, { namespace })
+    .catch(ignoreReasons('NotFound', 'Forbidden'))
+  if (current !== undefined && (current.metadata.annotations?.[STATE_ANNOTATION] ?? current.metadata.uid) !== state.id)
+    host.notify(
+      `warning: this backup is of an earlier virtual cluster named ${namespace}/${name}, not of the one created at ${current.metadata.creationTimestamp!}`,
+    )
 }
 
 export interface RestoreSettings {

@@ -1,5 +1,6 @@
 /** Writes the backups of virtual clusters to a stream. */
 import { PassThrough, type Writable } from 'node:stream'
+import { formatDocsLink } from '../../build/links.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, toCliError } from '../errors.ts'
 import { formatCount } from '../plural.ts'
@@ -26,10 +27,14 @@ export async function saveBackup(
   try {
     await using server = await connectToBackupServer(host, object, own, timeoutSeconds)
     const fit = new FitCheck(object)
-    const { objects, bytes, oversizedKeys } = await copy(await server.get(), out, progress, fit)
+    const { objects, bytes, boundClaims, oversizedKeys } = await copy(await server.get(), out, progress, fit)
     host.notify(
       `virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`,
     )
+    if (boundClaims > 0)
+      host.notify(
+        `note: the backup of "${name!}" lacks the volume data of ${formatCount(boundClaims, 'bound claim')}; see ${formatDocsLink('operations/backup-and-restore.md#volume-data')}`,
+      )
     const problem = fit.finish()
     if (problem !== undefined)
       host.notify(

@@ -5,10 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
-import { openLocation, readLocation, type LocationSettings } from './location.ts'
+import { openLocation, readLocation, type FoundBackup, type LocationSettings } from './location.ts'
 
 export interface Spool extends Disposable {
   readonly path: string
+  readonly selection: FoundBackup['selection']
 }
 
 const AGE_MAGIC = 'age-encryption.org/'
@@ -33,10 +34,13 @@ export async function spoolBackup(
     return join(dir, name)
   }
   let path = location
+  let found: FoundBackup | undefined
   try {
     if (location === '-') path = await save('stored', process.stdin)
-    else if ((await stat(location).catch(() => undefined))?.isFile() !== true)
-      path = await save('stored', await readLocation(await openLocation(settings, location), settings.notify))
+    else if ((await stat(location).catch(() => undefined))?.isFile() !== true) {
+      found = await readLocation(await openLocation(settings, location), settings)
+      path = await save('stored', found.bytes)
+    }
   } catch (error) {
     throw toCliError(error, `cannot read ${location}`)
   }
@@ -57,7 +61,7 @@ export async function spoolBackup(
     }
   }
   const kept = cleanup.move()
-  return { path, [Symbol.dispose]: () => kept.dispose() }
+  return { path, selection: found?.selection, [Symbol.dispose]: () => kept.dispose() }
 }
 
 async function isEncrypted(path: string): Promise<boolean> {

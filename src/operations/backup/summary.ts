@@ -9,6 +9,8 @@ export interface Summary {
   readonly objects: number
   /** The number of PersistentVolumeClaims among the objects. */
   readonly claims: number
+  /** The number of those that have a volume. */
+  readonly boundClaims: number
   /** The keys of the objects that a restore leaves out. */
   readonly strayKeys: readonly string[]
   /** The keys of the objects beyond the limits on decoded size and nesting, which no cluster accepts. */
@@ -23,10 +25,14 @@ export async function readSummaries(
   const found: Summary[] = []
   let head: BackupHeader | undefined
   let claims = 0
+  let boundClaims = 0
   const strayKeys: string[] = []
   const oversizedKeys: string[] = []
   for await (const part of readBackup(file)) {
-    if ('item' in part && part.item.key.startsWith('core/persistentvolumeclaims/')) claims++
+    if ('item' in part && part.item.key.startsWith('core/persistentvolumeclaims/')) {
+      claims++
+      if (part.item.object?.['status']?.phase === 'Bound') boundClaims++
+    }
     if ('item' in part && part.item.object !== null && isStrayObject(part.item.key, part.item.object))
       strayKeys.push(part.item.key)
     if ('item' in part && isOversized(part.item.bytes)) oversizedKeys.push(part.item.key)
@@ -37,10 +43,11 @@ export async function readSummaries(
       head: head!,
       objects: part.end,
       claims,
+      boundClaims,
       strayKeys: strayKeys.splice(0),
       oversizedKeys: oversizedKeys.splice(0),
     })
-    claims = 0
+    claims = boundClaims = 0
   }
   return found
 }
