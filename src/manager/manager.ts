@@ -321,7 +321,6 @@ export class Manager {
       backupDir: this.#options.backupDir,
       egress: this.#options.egress,
       runtimes: this.#runtimes,
-      states,
       statusWriter,
       identity: this.#leadership.namespace,
       replica: coordinator.name,

@@ -10,6 +10,7 @@ import { resources } from '../../src/client/resources.ts'
 import { createCluster, createVirtualCluster } from '../../src/index.ts'
 import { typeTable } from '../../src/machinery/types/index.ts'
 import { isServed } from '../../src/operations/import/served.ts'
+import { waitForBackup } from '../support/backups.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import {
@@ -219,6 +220,19 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     await host.phase('red', 'Running')
     await running(tenant, 2)
     await assertServer(KUBERNETES_VERSION)
+  })
+
+  test('renewed Leases cause no scheduled backup', async () => {
+    await patch({ spec: { backup: { schedule: '@every 1m', storage: { type: 'volume' } } } })
+    let last = (await waitForBackup(host.client, 'red')).backup
+    const isSkipped = async () => {
+      const [before, { backup }] = [last, (await host.get('red')).status]
+      last = backup
+      return backup.location === before.location && backup.revisionHash !== before.revisionHash
+    }
+    // The controllers may still follow the previous test during the first interval.
+    await eventually('a newer revision needs no backup', isSkipped, 200_000)
+    await patch({ spec: { backup: null } })
   })
 
   test('a backup is restored in place and as a copy', async () => {

@@ -92,6 +92,64 @@ describe('spec.backup', () => {
     assert.deepEqual(readdirSync(getDirectory('a')).sort(), kept.sort())
   })
 
+  it('skips unchanged clusters of each kind after a restart, and restores a point in time', async () => {
+    const specs = { packed: {}, dedicated: { engine: 'dedicated' }, paused: {} }
+    const names = Object.keys(specs)
+    const locations = {}
+    /** Makes a backup due in a new manager, and returns the clusters that get a file. */
+    async function backUpAgain() {
+      await end(manager, 'SIGTERM')
+      const lastSuccessTime = '2001-01-01T00:00:00Z'
+      for (const name of names)
+        await patch(name, { status: { backup: { lastSuccessTime } } }, { subresource: 'status' })
+      await startManager()
+      const stored = []
+      for (const name of names) {
+        await eventually(name, async () => (await host.get(name)).status.backup.lastSuccessTime !== lastSuccessTime)
+        const { location } = (await waitForBackup(host.client, name)).backup
+        if (location !== locations[name]) stored.push(name)
+        locations[name] = location
+      }
+      return stored
+    }
+    for (const name of names) await host.create(name, { spec: specs[name] })
+    for (const name of names) {
+      await host.phase(name, 'Running')
+      const tenant = await connect(name)
+      await eventually('the first objects', () => tenant.get(resources.serviceaccounts, 'default', inDefault))
+      await patch(name, { spec: { backup: YEARLY, paused: name === 'paused' } })
+      await waitForBackup(host.client, name)
+    }
+    await host.phase('paused', 'Paused')
+    await backUpAgain()
+    assert.deepEqual(await backUpAgain(), [])
+    const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+    const seconds = Date.parse((await host.get('packed')).status.backup.lastSuccessTime) / 1000
+    const readMetric = (name) => Number(new RegExp(`_backup_${name}.*/packed"} (.*)`).exec(metrics)[1])
+    assert.deepEqual([readMetric('last_success'), readMetric('failing')], [seconds, 0])
+
+    const beforeChange = new Date().toISOString()
+    await (await connect('packed')).create(configmaps, { metadata: { name: 'mistake' } }, inDefault)
+    assert.deepEqual(await backUpAgain(), ['packed'])
+    const restore = `restore ${getDirectory('packed')}`
+    for (const words of [restore, `restore ${locations.packed}`])
+      assert.match((await run(`${words} --at 1h`)).stderr, /there is no backup from .*\n.*The oldest one is from/)
+    const { code, stderr } = await run(`${restore} --at ${beforeChange} --as earlier`)
+    assert.equal(code, 0, stderr)
+    assert.doesNotMatch(stderr, /warning: this backup/)
+    await assert.rejects((await connect('earlier')).get(configmaps, 'mistake', inDefault), /not found/)
+
+    const remove = async (all) => {
+      for (const name of all) await host.client.delete(virtualclusters, name, at)
+      await eventually('the deletion', async () => (await host.client.list(virtualclusters)).items.length === 1)
+    }
+    await remove([...names, 'earlier'])
+    await host.create('packed')
+    await host.phase('packed', 'Running')
+    assert.match((await run(`${restore} --at 1s`)).stderr, /of an earlier virtual cluster named tenantry\/packed/)
+    await remove(['packed'])
+  })
+
   it('never saves a lost state, and restores the newest backup when the object and the data are gone', async () => {
     await end(manager, 'SIGTERM')
     rmSync(host.path('data'), { recursive: true })
@@ -200,6 +258,12 @@ test('a scheduled backup neither wakes a sleeping cluster nor loads one that has
     })
     assert.match(gunzipSync(readFileSync(backup.location)).toString(), /configmaps\/default\/precious/)
     assert.ok(await isAway(), name)
+    clock.jump(3_600_000)
+    const next = await eventually('a skipped backup', async () => {
+      const { backup: now } = await waitForBackup(host.client, name)
+      return Date.parse(now.lastSuccessTime) > since + 7_100_000 && now
+    })
+    assert.equal(next.location, backup.location, name)
   }
 })
 

@@ -24,7 +24,7 @@ export interface BackupStorageSpec {
 export interface BackupRetention {
   /** The number of backups to keep. @default 7 */
   readonly count?: number
-  /** The age at which a backup is deleted, such as `30d`. The newest one always stays. @default 'never' */
+  /** How long a backup stays after the next one was stored, such as `30d`. The newest one always stays. @default 'never' */
   readonly maxAge?: string
 }
 
@@ -44,12 +44,17 @@ export interface BackupSpec {
 
 /** The last backup that succeeded. */
 export interface BackupStatus {
+  /** When the backup was taken, or when the manager last found the cluster unchanged since then. */
   readonly lastSuccessTime: string
   /** An `s3://` URL, or a path on the manager's machine. */
   readonly location: string
   readonly sizeBytes: number
   /** A hash of the storage and the encryption that this backup was taken with. */
   readonly settingsHash: string
+  /** A hash of the backup's header and of a revision with the same content. While it matches, the data is not read. */
+  readonly revisionHash?: string
+  /** A hash of the backup's header and objects. While it matches, no backup is stored. */
+  readonly contentHash?: string
 }
 
 export const DEFAULT_RETENTION_COUNT = 7
@@ -123,7 +128,10 @@ export const BACKUP_SCHEMA = {
           maximum: 1000,
           description: `The number of backups to keep. Defaults to ${DEFAULT_RETENTION_COUNT}.`,
         },
-        maxAge: { ...TTL_SCHEMA, description: 'The age at which a backup is deleted, such as 30d. Defaults to never.' },
+        maxAge: {
+          ...TTL_SCHEMA,
+          description: 'How long a backup stays after the next one was stored, such as 30d. Defaults to never.',
+        },
       },
     },
     encryption: {
@@ -147,9 +155,15 @@ export const BACKUP_STATUS_SCHEMA = {
   type: 'object',
   description: 'The last scheduled backup that succeeded. The condition BackedUp reports failures.',
   properties: {
-    lastSuccessTime: { type: 'string', format: 'date-time', description: 'When the backup was taken.' },
+    lastSuccessTime: {
+      type: 'string',
+      format: 'date-time',
+      description: 'When the backup was taken, or when the manager last found the cluster unchanged since then.',
+    },
     location: { type: 'string', description: "Its s3:// URL, or its path on the manager's machine." },
     sizeBytes: { type: 'integer', format: 'int64', description: 'Its size.' },
     settingsHash: { type: 'string', description: 'Identifies the storage and the encryption that it was taken with.' },
+    revisionHash: { type: 'string', description: 'Identifies the last revision that was compared with it.' },
+    contentHash: { type: 'string', description: 'Identifies its content.' },
   },
 }

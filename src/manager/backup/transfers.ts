@@ -235,6 +235,13 @@ export class Transfers {
     await this.#options.host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
   }
 
+  /** Returns what the header of a backup would record now. @throws TransferError if no backup may be taken */
+  async describeBackup(object: VirtualCluster, id: StateId): Promise<BackupMetadata> {
+    this.#begin(object, id, 'backup')
+    await this.#requireCurrentData(object, id)
+    return this.#describe(object, id)
+  }
+
   /** Writes a backup to a temporary file, which the caller must delete, and returns its path. It loads no cluster. */
   async spoolBackup(object: VirtualCluster, id: StateId, options: SpoolOptions): Promise<string> {
     using transfer = this.#follow(object, id, 'backup')

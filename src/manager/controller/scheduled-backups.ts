@@ -10,11 +10,9 @@ import { keyOf } from '../state/registry.ts'
 import type { RunIfHeld } from './queue.ts'
 import type { StatusWriter } from '../runtime/status-writer.ts'
 import type { Runtimes } from '../runtime/runtimes.ts'
-import type { Store } from '../../store/contract.ts'
 import { describeStoredState } from '../state/outdated.ts'
 
 export interface ScheduledBackupsOptions extends Omit<BackupJobOptions, 'now'> {
-  readonly store: Store
   readonly runtimes: Runtimes
   readonly statusWriter: StatusWriter
   /** The value of MANAGER_ANNOTATION on the virtual clusters of this manager. */

@@ -1,4 +1,4 @@
-/** Takes one scheduled backup, stores it, and applies the retention. */
+/** Takes one scheduled backup, stores it unless the cluster is unchanged, and applies the retention. */
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createEgressPolicy, type EgressOptions } from '../../../apiserver/dial/egress-policy.ts'
@@ -13,18 +13,20 @@ import { InvalidSpecError } from '../../api/errors.ts'
 import type { StateId } from '../../api/ids.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { BackupDirectory } from '../storage/contract.ts'
-import { formatFileName, selectExpired } from '../storage/file-names.ts'
+import { formatFileName, parseFileNames, selectExpired, type BackupFile } from '../storage/file-names.ts'
 import { readCredentials, type S3Credentials } from '../storage/s3-client.ts'
 import { S3Directory } from '../storage/s3.ts'
 import { VolumeDirectory } from '../storage/volume.ts'
 import type { Transfers } from '../transfers.ts'
-import { hashSettings } from './settings.ts'
-import type { StateRegistry } from '../../state/registry.ts'
+import { ContentHash } from './content-hash.ts'
+import { hashJson, hashSettings } from './settings.ts'
+import { getKeyspaceId } from '../../state/keyspaces.ts'
+import type { Store } from '../../../store/contract.ts'
 
 export interface BackupJobOptions {
   readonly host: Client
   readonly transfers: Transfers
-  readonly states: Pick<StateRegistry, 'getDataId'>
+  readonly store: Pick<Store, 'describe'>
   /** The directory of the storage type `volume`. */
   readonly backupDir: string | undefined
   readonly egress: EgressOptions | undefined
@@ -52,34 +54,73 @@ let lookup: Lookup | undefined
 
 /** @throws InvalidSpecError, or the error of the storage */
 export async function runBackup(options: BackupJobOptions, request: BackupRequest): Promise<BackupResult> {
-  const { object, stateId, backup } = request
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const directory = await openDirectory(options, { ...request, signal })
-  const encrypt =
-    backup.encryption && (await import('../storage/encryption.ts')).createEncryption(backup.encryption.recipients)
-  const time = options.now()
-  const dataId = options.states.getDataId(stateId)
-  const name = formatFileName(time, dataId, encrypt !== undefined)
-  // With a local file, a slow storage does not hold a snapshot of the cluster in memory.
-  const file = await options.transfers.spoolBackup(object, stateId, { transform: encrypt, signal })
-  let sizeBytes: number
-  try {
-    sizeBytes = (await stat(file)).size
-    await directory.write(name, file)
-  } finally {
-    await rm(file, { force: true })
-  }
-  const settingsHash = hashSettings(backup)
-  const status = { lastSuccessTime: timestamp(time), location: directory.locate(name), sizeBytes, settingsHash }
+  const { file, status } = await storeUnlessUnchanged(options, { ...request, signal }, directory)
   try {
     const names = await directory.list()
-    if (!names.includes(name)) throw new Error('the storage does not list the new backup')
-    for (const expired of selectExpired(names, { name, time, dataId }, backup.retention))
+    if (!names.includes(file.name)) throw new Error('the storage does not list the new backup')
+    for (const expired of selectExpired(names, file, request.backup.retention, Date.parse(status.lastSuccessTime)))
       await directory.remove(expired)
     return { status }
   } catch (error) {
     return { status, retentionProblem: (error as Error).message }
   }
+}
+
+/** Returns the file that has the current state of the cluster, which is that of the last backup if nothing has changed. */
+async function storeUnlessUnchanged(
+  options: BackupJobOptions,
+  { object, stateId, backup, signal }: BackupRequest,
+  directory: BackupDirectory,
+): Promise<{ file: BackupFile; status: BackupStatus }> {
+  const settingsHash = hashSettings(backup)
+  const last = object.status?.backup
+  const lastFile = last?.settingsHash === settingsHash ? await findIfNewest(directory, last, options.now()) : undefined
+  const { taken: _taken, ...header } = await options.transfers.describeBackup(object, stateId)
+  const time = options.now()
+  const lastSuccessTime = timestamp(time)
+  // The revision is read before the data, so a write in between causes another comparison instead of a missed change.
+  const stored = await options.store.describe(getKeyspaceId(stateId))
+  const revisionHash = hashJson([header, stored ?? time])
+  if (lastFile !== undefined && last?.revisionHash === revisionHash)
+    return { file: lastFile, status: { ...last, lastSuccessTime } }
+
+  const encrypt =
+    backup.encryption && (await import('../storage/encryption.ts')).createEncryption(backup.encryption.recipients)
+  const objects = new ContentHash()
+  const transform = (bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
+    encrypt === undefined ? objects.observe(bytes) : encrypt(objects.observe(bytes))
+  // With a local file, a slow storage does not hold a snapshot of the cluster in memory.
+  const spooled = await options.transfers.spoolBackup(object, stateId, { transform, signal })
+  try {
+    // The seed and the cluster's keys are part of the input, so a reader of the status cannot test guesses of a Secret.
+    const contentHash = hashJson([header, stored?.seed, objects.digest()])
+    if (lastFile !== undefined && last?.contentHash === contentHash)
+      return { file: lastFile, status: { ...last, lastSuccessTime, revisionHash } }
+    const dataId = header.dataId ?? stateId
+    const name = formatFileName(time, dataId, encrypt !== undefined)
+    const sizeBytes = (await stat(spooled)).size
+    await directory.write(name, spooled)
+    const location = directory.locate(name)
+    return {
+      file: { name, time, dataId },
+      status: { lastSuccessTime, location, sizeBytes, settingsHash, revisionHash, contentHash },
+    }
+  } finally {
+    await rm(spooled, { force: true })
+  }
+}
+
+/** Returns the file of a backup if a restore would select it. A manager may have stored a later one, and then crashed. */
+async function findIfNewest(
+  directory: BackupDirectory,
+  { location }: BackupStatus,
+  now: number,
+): Promise<BackupFile | undefined> {
+  // A storage that cannot be listed still gets its backup, and the retention reports the error.
+  const newest = parseFileNames(await directory.list().catch(() => [])).find(({ time }) => time <= now)
+  return newest !== undefined && directory.locate(newest.name) === location ? newest : undefined
 }
 
 /** The last two segments of the path come from the object's identity, so no spec reaches the files of another cluster. */

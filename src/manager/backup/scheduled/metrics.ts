@@ -7,9 +7,9 @@ export function registerBackupMetrics(registry: Registry, listStates: () => read
     registry.gauge({ name, help, labels: ['virtual_cluster'], series: Infinity })
   const success = gauge(
     'tenantry_backup_last_success_timestamp_seconds',
-    'When the last scheduled backup of a virtual cluster that succeeded was taken; 0 before the first.',
+    'When a scheduled backup of a virtual cluster last succeeded, or was skipped because nothing had changed; 0 before the first.',
   )
-  const size = gauge('tenantry_backup_last_size_bytes', 'The size of that backup.')
+  const size = gauge('tenantry_backup_last_size_bytes', 'The size of the last scheduled backup.')
   const failing = gauge('tenantry_backup_failing', '1 if the condition BackedUp of a virtual cluster is False.')
   let shown: readonly BackupState[] = []
   registry.onRender(() => {

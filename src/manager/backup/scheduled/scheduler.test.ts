@@ -44,7 +44,11 @@ class World {
   update(uid, { spec, status }) {
     const [namespace, name] = uid.split('/')
     const old = this.objects.get(uid)
-    const object = { metadata: { uid, namespace, name }, spec: spec ?? old.spec, status: { ...old?.status, ...status } }
+    const object = {
+      metadata: { uid, namespace, name },
+      spec: spec ?? old.spec,
+      status: { phase: 'Running', ...old?.status, ...status },
+    }
     this.objects.set(uid, object)
     this.scheduler.observe({ type: 'update', object })
   }
@@ -65,6 +69,7 @@ test('BackupScheduler backs up at once and then on schedule, with one timer, and
   const world = new World()
   world.update('a/plain', { spec: {} })
   world.update('a/elsewhere', { spec: { backup: DAILY }, status: { replica: 'other' } })
+  world.update('a/unseen', { spec: { backup: DAILY }, status: { phase: undefined, observedGeneration: 0 } })
   assert.equal(world.timers.size, 0)
   world.update('a/utc', { spec: { backup: DAILY } })
   world.update('b/tokyo', {

@@ -117,8 +117,8 @@ export class BackupScheduler {
     const isTracked =
       (Boolean(backup?.schedule) || findCondition(object) !== undefined) &&
       type !== 'delete' &&
-      // The first status must be the reconciler's, because only a VirtualCluster without one gets the default class.
-      status !== undefined &&
+      // The first status must be the reconciler's, because only a VirtualCluster without a phase gets the default class.
+      status?.phase !== undefined &&
       (metadata.deletionTimestamp === undefined || status.deletionBlocked !== undefined) &&
       this.#options.isOwn(object)
     if (!isTracked) return void this.#entries.delete(uid)

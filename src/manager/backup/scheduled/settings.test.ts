@@ -23,6 +23,6 @@ test('computeDueTime continues the schedule from a stored status.backup, whose f
   const now = Date.parse('2026-03-10T12:00:00Z')
   assert.equal(computeDueTime(spec, status, now), Date.parse('2026-03-11T03:00:00Z'))
   assert.equal(computeDueTime({ ...spec, encryption: undefined }, status, now), now)
-  for (const [field, value] of Object.entries(status))
+  for (const [field, value] of Object.entries({ ...status, revisionHash: '', contentHash: '' }))
     assert.equal(BACKUP_STATUS_SCHEMA.properties[field].type, typeof value === 'number' ? 'integer' : 'string')
 })

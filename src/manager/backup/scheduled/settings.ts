@@ -40,13 +40,16 @@ function computeNextTime({ schedule = '', timeZone }: BackupSpec, after: number)
   return nextTime(parsed.schedule, after, timeZone) ?? reject('it names no date that exists')
 }
 
-export function hashSettings({ storage, encryption }: BackupSpec): string {
+export const hashSettings = ({ storage, encryption }: BackupSpec): string => hashJson([storage, encryption], 16)
+
+/** Does not depend on the order of keys. @param length in hexadecimal digits */
+export function hashJson(json: unknown, length = 32): string {
   const sortKeys = (_: string, value: unknown): unknown =>
     value?.constructor === Object
       ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
       : value
-  const text = JSON.stringify([storage, encryption], sortKeys)
-  return createHash('sha256').update(text).digest('hex').slice(0, 16)
+  const text = JSON.stringify(json, sortKeys)
+  return createHash('sha256').update(text).digest('hex').slice(0, length)
 }
 
 /**

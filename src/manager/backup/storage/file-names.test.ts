@@ -27,3 +27,9 @@ test('selectExpired keeps the latest backup, foreign files and the backups of an
   const names = [...foreign, fromWrongClock, latest.name]
   assert.deepEqual(selectExpired(names, latest, { count: 1, maxAge: '1s' }), [fromWrongClock])
 })
+
+test('selectExpired keeps the backup that has the state at the start of maxAge, however old it is', () => {
+  const names = [0, 40, 50].map((days) => named(days))
+  assert.deepEqual(selectExpired(names, latest, { maxAge: '30d' }), [named(50)])
+  assert.deepEqual(selectExpired(names, latest, { maxAge: '30d' }, NOW + 30 * DAY_MS), [named(40), named(50)])
+})

@@ -28,16 +28,20 @@ export function parseFileNames(names: readonly string[]): BackupFile[] {
 
 /**
  * Returns the names that retention deletes once `latest` is stored. Backups of other data stay, so that an empty
- * replacement of a lost cluster cannot displace them.
+ * replacement of a lost cluster cannot displace them. A backup has the cluster's state until the next one, so its age
+ * counts from then.
  */
 export function selectExpired(
   names: readonly string[],
   latest: BackupFile,
   { count = DEFAULT_RETENTION_COUNT, maxAge }: BackupRetention = {},
+  now: number = latest.time,
 ): string[] {
-  const oldest = latest.time - (parseTtl(maxAge) ?? Infinity)
+  const oldest = now - (parseTtl(maxAge) ?? Infinity)
   return parseFileNames(names)
     .filter(({ name, dataId }) => dataId === latest.dataId && name !== latest.name)
-    .filter(({ time }, index) => index + 1 >= count || time < oldest)
+    .filter(
+      (_, index, files) => index + 1 >= count || Math.min(files[index - 1]?.time ?? Infinity, latest.time) <= oldest,
+    )
     .map(({ name }) => name)
 }
