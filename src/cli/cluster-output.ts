@@ -17,7 +17,7 @@ export function summarizeCluster(object: VirtualCluster): Record<string, unknown
     created: object.metadata.creationTimestamp,
     ...(object.metadata.labels !== undefined && { labels: object.metadata.labels }),
     spec: object.spec,
-    status: object.status ?? { phase: 'Pending' },
+    status: { phase: 'Pending', ...object.status },
   }
 }
 

@@ -8,6 +8,7 @@ import { readCapabilities } from '../manager/api/capabilities.ts'
 import { collectClassDefaults, listDefaultClasses, type VirtualClusterClass } from '../manager/api/class.ts'
 import { getEffectiveSpec, selectCreationFields } from '../manager/api/effective-spec.ts'
 import { InvalidSpecError } from '../manager/api/errors.ts'
+import { hasPhase } from '../manager/api/readiness.ts'
 import type { ClassDefaults, VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 import { getNamespaceSelector } from '../manager/controller/classes/catalog.ts'
 import { explainUnusableClass, findClassProblem } from '../manager/controller/classes/validation.ts'
@@ -51,7 +52,7 @@ export async function checkPrediction(host: Host, object: VirtualCluster, change
       return undefined
     })
   const { client } = host
-  const isNew = object.status === undefined
+  const isNew = !hasPhase(object)
   // A named class may supply the fields that these need.
   const { expose: _expose, serviceCIDR: _range, kubernetes: _kubernetes, ...independent } = object.spec
   const spec = await attempt('the class', () => predictWithClass(client, object))
@@ -82,7 +83,7 @@ async function predictWithClass(host: Client, object: VirtualCluster): Promise<V
   const found = await predictClass(host, object)
   const spec = predictSpec(object, found)
   const from = found?.defaults.from
-  if (from === undefined || spec.from !== undefined || object.status !== undefined) return spec
+  if (from === undefined || spec.from !== undefined || hasPhase(object)) return spec
   const { name = '', namespace = '' } = object.metadata
   const problem = `it cannot fork the source of the class "${found!.name}"`
   if (!(await isAllowed(host, { verb: 'patch', namespace, name })))
@@ -124,7 +125,7 @@ export function checkSpec(object: VirtualCluster, spec: VirtualClusterSpec, fact
 
 export function predictSpec(object: VirtualCluster, found: ClassInForce | undefined): VirtualClusterSpec {
   const { defaults = {} } = found ?? {}
-  const created = object.status === undefined && selectCreationFields(object, defaults)
+  const created = !hasPhase(object) && selectCreationFields(object, defaults)
   return { ...getEffectiveSpec(object, defaults), ...created }
 }
 
@@ -133,7 +134,7 @@ export async function predictClass(host: Client, object: VirtualCluster): Promis
   const { spec, status, metadata } = object
   const namespace = metadata.namespace!
   const name =
-    spec.className ?? (status === undefined ? await findDefaultClass(host, namespace) : status.class?.name) ?? ''
+    spec.className ?? (hasPhase(object) ? status?.class?.name : await findDefaultClass(host, namespace)) ?? ''
   if (name === '') return undefined
   const found = await ignoreNotFound(host.get<VirtualClusterClass>(resources.virtualclusterclasses, name))
   const inForce = status?.class?.name === name ? status.class : undefined

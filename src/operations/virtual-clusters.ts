@@ -79,7 +79,7 @@ export async function readAdminKubeconfigs(
   object: VirtualCluster,
 ): Promise<AdminKubeconfigs> {
   const { name } = object.metadata
-  if (object.status === undefined || !acceptsRequests(object)) {
+  if (object.status?.phase === undefined || !acceptsRequests(object)) {
     throw new CliError(
       `virtual cluster "${name!}" is ${object.status?.phase ?? 'Pending'}, not Running`,
       exitCodes.failed,
@@ -149,7 +149,7 @@ export async function waitFor<T>(
 /** Describes the state of a virtual cluster for a message. */
 function describeState(object: VirtualCluster | undefined): string {
   if (object === undefined) return 'it does not exist yet'
-  if (object.status === undefined) return 'no manager has reconciled it yet'
+  if (object.status?.phase === undefined) return 'no manager has reconciled it yet'
   const { phase, conditions = [] } = object.status
   const ready = conditions.find(({ type }) => type === 'Ready')
   const version = findUnappliedVersion(object)

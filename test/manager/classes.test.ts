@@ -33,7 +33,8 @@ const findCondition = (object, type: string) => object.status?.conditions?.find(
 const connect = async (name: string) => manager.manager.controlPlane((await host.get(name)).metadata.uid!)!.admin
 
 async function start(name: string, spec: object, metadata: object = {}) {
-  await host.create(name, { spec, metadata })
+  const { status } = await host.create(name, { spec, metadata })
+  assert.deepEqual(status, { observedGeneration: 0 }, 'Helm and Flux wait for a new object')
   return host.phase(name, 'Running')
 }
 

@@ -297,7 +297,7 @@ spec:
                               pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                               allOf:
                                 - pattern: never|[1-9]
-                              description: The age at which a backup is deleted, such as 30d. Defaults to never.
+                              description: How long a backup stays after the next one was stored, such as 30d. Defaults to never.
                         encryption:
                           type: object
                           required:
@@ -1320,7 +1320,7 @@ spec:
                                       pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                                       allOf:
                                         - pattern: never|[1-9]
-                                      description: The age at which a backup is deleted, such as 30d. Defaults to never.
+                                      description: How long a backup stays after the next one was stored, such as 30d. Defaults to never.
                                 encryption:
                                   type: object
                                   required:

@@ -76,19 +76,19 @@ spec:
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 40 || has(self.status)
               message: metadata.name must have at most 40 characters
-            - rule: self.spec.placement == oldSelf.spec.placement || (has(oldSelf.status) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))
+            - rule: self.spec.placement == oldSelf.spec.placement || (has(oldSelf.status) && has(oldSelf.status.phase) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))
               fieldPath: .spec.placement
               message: cannot be changed; delete and recreate the virtual cluster
-            - rule: self.spec.nodeView == oldSelf.spec.nodeView || (has(oldSelf.status) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))
+            - rule: self.spec.nodeView == oldSelf.spec.nodeView || (has(oldSelf.status) && has(oldSelf.status.phase) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))
               fieldPath: .spec.nodeView
               message: cannot be changed; delete and recreate the virtual cluster
-            - rule: self.spec.nodes == oldSelf.spec.nodes || (has(oldSelf.status) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))
+            - rule: self.spec.nodes == oldSelf.spec.nodes || (has(oldSelf.status) && has(oldSelf.status.phase) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))
               fieldPath: .spec.nodes
               message: cannot be changed; delete and recreate the virtual cluster
-            - rule: '(has(self.spec.serviceCIDR) ? has(oldSelf.spec.serviceCIDR) && self.spec.serviceCIDR == oldSelf.spec.serviceCIDR : !has(oldSelf.spec.serviceCIDR)) || (has(oldSelf.status) && (oldSelf.status.phase == ''Failed'' || oldSelf.status.phase == ''Pending'' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))'
+            - rule: '(has(self.spec.serviceCIDR) ? has(oldSelf.spec.serviceCIDR) && self.spec.serviceCIDR == oldSelf.spec.serviceCIDR : !has(oldSelf.spec.serviceCIDR)) || (has(oldSelf.status) && has(oldSelf.status.phase) && (oldSelf.status.phase == ''Failed'' || oldSelf.status.phase == ''Pending'' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint)))'
               fieldPath: .spec.serviceCIDR
               message: cannot be changed; delete and recreate the virtual cluster
-            - rule: '!has(self.spec.from) || has(oldSelf.spec.from) && self.spec.from == oldSelf.spec.from || has(oldSelf.status) && !has(oldSelf.status.endpoint) && !has(oldSelf.status.fork) && (has(oldSelf.spec.from) || oldSelf.status.phase == ''Waiting'')'
+            - rule: '!has(self.spec.from) || has(oldSelf.spec.from) && self.spec.from == oldSelf.spec.from || has(oldSelf.status) && has(oldSelf.status.phase) && !has(oldSelf.status.endpoint) && !has(oldSelf.status.fork) && (has(oldSelf.spec.from) || oldSelf.status.phase == ''Waiting'')'
               fieldPath: .spec.from
               message: applies only to a new virtual cluster; delete and recreate the virtual cluster
           description: A virtual Kubernetes cluster for one tenant, whose pods run on this host cluster.
@@ -356,7 +356,7 @@ spec:
                           pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                           allOf:
                             - pattern: never|[1-9]
-                          description: The age at which a backup is deleted, such as 30d. Defaults to never.
+                          description: How long a backup stays after the next one was stored, such as 30d. Defaults to never.
                     encryption:
                       type: object
                       required:
@@ -1012,6 +1012,8 @@ spec:
                       description: An audit Policy (audit.k8s.io/v1).
             status:
               type: object
+              default:
+                observedGeneration: 0
               description: The observed state of the virtual cluster.
               properties:
                 phase:
@@ -1294,7 +1296,7 @@ spec:
                     lastSuccessTime:
                       type: string
                       format: date-time
-                      description: When the backup was taken.
+                      description: When the backup was taken, or when the manager last found the cluster unchanged since then.
                     location:
                       type: string
                       description: Its s3:// URL, or its path on the manager's machine.
@@ -1305,6 +1307,12 @@ spec:
                     settingsHash:
                       type: string
                       description: Identifies the storage and the encryption that it was taken with.
+                    revisionHash:
+                      type: string
+                      description: Identifies the last revision that was compared with it.
+                    contentHash:
+                      type: string
+                      description: Identifies its content.
                 expiry:
                   type: object
                   description: The expiry that results from spec.ttl.
@@ -1767,7 +1775,7 @@ spec:
                               pattern: ^(never|([0-9]+([.][0-9]*)?(d|h|m|s|ms|us|µs|ns))+)$
                               allOf:
                                 - pattern: never|[1-9]
-                              description: The age at which a backup is deleted, such as 30d. Defaults to never.
+                              description: How long a backup stays after the next one was stored, such as 30d. Defaults to never.
                         encryption:
                           type: object
                           required:

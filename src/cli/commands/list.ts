@@ -112,7 +112,7 @@ function formatClusterTable(items: readonly VirtualCluster[], wideCells: WideCel
 /** Returns why a virtual cluster is not running as its spec says, or an empty string. */
 function describeReason(object: VirtualCluster): string {
   const { status } = object
-  if (status === undefined) return 'no manager has reconciled it yet'
+  if (status?.phase === undefined) return 'no manager has reconciled it yet'
   const ready = status.conditions?.find(({ type }) => type === 'Ready')
   return (ready?.status === 'False' ? ready : findUnappliedVersion(object))?.message.replaceAll('\n', ' ') ?? ''
 }

@@ -158,7 +158,7 @@ const SPEC_SCHEMAS = {
 
 /** Before the first start, the manager copies the values of the class into the spec. */
 const IS_CORRECTABLE =
-  "has(oldSelf.status) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint))"
+  "has(oldSelf.status) && has(oldSelf.status.phase) && (oldSelf.status.phase == 'Failed' || oldSelf.status.phase == 'Pending' && has(oldSelf.status.class) && !has(oldSelf.status.endpoint))"
 
 function formatUnchanged(field: string, schema: object): string {
   const [now, before] = [`self.spec.${field}`, `oldSelf.spec.${field}`]
@@ -247,6 +247,8 @@ export const virtualClusterCrd: KubeObject = {
               },
               status: {
                 type: 'object',
+                // Helm and Flux use kstatus, which takes an object without a status for ready.
+                default: { observedGeneration: 0 },
                 description: 'The observed state of the virtual cluster.',
                 properties: {
                   phase: {

@@ -56,7 +56,7 @@ export const FROM_SCHEMA = {
 
 /** A cluster whose class names a source waits until a user sets the field. */
 export const FROM_RULE = {
-  rule: "!has(self.spec.from) || has(oldSelf.spec.from) && self.spec.from == oldSelf.spec.from || has(oldSelf.status) && !has(oldSelf.status.endpoint) && !has(oldSelf.status.fork) && (has(oldSelf.spec.from) || oldSelf.status.phase == 'Waiting')",
+  rule: "!has(self.spec.from) || has(oldSelf.spec.from) && self.spec.from == oldSelf.spec.from || has(oldSelf.status) && has(oldSelf.status.phase) && !has(oldSelf.status.endpoint) && !has(oldSelf.status.fork) && (has(oldSelf.spec.from) || oldSelf.status.phase == 'Waiting')",
   fieldPath: '.spec.from',
   message: 'applies only to a new virtual cluster; delete and recreate the virtual cluster',
 }

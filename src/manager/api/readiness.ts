@@ -4,6 +4,10 @@ import type { Condition, VirtualCluster } from './virtual-cluster.ts'
 const findReady = (object: VirtualCluster | undefined): Condition | undefined =>
   object?.status?.conditions?.find(({ type }) => type === 'Ready')
 
+/** Whether a manager has written the status. Until then, the status is the default of the CRD, which has no phase. */
+export const hasPhase = (object: Pick<VirtualCluster, 'status'> | undefined): boolean =>
+  object?.status?.phase !== undefined
+
 /** The phase is Running as soon as the API server serves, which is before `spec.init` is applied. */
 export const isReady = (object: VirtualCluster | undefined): boolean =>
   object?.status?.phase === 'Running' && findReady(object)?.status === 'True'

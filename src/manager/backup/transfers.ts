@@ -42,6 +42,7 @@ import { readBackup } from '../../cluster/backup/file.ts'
 import { replaceAnnotations } from '../api/annotations.ts'
 import { chooseRestoredDataId } from '../state/data-ids.ts'
 import { describeOutdatedCopy } from '../state/outdated.ts'
+import { hasPhase } from '../api/readiness.ts'
 
 export interface TransfersOptions extends BackupServerOptions {
   readonly host: Client
@@ -419,7 +420,7 @@ export class Transfers {
     if (status?.version !== undefined) return
     const body = {
       metadata: { uid: metadata.uid },
-      status: { ...(status === undefined && { phase: 'Pending' }), dataVersion },
+      status: { ...(!hasPhase(object) && { phase: 'Pending' }), dataVersion },
     }
     const where = { namespace: metadata.namespace!, subresource: 'status' }
     await this.#options.host.patch(resources.virtualclusters, metadata.name!, { type: 'merge', body }, where)

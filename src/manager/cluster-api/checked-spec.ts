@@ -5,13 +5,14 @@
 import { equalJson } from '../../machinery/equality.ts'
 import { selectClassBoundFields } from '../api/effective-spec.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { hasPhase } from '../api/readiness.ts'
 
 type Spec = Partial<VirtualClusterSpec>
 
 /** Settings that name no class were not checked against one, so the default class must not be added to them. */
 export function excludeDefaultClass(checked: Spec, existing: VirtualCluster | undefined): Spec {
   const className = existing?.spec.className
-  const mayGetDefault = className === '' || (className === undefined && existing?.status === undefined)
+  const mayGetDefault = className === '' || (className === undefined && !hasPhase(existing))
   const hasSettings = Object.keys(selectClassBoundFields(checked)).length > 0
   return mayGetDefault && hasSettings ? { className: '', ...checked } : checked
 }

@@ -14,7 +14,7 @@ export async function adoptInitSecrets(
   { object, state, runtime }: Subject,
 ): Promise<void> {
   const { name = '', namespace = '', uid = '' } = object.metadata
-  if (state.state !== 'kept' || state.id === uid || object.status?.observedGeneration !== undefined) return
+  if (state.state !== 'kept' || state.id === uid || (object.status?.observedGeneration ?? 0) > 0) return
   const { virtualclusters, secrets } = resources
   const ownerReferences = [{ apiVersion: apiVersionOf(virtualclusters), kind: virtualclusters.kind, name, uid }]
   for (const secretName of listInitSecretNames(object.spec.init).filter((one) => isInitSecretOf(name, one)))

@@ -49,7 +49,7 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     const object = virtualClusters.get(namespace, name)
     const runtime = runtimes.findById(id)
     const latency = runtime?.running?.syncing?.latency
-    if (object?.status === undefined || runtime?.uid !== getUid(object) || latency === undefined) continue
+    if (object?.status?.phase === undefined || runtime?.uid !== getUid(object) || latency === undefined) continue
     const { status } = object
     await new Promise(setImmediate)
     const outdatedPods = syncer.outdatedPods(id)

@@ -71,6 +71,8 @@ function mergeClass(specs: string, fields: readonly string[] | undefined): strin
   return `[${CLASS}].map(c, ${specs}.map(o, size(c) == 0 ? o : dyn({${entries.join(', ')}})))[0]`
 }
 
+const formatHasPhase = (object: string): string => `dyn(${object}).?status.?phase.hasValue()`
+
 export const IS_CLUSTER = `request.kind.kind == 'VirtualCluster'`
 const IS_KNOWN = 'variables.newClassName in variables.classes'
 const IS_ALLOWED = `${IS_KNOWN} && variables.classes[variables.newClassName][0]`
@@ -95,10 +97,10 @@ export const buildClassVariables = (table: ClassTable, fields?: readonly string[
   ...buildTableVariables(table),
   named('newOwn', 'dyn(variables.newControlPlane.?virtualCluster.orValue({}))'),
   named('oldOwn', 'dyn(variables.oldControlPlane.?virtualCluster.orValue({}))'),
-  // A VirtualCluster gets the default class before it gets a status.
+  // A VirtualCluster gets the default class before it gets a phase.
   named(
     'impliedClass',
-    `${IS_CLUSTER} && oldObject != null && has(dyn(oldObject).status) ? '' : variables.defaultClass`,
+    `${IS_CLUSTER} && oldObject != null && ${formatHasPhase('oldObject')} ? '' : variables.defaultClass`,
   ),
   named('oldClassName', 'string(variables.oldOwn.?className.orValue(variables.impliedClass))'),
   named(
@@ -138,10 +140,10 @@ export const REPLACED_FIELDS = `
 
 const statusClass = (object: string): string => `dyn(${object}).?status.?class`
 const KEEPS_CLASS_STATUS = `${statusClass('object')} == ${statusClass('oldObject')}`
-const KEEPS_STATUS_PRESENCE = 'has(dyn(object).status) == has(dyn(oldObject).status)'
+const KEEPS_PHASE_PRESENCE = `${formatHasPhase('object')} == ${formatHasPhase('oldObject')}`
 
-/** The manager trusts the class in the status, and gives the default class only to a VirtualCluster without a status. */
-export const CHANGES_CLASS_STATUS = `${IS_CLUSTER} && !(${KEEPS_CLASS_STATUS} && ${KEEPS_STATUS_PRESENCE})`
+/** The manager trusts the class in the status, and gives the default class only to a VirtualCluster without a phase. */
+export const CHANGES_CLASS_STATUS = `${IS_CLUSTER} && !(${KEEPS_CLASS_STATUS} && ${KEEPS_PHASE_PRESENCE})`
 
 export const IS_CLASS = `request.kind.kind == 'VirtualClusterClass'`
 
@@ -193,7 +195,7 @@ export const CLASS_VALIDATIONS: readonly Validation[] = [
   ),
   deny(
     `!(${IS_CLUSTER}) || oldObject == null
-    || ${KEEPS_CLASS_STATUS} && (${KEEPS_STATUS_PRESENCE} || variables.defaultClass == '')`,
+    || ${KEEPS_CLASS_STATUS} && (${KEEPS_PHASE_PRESENCE} || variables.defaultClass == '')`,
     `status.class is written by the Tenantry manager. Leave the status as it is, or ${ESCALATE_HINT}`,
   ),
 ]

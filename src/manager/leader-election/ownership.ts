@@ -11,6 +11,7 @@ import { isReason } from '../../machinery/status.ts'
 import { getInstallationNamespace } from '../api/install-crd.ts'
 import { getHolder, MANAGER_LEASE_NAME, getLeaseDurationMs, type Lease, type Leadership } from './elector.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { hasPhase } from '../api/readiness.ts'
 
 interface Observed {
   readonly version: string
@@ -43,7 +44,7 @@ export class ClusterOwnership {
     const named = object.metadata.annotations?.[MANAGER_ANNOTATION]
     if (named === this.identity) return 'own'
     // A new VirtualCluster belongs to the installed manager, not to one that was started in addition.
-    const holder = named ?? (object.status === undefined ? await this.#installation() : undefined)
+    const holder = named ?? (hasPhase(object) ? undefined : await this.#installation())
     return holder === undefined || holder === this.identity || !(await this.#isActive(holder)) ? 'free' : 'other'
   }
 

@@ -135,7 +135,7 @@ export class StatusWriter {
 
   /** Binds a new virtual cluster to a version of its class. */
   async updateClass(object: VirtualCluster, applied: AppliedClass, update: ConditionUpdate): Promise<void> {
-    const { status = { phase: 'Pending' } } = this.getLatest(object)
+    const status: VirtualClusterStatus = { phase: 'Pending', ...this.getLatest(object).status }
     const at = { now: this.#options.now(), generation: object.metadata.generation ?? 1 }
     const conditions = withConditions<Condition>(status.conditions ?? [], [update], at)
     await this.#write(object, { ...status, class: applied, conditions })

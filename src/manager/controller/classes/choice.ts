@@ -26,6 +26,7 @@ import { applyMinimumVersion } from '../../api/kubernetes.ts'
 import type { RestoreTarget } from '../../backup/transfers.ts'
 import { describeTarget } from '../../runtime/actions/copy.ts'
 import type { ControllerContext } from '../context.ts'
+import { hasPhase } from '../../api/readiness.ts'
 
 export interface ClassAssignment {
   readonly object: VirtualCluster
@@ -51,7 +52,7 @@ export async function assignDefaultClass(context: ControllerContext, cached: Vir
   const { spec, status, metadata } = object
   if (spec.className !== undefined) return { object, isDefault: false }
   const kept = status?.class?.default === true ? status.class.name : undefined
-  const className = status === undefined ? await classes.findDefault(metadata.namespace!) : kept
+  const className = hasPhase(object) ? kept : await classes.findDefault(metadata.namespace!)
   if (className === undefined) return { object, isDefault: false }
   return { object: await statusWriter.updateSpec(object, { className }), isDefault: true }
 }

@@ -82,7 +82,7 @@ export class ExpiryController {
     const isTracked =
       type !== 'delete' &&
       // The first status must be the reconciler's, because only a VirtualCluster without one gets the default class.
-      status !== undefined &&
+      status?.phase !== undefined &&
       (status.expiry !== undefined || parseTtl(spec.ttl) !== undefined) &&
       metadata.deletionTimestamp === undefined &&
       metadata.annotations?.[MANAGER_ANNOTATION] === this.#options.identity
