@@ -34,6 +34,8 @@ import { MAX_ENCODED_BYTES } from '../../src/manager/init/encode.ts'
 import { HELM_SHARE, MAX_HELM_BYTES } from '../../src/manager/init/helm-local.ts'
 import { MAX_CLIENT_PATTERN_LENGTH, MAX_CLIENT_PATTERNS } from '../../src/manager/api/sleep.ts'
 import { MAX_NAME_LENGTH } from '../../src/manager/api/virtual-cluster.ts'
+import { MAX_TRAFFIC_PORTS } from '../../src/manager/ports/claims.ts'
+import { TRAFFIC_LIMITS } from '../../src/manager/traffic/contract.ts'
 import { defaultLimits } from '../../src/store/history.ts'
 import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
 import { MAX_POLICY_NAMESPACES } from '../../src/syncer/resources/network-policy.ts'
@@ -61,6 +63,21 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Virtual clusters with pods, per manager',
     `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,
     'Pods of further clusters stay Pending, and an event names the flag',
+  ],
+  [
+    'Service ports of a virtual cluster that `spec.sleep.wakeOnTraffic` covers',
+    number(MAX_TRAFFIC_PORTS),
+    'Backends of Ingresses and routes go first, and an event names each other Service',
+  ],
+  [
+    'Connections that the activator holds',
+    `${number(TRAFFIC_LIMITS.heldPerCluster)} per virtual cluster and ${number(TRAFFIC_LIMITS.heldPerProcess)} per manager, each for ${TRAFFIC_LIMITS.holdMs / 1000} s`,
+    'Closed; an HTTP/1 request gets 503 after the wait',
+  ],
+  [
+    'Connections that the activator holds or forwards',
+    `${number(TRAFFIC_LIMITS.openPerCluster)} per virtual cluster and ${number(TRAFFIC_LIMITS.openPerProcess)} per manager; ${TRAFFIC_LIMITS.idleMs / 1000} s without data once forwarded`,
+    'Closed',
   ],
   [
     'Size of the DNS zone of a virtual cluster',

@@ -25,6 +25,7 @@ import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
 import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
 import { InstallationMonitor } from '../../src/manager/state/monitor.ts'
+import { registerTrafficMetrics } from '../../src/manager/traffic/metrics.ts'
 import { registerHealthMetrics } from '../../src/serving/health-metrics.ts'
 import { createHostVersionCheck } from '../../src/serving/host-version.ts'
 
@@ -54,6 +55,7 @@ export function ofProcess(): readonly Metric[] {
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, () => assert.fail('only names are read'))
   registerJobMetrics(registry)
+  registerTrafficMetrics(registry)
   registerQuarantineMetrics(registry, () => [])
   registerBackupMetrics(registry, () => [])
   void new InstallationMonitor(registry, false)

@@ -1,4 +1,6 @@
 /** The DNS pods (`tenantry dns`), which serve the cluster DNS of all tenants even while the manager is down. */
+import { MANAGED_BY } from '../controllers/endpoints/slices.ts'
+import { ACTIVATOR_NAME } from '../manager/api/sleep.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
 import { BINDINGS, POLICIES, POLICY_API_VERSION } from '../manager/escalation/policy.ts'
 import { DNS_KEY_SECRET_NAME, DNS_LINK_PORT, DNS_PODS_SERVICE_NAME } from '../manager/networking/installation.ts'
@@ -99,6 +101,7 @@ export const dnsDisruptionBudget = buildDisruptionBudget(DNS_NAME, SELECTOR, 1)
 export const dnsNetworkPolicy = buildNetworkPolicy(DNS_NAME, SELECTOR)
 
 const ROLE = `oldObject.metadata.?labels[?'${CONTROL_PLANE_ROLE_LABEL}'].orValue('')`
+const IS_ACTIVATOR = `oldObject.metadata.?labels[?'${MANAGED_BY}'].orValue('') == '${ACTIVATOR_NAME}'`
 
 /** RBAC cannot select by label, so this policy confines the DNS pods' permission to patch EndpointSlices. */
 export const dnsAdmissionPolicy: readonly Members[] = [
@@ -127,7 +130,7 @@ export const dnsAdmissionPolicy: readonly Members[] = [
       validations: [
         {
           expression: text(
-            `${ROLE} != '' && oldObject.metadata.?annotations[?'${INSTALLATION_ANNOTATION}'].orValue('') == '`,
+            `(${ROLE} != '' || ${IS_ACTIVATOR}) && oldObject.metadata.?annotations[?'${INSTALLATION_ANNOTATION}'].orValue('') == '`,
             namespace,
             "'",
           ),

@@ -455,7 +455,8 @@ export const MANAGER_PERMISSIONS: readonly Permission[] = [
     group: 'discovery.k8s.io',
     resources: ['endpointslices'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    purpose: 'syncs tenant EndpointSlices, routes pods to their API server, and resolves headless Services',
+    purpose:
+      'syncs tenant EndpointSlices, routes pods to their API server and traffic to the activator, and resolves headless Services',
   },
   {
     group: 'discovery.k8s.io',

@@ -61,6 +61,7 @@ import { Standby } from './ports/standby.ts'
 import { RESTART_DELAY_MS } from './runtime/cluster-runtime.ts'
 import { Runtimes } from './runtime/runtimes.ts'
 import { ValidSpecs } from './state/valid-specs.ts'
+import { createActivator, type RunningActivator } from './traffic/activator.ts'
 
 /** Events are delayed so that they do not compete with the writes that a user is waiting for. */
 const EVENT_DELAY_MS = 100
@@ -78,6 +79,7 @@ export class Manager {
   #reconciler: Reconciler | undefined
   readonly #services: ControlPlaneServices
   readonly #dns: DnsServers
+  readonly #activator: RunningActivator
   readonly #replication: DnsReplication | undefined
   readonly #transfers: Transfers
   readonly #classes: ClassCatalog
@@ -151,6 +153,20 @@ export class Manager {
       onRemove: (cluster) => coordinator.ports.claims.release(cluster),
       clock: options.clock,
       log: options.log,
+    })
+    this.#activator = createActivator({
+      host: this.#host,
+      syncer: this.syncer,
+      services: this.#services,
+      ports: coordinator.ports,
+      address: options.address ?? '127.0.0.1',
+      addresses: this.#services.endpoints,
+      pod: options.pod,
+      installation: options.dnsPodsNamespace,
+      metrics: options.trafficMetrics,
+      clock: options.clock,
+      log: options.log,
+      onChange: (id, what) => this.#runtimes.findById(id)?.traffic?.notify(what),
     })
     this.#replication = this.#createReplication()
     this.#dns = new DnsServers({
@@ -256,7 +272,7 @@ export class Manager {
     ])
     const informer = this.#host.informer<VirtualCluster>(resources.virtualclusters)
     this.#informer = informer
-    await Promise.all([informer.ready(), this.#services.ready()])
+    await Promise.all([informer.ready(), this.#services.ready(), this.#activator.slices.ready()])
     const onHost = this.syncer.clustersOnHost()
     const entries = coordinator.registry
     const uptime = new UptimeCounter(entries, this.#options.clock)
@@ -291,6 +307,9 @@ export class Manager {
         selects(cluster) ? this.#runIfHeld(cluster, work) : undefined
       for (const deletion of resumeDeletions(startup, reconciler, this.#services, runIfSelected))
         this.#queue.trackDeletion(deletion)
+      const isGone = (cluster: string): boolean =>
+        selects(cluster) && !informer.get(...(cluster.split('/') as [string, string]))
+      void this.#activator.deleteAbandoned(isGone, signal)
       return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)
     }
     warnAboutOrphans(startup, onHost)
@@ -344,6 +363,7 @@ export class Manager {
       this.#services.onChange((owner) => {
         if (informer.get(owner.namespace, owner.name) !== undefined) this.enqueue(owner)
       }),
+      this.#activator.slices.onChange((cluster) => this.#runtimes.findByKey(cluster)?.enqueue()),
       watchKubeconfigs(this.#host, (owner, text) => {
         const object = informer.get(owner.namespace, owner.name)
         if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) this.enqueue(owner)
@@ -388,6 +408,7 @@ export class Manager {
       isolation: this.#options.isolation,
       address: this.#options.address ?? '127.0.0.1',
       dns: this.#dns,
+      activator: this.#activator,
       referenced: new ReferencedObjects(host, budget.charges),
       kubeconfigs: new KubeconfigExports({
         host,
@@ -455,10 +476,12 @@ export class Manager {
     // Another pod may get this pod's addresses. A process outside a pod keeps those of its machine.
     if (this.#options.pod !== undefined && this.#leadership.isLeader)
       await this.#services.withdrawEndpoints(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
+    if (this.#leadership.isLeader) await this.#activator.withdraw(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
     await Promise.all([
       ...Object.values(this.#options.engines).map((engine) => engine.close()),
       this.#runtimes.closeAll(),
     ])
+    this.#activator[Symbol.dispose]()
     await this.#dns.closeAll()
     this.#replication?.stop()
     await this.#coordinator.close()

@@ -16,6 +16,7 @@ import type { InstallationMonitor } from './state/monitor.ts'
 import type { Engines } from './engines/engine.ts'
 import type { StoredStates } from './engines/stored-states.ts'
 import type { Unloader } from './memory/unloader.ts'
+import type { TrafficMetrics } from './traffic/metrics.ts'
 import type { StandbyOptions } from './ports/standby.ts'
 
 export interface ManagerOptions extends EscalationOptions {
@@ -29,6 +30,7 @@ export interface ManagerOptions extends EscalationOptions {
   createCoordinator(callbacks: CoordinatorCallbacks): Coordinator
   readonly monitor?: InstallationMonitor
   readonly budget: MemoryBudget
+  readonly trafficMetrics: TrafficMetrics
   /** Bounds the connections and requests of sleeping clusters. */
   readonly fairShare: StandbyOptions['fairShare']
   /** Blames virtual clusters for crashes and stalls of this process. @default none */

@@ -38,6 +38,7 @@ import { HostUsage } from './pod-proxy/resource-metrics.ts'
 import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
 import { Watchdog } from './quarantine/watchdog.ts'
+import { registerTrafficMetrics } from './traffic/metrics.ts'
 import { registerReplicaMetrics } from './replicas/metrics.ts'
 import { Replica } from './replicas/replica.ts'
 import { SoleManager } from './replicas/sole.ts'
@@ -262,6 +263,7 @@ export function createManager({
     escalationPolicy,
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
+    trafficMetrics: registerTrafficMetrics(runtime.registry),
     dnsPortRange,
     dnsPodsNamespace,
     egress,

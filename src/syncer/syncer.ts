@@ -12,7 +12,7 @@ import type { HostAddresses } from './policy/network-isolation.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
 import type { NamedObject } from './resources/named-objects.ts'
 import type { RuleProblem } from './policy/tenant-rules.ts'
-import type { Informers } from './resources/registry.ts'
+import type { Informers, ObjectOf, SyncedKind } from './resources/registry.ts'
 import type { MappingProblem } from './policy/service-mappings.ts'
 import type { Tenant } from './types.ts'
 import type { Direction } from './work/queues.ts'
@@ -112,6 +112,10 @@ export class Syncer {
 
   listHostPods(uid: string): readonly KubeObject[] {
     return listHostPods(this.#engine.host, uid)
+  }
+
+  listHostObjects<Kind extends SyncedKind>(kind: Kind, uid: string): ObjectOf<Kind>[] {
+    return this.#engine.host.listByTenant(kind, uid)
   }
 
   /** Returns the highest revision of a virtual cluster that its host objects were synced from, or 0 if there are none. */

@@ -19,6 +19,7 @@ import type { Endpoint } from '../../src/machinery/types/kinds.ts'
 import { asAccount } from '../support/account.ts'
 import { startUpstream } from '../support/dns-upstream.ts'
 import { eventually } from '../support/eventually.ts'
+import { INSTALLATION_ANNOTATION } from '../../src/manager/api/virtual-cluster.ts'
 import { toLoopback } from '../support/loopback-pods.ts'
 import { freePort } from '../support/processes.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
@@ -258,7 +259,21 @@ suite('the DNS pods of an installation', () => {
     await end(manager.child, 'SIGKILL')
     await assertServedBy(dns)
     assert.deepEqual((await readSlice('red')).ips, [manager.ip])
+    const activator = {
+      metadata: {
+        name: 'activator',
+        labels: { 'endpointslice.kubernetes.io/managed-by': 'activator.tenantry.dev' },
+        annotations: { [INSTALLATION_ANNOTATION]: at.namespace },
+      },
+      addressType: 'IPv4',
+      endpoints: [{ addresses: [manager.ip] }],
+    }
+    await host.client.create(resources.endpointslices, activator, at)
     await scaleManager(0)
+    await eventually(
+      "the activator's address is removed",
+      async () => !(await host.client.get(resources.endpointslices, 'activator', at))['endpoints']?.length,
+    )
     for (const cluster of CLUSTERS)
       await eventually('the address is removed', async () => (await readSlice(cluster)).ips.length === 0)
   })

@@ -44,6 +44,16 @@ export const COMMON_EXAMPLES: Examples = {
 
 export const EXAMPLES: Examples = {
   ...COMMON_EXAMPLES,
+  'traffic keeps a cluster awake, and wakes it at the next holder': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['idleWithTraffic', 'a'],
+    ['idle', 'a'],
+    ['removeReplica', 'a'],
+    ['restart', 'a'],
+    ['visit', 'a', { fault: 'kill', after: 3 }],
+    ['toggleWakeOnTraffic', 'a'],
+    ['idle', 'a'],
+  ],
   'a move that a fault has rolled back is finished by the next manager': [
     ['create', 'a', { traits: ['sleep'] }],
     ['addPod', 'a'],

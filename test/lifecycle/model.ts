@@ -30,6 +30,8 @@ export class ClusterModel {
   hasBrokenServer = false
   isPaused = false
   maySleep = false
+  /** Only the simulation sets `spec.sleep.wakeOnTraffic`. */
+  ignoresTraffic = false
   hasClass = false
   hasInvalidField = false
   config: 'unused' | 'present' | 'missing' = 'unused'

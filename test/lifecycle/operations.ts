@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { KNOWN_VERSIONS } from '../../src/manager/api/kubernetes.ts'
 import { settle } from './check.ts'
-import { blocked, ClusterModel, type Expectation, type Model } from './model.ts'
+import { blocked, ClusterModel, isReachable, type Expectation, type Model } from './model.ts'
 import { BROKEN_GATE, CLASS_NAME, NAMES, type Name, type SimulatedSystem, type System } from './system.ts'
 
 export const TRAITS = ['sleep', 'config', 'class', 'dedicated', 'paused'] as const
@@ -107,6 +107,25 @@ async function visit<T>(target: Target, override: Expectation, cause: () => Prom
   await settle(target.model, target.system)
   change(target, { override: undefined })
   return result
+}
+
+function leaveIdle(cluster: ClusterModel): void {
+  if (cluster.reached?.state !== 'Serving') return
+  if (cluster.quarantine === 'unsynced') cluster.isSleepOverdue = cluster.maySleep
+  else if (cluster.maySleep) cluster.setAsleep(true, 'activity')
+  else cluster.isIdle = true
+  cluster.update()
+}
+
+const wakesOnTraffic = (cluster: ClusterModel): boolean =>
+  cluster.maySleep && !cluster.ignoresTraffic && cluster.isValid && cluster.quarantine !== 'unsynced'
+
+/** Leaves the cluster awake with a pod, unless it is stopped for another reason than sleep. */
+async function startApplication(target: Target): Promise<boolean> {
+  if (!isReachable(target.cluster.reached!) || target.cluster.hasStuckPods) return false
+  await request(target, 'pod')
+  await settle(target.model, target.system)
+  return target.cluster.reached!.state === 'Serving' && target.cluster.keys.get(`pod-${target.model.steps}`) === true
 }
 
 const findSource = ({ clusters }: Model): Name | undefined =>
@@ -230,13 +249,7 @@ export const COMMON_OPERATIONS = {
     target: 'all',
     settles: 'before',
     run({ model, system }) {
-      for (const cluster of model.clusters.values()) {
-        if (cluster.reached?.state !== 'Serving') continue
-        if (cluster.quarantine === 'unsynced') cluster.isSleepOverdue = cluster.maySleep
-        else if (cluster.maySleep) cluster.setAsleep(true, 'activity')
-        else cluster.isIdle = true
-        cluster.update()
-      }
+      for (const cluster of model.clusters.values()) leaveIdle(cluster)
       return system.idle()
     },
   },
@@ -329,6 +342,40 @@ export const OPERATIONS = {
     settles: 'before',
     applies: (cluster) => mayMove(cluster) && !cluster.hasBrokenServer,
     run: (target) => move(target, true),
+  },
+  visit: {
+    weight: 10,
+    settles: 'before',
+    applies: (one) =>
+      one.isAsleep &&
+      wakesOnTraffic(one) &&
+      !one.hasStuckPods &&
+      one.keys.entries().some(([key, isWritten]) => isWritten && key.startsWith('pod-')),
+    async run({ system, name, cluster }) {
+      if (cluster.reached!.state !== 'Asleep') return
+      cluster.setAsleep(false, 'activity')
+      cluster.update()
+      const hasSucceeded = await system.visit(name)
+      assert.ok(hasSucceeded || !cluster.mustRespond, `a visit to ${name} has failed`)
+    },
+  },
+  idleWithTraffic: {
+    weight: 3,
+    settles: 'around',
+    applies: wakesOnTraffic,
+    async run(target) {
+      const { model, system, name, cluster } = target
+      if (!(await startApplication(target))) return
+      for (const other of model.clusters.values()) if (other !== cluster) leaveIdle(other)
+      await system.idleWithTraffic(name)
+    },
+  },
+  toggleWakeOnTraffic: {
+    applies: (cluster) => cluster.maySleep,
+    run(target) {
+      const wakeOnTraffic = target.cluster.ignoresTraffic
+      return edit(target, { ignoresTraffic: !wakeOnTraffic }, { sleep: { wakeOnTraffic } })
+    },
   },
   outdateState: {
     settles: 'before',

@@ -75,5 +75,9 @@ export interface SimulatedSystem extends System {
   orphan(name: Name): Promise<string>
   /** Sets the managers' wall clock wrong for a while. */
   shiftClock(byMs: number): Promise<void>
+  /** Sends a request to the cluster's application. Resolves with whether it has reached a pod. */
+  visit(name: Name): Promise<boolean>
+  /** Like `idle`, but the application of one cluster has a few visitors meanwhile. */
+  idleWithTraffic(name: Name): Promise<void>
   waitForDeletion(name: Name): Promise<void>
 }

@@ -6,10 +6,8 @@
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
-import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -22,7 +20,8 @@ import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'
 import { images } from '../support/node/images.ts'
 import { adminKubeconfig, adminOf } from '../support/node/manager.ts'
-import { startNode, type RealNode } from '../support/node/node.ts'
+import { startNode } from '../support/node/node.ts'
+import { exposeOnNode } from '../support/node/relay.ts'
 import { findTool, skipWithoutNode } from '../support/node/requirements.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { Processes } from '../support/processes.ts'
@@ -72,24 +71,6 @@ const APPLICATION = toList(
     },
   },
 )
-
-/** Makes a local port reachable at the node's address. The node has its own network, but shares its files. */
-async function exposeOnNode(node: RealNode, port: number): Promise<Disposable> {
-  const path = join(node.logs, 'postgres.sock')
-  const server = createServer((client) => {
-    const target = connect({ host: '127.0.0.1', port, noDelay: true })
-    client
-      .on('error', () => target.destroy())
-      .pipe(target.on('error', () => client.destroy()))
-      .pipe(client)
-  })
-  await once(server.listen(path), 'listening')
-  const relay = `const net = require('node:net')
-    net.createServer({ noDelay: true }, (a) => { const b = net.connect(${JSON.stringify(path)})
-      a.on('error', () => b.destroy()).pipe(b.on('error', () => a.destroy())).pipe(a) }).listen(${port}, '${node.address}')`
-  new Processes(node).start('postgres-relay', process.execPath, ['-e', relay], join(node.logs, 'postgres-relay.log'))
-  return { [Symbol.dispose]: () => void server.close() }
-}
 
 /** Returns the milliseconds from the end of `disrupt` until a new connection to the API server is answered. */
 async function measureOutage(kubeconfig: string, disrupt: () => Promise<unknown>): Promise<number> {

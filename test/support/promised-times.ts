@@ -1,4 +1,4 @@
-/** The times that docs/operations/high-availability.md promises. They hold only on an idle machine. */
+/** The times that Tenantry promises, most of them in docs/operations/high-availability.md. They hold only on an idle machine. */
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 
@@ -7,6 +7,7 @@ const LIMITS_MS = {
   'the takeover from a killed replica': 5000,
   'the takeover after the loss of a node': 15_000,
   'the propagation of a change to the DNS pods': 100,
+  'the wake by a request, beyond the start of its pod,': 1000,
 }
 
 export const IS_MACHINE_IDLE = process.env['TENANTRY_TIMES'] === 'assert'

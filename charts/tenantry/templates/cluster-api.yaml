@@ -168,7 +168,7 @@ spec:
                       description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                     sleep:
                       type: object
-                      description: 'When the virtual cluster goes to sleep: its pods and its control plane stop as in a pause, and the next API request wakes it. Application traffic does not.'
+                      description: 'When the virtual cluster goes to sleep: its pods and its control plane stop as in a pause, and the next API request wakes it. Application traffic does so only with wakeOnTraffic.'
                       properties:
                         afterIdle:
                           type: string
@@ -207,6 +207,17 @@ spec:
                           type: string
                           maxLength: 64
                           description: The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.
+                        wakeOnTraffic:
+                          type: boolean
+                          description: Whether a TCP connection to a NodePort or LoadBalancer Service, or to a backend of an Ingress or route, wakes the virtual cluster and keeps it awake. The connection waits for a pod.
+                        ignoreUserAgents:
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                          description: Values of the header User-Agent of application requests that wakeOnTraffic treats as health checks, such as my-monitor/*.
                     paused:
                       type: boolean
                       description: Stops the pods and then the API server. All objects and volumes are kept.
@@ -1191,7 +1202,7 @@ spec:
                               description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                             sleep:
                               type: object
-                              description: 'When the virtual cluster goes to sleep: its pods and its control plane stop as in a pause, and the next API request wakes it. Application traffic does not.'
+                              description: 'When the virtual cluster goes to sleep: its pods and its control plane stop as in a pause, and the next API request wakes it. Application traffic does so only with wakeOnTraffic.'
                               properties:
                                 afterIdle:
                                   type: string
@@ -1230,6 +1241,17 @@ spec:
                                   type: string
                                   maxLength: 64
                                   description: The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.
+                                wakeOnTraffic:
+                                  type: boolean
+                                  description: Whether a TCP connection to a NodePort or LoadBalancer Service, or to a backend of an Ingress or route, wakes the virtual cluster and keeps it awake. The connection waits for a pod.
+                                ignoreUserAgents:
+                                  type: array
+                                  maxItems: 32
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 512
+                                  description: Values of the header User-Agent of application requests that wakeOnTraffic treats as health checks, such as my-monitor/*.
                             paused:
                               type: boolean
                               description: Stops the pods and then the API server. All objects and volumes are kept.

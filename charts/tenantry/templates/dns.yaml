@@ -35,7 +35,7 @@ spec:
     - name: dns-pods
       expression: {{ printf "request.userInfo.username == 'system:serviceaccount:%v:tenantry-dns'" .Release.Namespace | toJson }}
   validations:
-    - expression: {{ printf "oldObject.metadata.?labels[?'tenantry.dev/answers'].orValue('') != '' && oldObject.metadata.?annotations[?'tenantry.dev/installation'].orValue('') == '%v'" .Release.Namespace | toJson }}
+    - expression: {{ printf "(oldObject.metadata.?labels[?'tenantry.dev/answers'].orValue('') != '' || oldObject.metadata.?labels[?'endpointslice.kubernetes.io/managed-by'].orValue('') == 'activator.tenantry.dev') && oldObject.metadata.?annotations[?'tenantry.dev/installation'].orValue('') == '%v'" .Release.Namespace | toJson }}
       message: DNS pods may change only the EndpointSlices of virtual clusters of their installation
     - expression: object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations && object.?ports == oldObject.?ports
       message: DNS pods may change only the endpoints of an EndpointSlice

@@ -106,6 +106,10 @@ export const command: Command = {
       description: 'time zone of both schedules, such as Europe/Berlin',
       default: 'UTC',
     },
+    'sleep-wake-on-traffic': {
+      type: 'boolean',
+      description: 'let requests to Ingresses, routes, node ports and load balancers wake it and keep it awake',
+    },
     values: {
       type: 'string',
       short: 'f',

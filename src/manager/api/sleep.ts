@@ -12,6 +12,10 @@ export interface SleepSpec {
   readonly ignoreClients?: { readonly users?: readonly string[]; readonly userAgents?: readonly string[] }
   /** The IANA time zone of both schedules. @default 'UTC' */
   readonly timeZone?: string
+  /** Whether application traffic wakes the cluster and keeps it awake. @default false */
+  readonly wakeOnTraffic?: boolean
+  /** The user agents of application requests that do neither. `*` matches any text. @default health checks and crawlers only */
+  readonly ignoreUserAgents?: readonly string[]
 }
 
 /** The next time of a schedule, which a manager that was down at that time still honours. */
@@ -23,6 +27,9 @@ export interface NextSleep {
 
 /** Any value wakes a sleeping virtual cluster. The manager removes the annotation once the cluster runs. */
 export const WAKE_ANNOTATION = 'tenantry.dev/wake'
+
+/** The managed-by label of the activator's EndpointSlices. The host's controllers and the syncer leave them alone. */
+export const ACTIVATOR_NAME = 'activator.tenantry.dev'
 
 export const MAX_CLIENT_PATTERNS = 32
 export const MAX_CLIENT_PATTERN_LENGTH = 512
@@ -37,7 +44,7 @@ const describePatterns = (description: string) => ({
 export const SLEEP_SCHEMA = {
   type: 'object',
   description:
-    'When the virtual cluster goes to sleep: its pods and its control plane stop as in a pause, and the next API request wakes it. Application traffic does not.',
+    'When the virtual cluster goes to sleep: its pods and its control plane stop as in a pause, and the next API request wakes it. Application traffic does so only with wakeOnTraffic.',
   properties: {
     afterIdle: {
       type: 'string',
@@ -71,6 +78,14 @@ export const SLEEP_SCHEMA = {
       maxLength: 64,
       description: 'The IANA time zone of both schedules, such as Europe/Berlin. Defaults to UTC.',
     },
+    wakeOnTraffic: {
+      type: 'boolean',
+      description:
+        'Whether a TCP connection to a NodePort or LoadBalancer Service, or to a backend of an Ingress or route, wakes the virtual cluster and keeps it awake. The connection waits for a pod.',
+    },
+    ignoreUserAgents: describePatterns(
+      'Values of the header User-Agent of application requests that wakeOnTraffic treats as health checks, such as my-monitor/*.',
+    ),
   },
 }
 

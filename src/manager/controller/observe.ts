@@ -72,12 +72,15 @@ export async function observeIdleness(
   const limitMs = getIdleLimitMs(sleep)
   const next = object.status?.nextSleep
   runtime.quietSince = clock.steady()
+  const apiIdleMs = limitMs === Infinity ? 0 : (await plane.activity()).idleMs
+  const idleMs = Math.min(apiIdleMs, clock.steady() - (runtime.traffic?.usedAt ?? -Infinity))
   const untilSleepMs = Math.min(
-    limitMs === Infinity ? Infinity : limitMs - (await plane.activity()).idleMs,
+    limitMs - idleMs,
     next === undefined ? Infinity : Math.min(Date.parse(next.time) - clock.now(), SCHEDULE_CHECK_MS),
   )
   return {
     untilSleepMs,
+    ...(runtime.traffic && { untilSampleMs: limitMs / 2 - idleMs }),
     mayUnload: (await runtime.idleProcess?.confirmUnload()) === true,
     // The requests of Helm may be far apart, and a sleep would interrupt it.
     isPinned: runtime.isBusy || transfers.listBusyClusters().includes(runtime.key),

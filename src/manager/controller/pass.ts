@@ -12,6 +12,7 @@ import { listEvents } from '../lifecycle/events.ts'
 import { plan, type Desired, type Plan } from '../lifecycle/plan.ts'
 import { computeStatus, type Outcome } from '../lifecycle/status.ts'
 import { describeQuarantine } from '../quarantine/condition.ts'
+import { sampleTraffic } from '../runtime/actions/traffic.ts'
 import { attributeSteps, settle, type ReconcileContext, type Subject } from '../runtime/context.ts'
 import { converge } from '../runtime/converge.ts'
 import type { ValidSpec } from '../state/valid-specs.ts'
@@ -61,7 +62,7 @@ export class Pass {
       const idleness = isApplied ? await observeIdleness(context, subject, choice.settings?.spec.sleep) : undefined
       const next = plan(describeDesired(subject.object, choice), { ...observed, isDelayed, idleness })
       if (next.recheckMs !== undefined) runtime.enqueue(next.recheckMs)
-      if (isApplied && next.state === 'Serving') return
+      if (isApplied && next.state === 'Serving') return step(sampleTraffic(context, subject, next))
       if (next.decision === 'reject') await this.#rejectDecision()
       const outcome = await step(this.carryOut(next))
       isApplied = outcome?.state === 'Serving' && outcome.blocker === undefined

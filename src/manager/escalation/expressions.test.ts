@@ -43,6 +43,7 @@ const HARMLESS = {
   'sleep.{afterIdle,schedule,timeZone}':
     'it only stops the virtual cluster, and the value of a class is protected like its other defaults',
   'sleep.{wakeSchedule,ignoreClients.users,ignoreClients.userAgents}': 'it only chooses when a sleeping cluster starts',
+  'sleep.{wakeOnTraffic,ignoreUserAgents}': "the activator connects only to the tenant's own pods",
   'backup.schedule': 'it only chooses when the manager writes to a storage that was checked',
   'backup.timeZone': 'the same',
   paused: 'it only stops the virtual cluster',

@@ -78,6 +78,19 @@ test('plan sleeps or unloads only a cluster that nothing pins', () => {
   assert.equal(decide({ ...HEALTHY, idleness: { ...BUSY, untilSleepMs: 70 } }).recheckMs, 70)
 })
 
+test('plan samples traffic during the second half of the idle time, and then sleeps', () => {
+  const decideAt = (idleMs) => {
+    const idleness = { ...BUSY, untilSleepMs: 100 - idleMs, untilSampleMs: 50 - idleMs }
+    const { state, samplesTraffic = false, recheckMs } = decide({ ...HEALTHY, idleness })
+    return [state, samplesTraffic, recheckMs]
+  }
+  assert.deepEqual([10, 60, 100].map(decideAt), [
+    ['Serving', false, 40],
+    ['Serving', true, 40],
+    ['Draining', false, undefined],
+  ])
+})
+
 test('computeStatus keeps the stop and the incident through an error', () => {
   const facts = { ...HEALTHY, conditions: [] }
   const blocker = { reason: 'Error', message: 'failed' }

@@ -30,6 +30,8 @@ export interface Incident extends Blocker {
 export interface Idleness {
   /** Infinity without `spec.sleep`. */
   readonly untilSleepMs: number
+  /** Until half of `spec.sleep.afterIdle` has passed. Absent without `spec.sleep.wakeOnTraffic`. */
+  readonly untilSampleMs?: number
   /** Whether a transfer, `spec.init` or the request that has woken the cluster is in progress. */
   readonly isPinned: boolean
   /** Whether the control plane's process has no work within its lead time. */
@@ -76,6 +78,8 @@ export interface Plan {
   readonly incident?: IncidentKind | undefined
   /** `apply`: continue with the data that is present. `reject`: the annotation is not about this incident. */
   readonly decision?: 'apply' | 'reject' | undefined
+  /** Whether the activator joins the pods of a serving cluster, to find out whether they get traffic. @default false */
+  readonly samplesTraffic?: boolean
   /** When the plan may change although nothing else does. */
   readonly recheckMs?: number
 }
@@ -99,6 +103,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   blocked: (facts) => block(findBlocker(facts)),
   asleep: planAsleep,
   restore: ({ hasUpload }) => hasUpload && { state: 'Restoring' },
+  sample: planSample,
   sleep: planSleep,
   unload: ({ idleness }) => idleness?.mayUnload === true && !idleness.isPinned && { state: 'Unloaded' },
 }
@@ -166,6 +171,14 @@ function planAsleep({ stop, nextWake, now }: Facts): Plan | false {
   if (stop?.next !== 'Asleep') return false
   if (nextWake === undefined) return { state: 'Asleep' }
   return { state: 'Asleep', recheckMs: Math.min(Math.ceil(Date.parse(nextWake.time) - now), SCHEDULE_CHECK_MS) }
+}
+
+function planSample(facts: Facts): Plan | false {
+  const untilSampleMs = facts.idleness?.untilSampleMs
+  const awake = untilSampleMs !== undefined && planSleep(facts)
+  if (awake === false || awake.state !== 'Serving') return false
+  if (untilSampleMs! <= 0) return { ...awake, samplesTraffic: true }
+  return { ...awake, recheckMs: Math.min(awake.recheckMs!, Math.ceil(untilSampleMs!)) }
 }
 
 function planSleep({ idleness, quarantine, generation, now }: Facts): Plan | false {

@@ -124,6 +124,7 @@ export class ControlPlaneServices {
         return owner === undefined ? [] : [keyOf(owner)]
       })
     this.#slices.addIndex(DNS_PORT_INDEX, (slice) => listDnsPorts(slice).map(String))
+    this.#slices.addIndex(PORT_INDEX, ({ ports }) => (ports ?? []).map(({ port }) => String(port)))
   }
 
   /** The addresses that the Services forward to. */
@@ -142,6 +143,11 @@ export class ControlPlaneServices {
   getApiPort(owner: Owner): number | undefined {
     const slices = this.#slices.byIndex(OWNER_INDEX, keyOf(owner))
     return slices.find(({ metadata }) => metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === 'api')?.ports?.[0]?.port
+  }
+
+  /** Whether the EndpointSlice of an API server or a DNS server names the port. */
+  isPortPublished(port: number): boolean {
+    return this.#slices.byIndex(PORT_INDEX, String(port)).length > 0
   }
 
   /** Whether pods can reach this process through the Services. */
@@ -427,6 +433,8 @@ function buildMetadata({ namespace, name }: Owner, role: ServiceRole, own: strin
 const OWNER_INDEX = 'owner'
 /** An index of DNS EndpointSlices by port. */
 const DNS_PORT_INDEX = 'dns-port'
+/** An index of all EndpointSlices by port. */
+const PORT_INDEX = 'published-port'
 const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
 
 function ownerOf({ metadata }: KubeObject): Owner | undefined {

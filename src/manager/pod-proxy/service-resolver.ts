@@ -4,10 +4,12 @@ import { connectionRefused } from '../../apiserver/dial/errors.ts'
 import { endpointResolver } from '../../apiserver/dial/services.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { MANAGED_BY } from '../../controllers/endpoints/slices.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { EXTERNAL_NAME_ANNOTATION } from '../../syncer/resources/publishing/external-names.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
+import { ACTIVATOR_NAME } from '../api/sleep.ts'
 
 export interface HostServicesOptions {
   readonly host: Client
@@ -60,7 +62,8 @@ async function resolveToEndpoint(
   displayName: string,
 ): Promise<Address> {
   const { namespace = '', name = '' } = service.metadata
-  const labelSelector = `kubernetes.io/service-name=${name}`
+  // A call of the API server is not application traffic.
+  const labelSelector = `kubernetes.io/service-name=${name},${MANAGED_BY}!=${ACTIVATOR_NAME}`
   const { items } = await host.list(resources.endpointslices, { namespace, labelSelector })
   const resolver = endpointResolver({ service: () => service, slices: () => items }, random)
   try {

@@ -1,11 +1,12 @@
 /**
  * The only owner of the API server ports. A cluster has its port from its first start until its deletion, whatever runs
- * behind it, so no connection is refused while a control plane starts, stops or moves.
+ * behind it, so no connection is refused while a control plane starts, stops or moves. The activator's ports come from the
+ * same range, and last as long.
  */
 import type { ApiProxy } from '../../cluster/contract.ts'
 import { candidatePorts } from '../../cluster/startup/ports.ts'
 import type { RegistryEntries } from '../state/registry-entries.ts'
-import { PortClaims } from './claims.ts'
+import { PortClaims, TRAFFIC_ROLES } from './claims.ts'
 import { Router, type RouterOptions } from './router.ts'
 
 /** A claimed candidate costs only a lookup, so the range can fill up almost completely. */
@@ -18,6 +19,15 @@ export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe
   readonly registry: RegistryEntries
   /** Resolves when the other replicas know of a new claim. */
   announce(): Promise<void>
+}
+
+export interface TrafficPortRequest {
+  /** The port that the EndpointSlice of the Service names. */
+  readonly previous: number | undefined
+  /** The cluster's ports that lead to its other Services. */
+  readonly used: ReadonlySet<number>
+  /** Resolves with false if the port cannot be bound. */
+  listen(port: number): Promise<boolean>
 }
 
 export class ApiPorts {
@@ -40,13 +50,34 @@ export class ApiPorts {
    */
   async open(cluster: string, findPrevious: () => Promise<number>): Promise<ApiProxy> {
     let failures = 0
-    for (const port of listCandidates(this.claims.getPort('api', cluster) ?? (await findPrevious()))) {
+    const previous = this.claims.getPort('api', cluster) ?? (await findPrevious())
+    for (const port of this.#deferReleased(listCandidates(previous), previous)) {
       if (this.#isForeign(port, cluster)) continue
       if (await this.#take(port, cluster)) return { port, mayServe: this.#options.mayServe }
       if (++failures === MAX_FAILED_BINDS) break
     }
     throw new Error(
       `the API server of virtual cluster ${cluster} cannot listen on ${this.#options.address}: no free port was found; check --address and the limit of open files`,
+    )
+  }
+
+  /** Returns a port of the activator that is claimed for the cluster. It leaves the overflow range to API servers. */
+  async openForTraffic(cluster: string, request: TrafficPortRequest): Promise<number> {
+    const { claims } = this
+    const getRank = (port: number | undefined): number => (port === undefined ? 2 : port === request.previous ? 0 : 1)
+    const { role, claimed } = TRAFFIC_ROLES.map((one) => ({ role: one, claimed: claims.getPort(one, cluster) }))
+      .filter((slot) => slot.claimed === undefined || !request.used.has(slot.claimed))
+      .toSorted((a, b) => getRank(a.claimed) - getRank(b.claimed))[0]!
+    if (claimed !== undefined && (await request.listen(claimed))) return claimed
+    let failures = 0
+    for (const port of this.#deferReleased(candidatePorts(0, Math.random, MAX_CANDIDATES))) {
+      if (claims.isClaimed(port) || this.router.getCluster(port) !== undefined) continue
+      if (!(await claims.claim(role, cluster, port))) continue
+      if (await request.listen(port)) return port
+      if (++failures === MAX_FAILED_BINDS) break
+    }
+    throw new Error(
+      `the activator cannot listen on ${this.#options.address}: no free port was found; check --address and the limit of open files`,
     )
   }
 
@@ -64,8 +95,18 @@ export class ApiPorts {
     this.router.wake()
   }
 
+  /** Moves the ports that the activator has released to the end. */
+  *#deferReleased(candidates: Iterable<number>, previous?: number): Generator<number> {
+    const released: number[] = []
+    for (const port of candidates)
+      if (port !== previous && this.claims.wasReleased(port)) released.push(port)
+      else yield port
+    yield* released
+  }
+
   #isForeign(port: number, cluster: string): boolean {
     if (this.claims.getPort('api', cluster) === port) return false
+    if (this.claims.isPublished(port)) return true
     return this.claims.isClaimed(port) || (this.router.getCluster(port) ?? cluster) !== cluster
   }
 

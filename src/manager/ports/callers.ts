@@ -62,4 +62,5 @@ export function describeRequest({ name = '', isVerified }: User, userAgent = '')
 }
 
 /** The tenant chooses the text. */
-const quote = (text: string): string => JSON.stringify(text.slice(0, MAX_QUOTED_LENGTH).replaceAll(/[^ -~]/g, '?'))
+export const quote = (text: string): string =>
+  JSON.stringify(text.slice(0, MAX_QUOTED_LENGTH).replaceAll(/[^ -~]/g, '?'))

@@ -4,12 +4,27 @@ import type { RegistryEntries } from '../state/registry-entries.ts'
 
 /** The key ends with the port, and the value is `ROLE NAMESPACE/NAME`. */
 const PREFIX = 'tenantry.internal/ports//'
-const ROLES: readonly ServiceRole[] = ['api', 'dns']
+/** The ports of the activator that one virtual cluster can have. */
+export const MAX_TRAFFIC_PORTS = 16
+/** Many times the ports that can be released while a node still has an old endpoint. */
+const MAX_REMEMBERED_RELEASES = 2000
 
-const toClaimant = (role: ServiceRole, cluster: string): string => `${role} ${cluster}`
+type PortRole = ServiceRole | `traffic-${number}`
+
+export const TRAFFIC_ROLES = Array.from({ length: MAX_TRAFFIC_PORTS }, (_, slot): PortRole => `traffic-${slot}`)
+const ROLES: readonly PortRole[] = ['api', 'dns', ...TRAFFIC_ROLES]
+
+const toClaimant = (role: PortRole, cluster: string): string => `${role} ${cluster}`
 
 export class PortClaims {
+  /**
+   * Whether an EndpointSlice on the host sends the connections of somebody else to the port.
+   * @param trafficOf the cluster that wants the port for the activator
+   */
+  isPublished: (port: number, trafficOf?: string) => boolean = () => false
   readonly #registry: RegistryEntries
+  /** The activator's last released ports, oldest first. */
+  readonly #released = new Set<number>()
   readonly #claimants = new Map<number, string>()
   readonly #ports = new Map<string, number>()
 
@@ -21,6 +36,8 @@ export class PortClaims {
       const port = Number(key.slice(PREFIX.length))
       const before = this.#claimants.get(port)
       if (before !== undefined && this.#ports.get(before) === port) this.#ports.delete(before)
+      if (claimant === undefined && before?.startsWith('traffic-')) this.#released.add(port)
+      if (this.#released.size > MAX_REMEMBERED_RELEASES) this.#released.delete(this.#released.values().next().value!)
       if (claimant === undefined) this.#claimants.delete(port)
       else {
         this.#claimants.set(port, claimant)
@@ -31,8 +48,17 @@ export class PortClaims {
     })
   }
 
-  getPort(role: ServiceRole, cluster: string): number | undefined {
+  getPort(role: PortRole, cluster: string): number | undefined {
     return this.#ports.get(toClaimant(role, cluster))
+  }
+
+  listTrafficPorts(cluster: string): number[] {
+    return TRAFFIC_ROLES.flatMap((role) => this.getPort(role, cluster) ?? [])
+  }
+
+  /** Whether nodes and ingress controllers may still send a tenant's application traffic to the port. */
+  wasReleased(port: number): boolean {
+    return this.#released.has(port)
   }
 
   isClaimed(port: number): boolean {
@@ -40,9 +66,10 @@ export class PortClaims {
   }
 
   /** Replaces the cluster's previous claim. Resolves with false if the port belongs to another cluster. */
-  async claim(role: ServiceRole, cluster: string, port: number): Promise<boolean> {
+  async claim(role: PortRole, cluster: string, port: number): Promise<boolean> {
     const claimant = toClaimant(role, cluster)
     if (this.#ports.get(claimant) === port) return true
+    if (this.isPublished(port, TRAFFIC_ROLES.includes(role) ? cluster : undefined)) return false
     await this.#registry.update((read) =>
       read(PREFIX + port) === undefined ? [...this.#listRemovals([claimant]), [PREFIX + port, claimant]] : [],
     )

@@ -1,7 +1,7 @@
 /**
  * Everything that this process holds for one virtual cluster, in three nested scopes:
  *
- *     held: port, standby, watched references, trial  ⊃  running: control plane, DNS, checks, spec.init  ⊃  syncing
+ *     held: port, standby, activator, references, trial  ⊃  running: control plane, DNS, checks, spec.init  ⊃  syncing
  *
  * Closing a scope closes the inner ones first, and deletes nothing durable. Callbacks only set a fact and request a
  * reconciliation. A runtime owns no timer.
@@ -22,6 +22,7 @@ import type { Standby } from '../ports/standby.ts'
 import type { TrialRecord } from '../quarantine/trials.ts'
 import type { Coordinator } from '../replicas/coordinator.ts'
 import type { ValidSpec } from '../state/valid-specs.ts'
+import type { ClusterTraffic } from '../traffic/cluster-traffic.ts'
 import type { IdleProcess } from './idle.ts'
 import { Initializer, type InitializerOptions } from './initializer.ts'
 import { ConfigReferences } from './settings/config-references.ts'
@@ -82,6 +83,7 @@ export class ClusterRuntime {
   state: State = 'Starting'
   running: Running | undefined
   standby: Standby | undefined
+  traffic: ClusterTraffic | undefined
   idleProcess: IdleProcess | undefined
 
   /** The proxy for which the kubeconfig Secret was last written. */
@@ -136,6 +138,7 @@ export class ClusterRuntime {
     this.#held.defer(() => this.stop())
     this.#held.defer(() => {
       this.stopReading()
+      this.closeTraffic()
       this.enter('Foreign', 'refuse')
     })
   }
@@ -281,6 +284,11 @@ export class ClusterRuntime {
   stopReading(): void {
     this.#references?.close()
     this.#references = undefined
+  }
+
+  closeTraffic(): void {
+    this.traffic?.[Symbol.dispose]()
+    this.traffic = undefined
   }
 
   stopWatchingIdleness(): void {

@@ -22,6 +22,7 @@ import type { IdentifiedState } from '../state/identify.ts'
 import type { StorePlace } from '../state/recovery.ts'
 import type { StateRegistry } from '../state/registry.ts'
 import type { ValidSpecs } from '../state/valid-specs.ts'
+import type { Activator } from '../traffic/cluster-traffic.ts'
 import type { ClusterRuntime, RuntimeServices } from './cluster-runtime.ts'
 import type { KubeconfigExports } from './kubeconfigs/exports.ts'
 import type { Runtimes } from './runtimes.ts'
@@ -33,6 +34,7 @@ export interface ReconcileContext extends RuntimeServices {
   readonly runtimes: Runtimes
   readonly engines: Engines
   readonly services: ControlPlaneServices
+  readonly activator: Activator
   readonly states: StateRegistry
   readonly specs: ValidSpecs
   readonly store: Store

@@ -12,6 +12,7 @@ import { release, shutDown } from './actions/release.ts'
 import { serve } from './actions/serve.ts'
 import { keepAsleep, openStandby } from './actions/sleep.ts'
 import { renewExportedTokens } from './actions/token-renewal.ts'
+import { routeTraffic, stopTraffic } from './actions/traffic.ts'
 import { unload } from './actions/unload.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from './context.ts'
 import { describeStoredState } from '../state/outdated.ts'
@@ -41,6 +42,7 @@ async function actOrBlock(
 ): Promise<Outcome | undefined> {
   const { runtime, plan } = current
   runtime.checkHeld()
+  await routeTraffic(context, current, settings)
   try {
     return await act(context, current, settings)
   } catch (error) {
@@ -54,6 +56,7 @@ async function actOrBlock(
     if (!keepsState) {
       await runtime.stop()
       runtime.enter('Blocked')
+      await stopTraffic(context, current)
     }
     return { state: runtime.state, blocker }
   }

@@ -403,7 +403,15 @@ test('convertValues maps the wake schedule and the ignored user agents', () => {
   assertSpec('sleepMode: {enabled: true, autoWakeup: {schedule: 0 8 * * 1-5}}', { sleep })
   const annotate = (entry) => `controlPlane: {statefulSet: {annotations: {team: a, sleepmode.loft.sh/${entry}}}}`
   assertSpec(annotate('ignore-user-agents: "argo*, probe/1"'), {
-    sleep: { ignoreClients: { userAgents: ['argo*', 'probe/1'] } },
+    sleep: { ignoreClients: { userAgents: ['argo*', 'probe/1'] }, ignoreUserAgents: ['argo*', 'probe/1'] },
   })
   assert.match(Object.values(convert(annotate('ignore-verbs: get')).rejected).join(), /set `sleep.ignoreClients`/)
+})
+
+test('convertValues lets traffic wake a cluster that sleeps, unless an annotation turns that off', () => {
+  const auto = 'sleep: {auto: {afterInactivity: 1h}}'
+  const annotate = (name) => `${auto}\ncontrolPlane: {statefulSet: {annotations: {sleepmode.loft.sh/${name}: "true"}}}`
+  assertSpec(auto, { sleep: { afterIdle: '1h', wakeOnTraffic: true } })
+  assertSpec(annotate('disable-ingress-wakeup'), { sleep: { afterIdle: '1h', wakeOnTraffic: false } })
+  assert.match(Object.values(convert(annotate('ignore-ingresses')).rejected).join(), /`sleep.ignoreUserAgents`/)
 })

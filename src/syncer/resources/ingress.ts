@@ -55,6 +55,16 @@ const backendsOf = ({ defaultBackend, rules = [] }: IngressSpec): readonly Ingre
 
 const isAction = ({ service }: IngressBackend): boolean => service?.port?.name === ACTION_PORT
 
+/** Lists the Services that an Ingress sends requests to, as `namespace/name`, each with its port unless an annotation names it. */
+export function listIngressBackends(ingress: KubeObject): (readonly [string, string | number | undefined])[] {
+  const own = backendsOf(specOf(ingress)).flatMap(({ service }) =>
+    service
+      ? [[`${ingress.metadata.namespace!}/${service.name}`, service.port?.number ?? service.port?.name] as const]
+      : [],
+  )
+  return [...own, ...listAnnotatedServices(ingress).map((key) => [key.replace('Service/', ''), undefined] as const)]
+}
+
 function listServices(ingress: KubeObject): string[] {
   const { namespace = '' } = ingress.metadata
   const own = backendsOf(specOf(ingress)).flatMap(({ service }) =>

@@ -53,7 +53,7 @@ const API_PORTS: readonly number[] = [443, 6443]
 /** Ports of the DNS server and the API server at their cluster IPs. */
 const SERVICE_PORTS = { dns: 53, api: 443 } as const
 /** Selects the manager's pods in any namespace. A tenant's pod cannot have this label. */
-const MANAGER_PODS: Peer = {
+export const MANAGER_PODS: Peer = {
   namespaceSelector: {},
   podSelector: { matchLabels: { [`${DOMAIN}/component`]: 'manager' } },
 }

@@ -3,12 +3,11 @@ import type { InformerEvent, Resource } from '../../../src/client/contract.ts'
 import { timestamp } from '../../../src/machinery/codec/times.ts'
 import { goDuration } from '../../../src/machinery/duration.ts'
 import type { KubeObject, ObjectMeta } from '../../../src/machinery/object.ts'
-import type { VirtualCluster } from '../../../src/manager/api/virtual-cluster.ts'
 import { FORK_POLICY_PARTS } from '../../../src/manager/escalation/fork-policy.ts'
 import type { PortClaims } from '../../../src/manager/ports/claims.ts'
 import type { Owner } from '../../../src/syncer/host/control-plane-services.ts'
-import { AUTHENTICATION, CLASS_NAME, NAMES } from '../system.ts'
-import { CLUSTERS } from './host.ts'
+import { AUTHENTICATION, CLASS_NAME } from '../system.ts'
+import { CLUSTERS, SLICES } from './host.ts'
 import type { Process } from './process.ts'
 
 /** The specs of the objects that the installation has created, by resource. */
@@ -22,7 +21,8 @@ export function createClient(process: Process) {
   const { world } = process
   const { host, loop } = world
   return {
-    list: () => process.call('host', () => ({ items: [] })),
+    list: ({ resource }: Resource) =>
+      process.call('host', () => ({ items: resource === SLICES ? host.listSlices() : [] })),
     get: ({ resource }: Resource, name: string) =>
       process.call('host', () => {
         const spec = INSTALLED.get(resource)
@@ -45,15 +45,18 @@ export function createClient(process: Process) {
 }
 
 /** Delivers the events in order, each after any number of turns. */
-export function createInformer(process: Process) {
-  type Event = InformerEvent<VirtualCluster>
-  const { host } = process.world
-  const cache = new Map(NAMES.flatMap((name) => host.findCluster(name) ?? []).map((one) => [one.metadata.name!, one]))
-  const indexes = new Map<string, (object: VirtualCluster) => string[]>()
+export function createInformer<T extends KubeObject>(
+  process: Process,
+  objects: readonly T[],
+  watchers: Set<(event: InformerEvent<T>) => void>,
+) {
+  type Event = InformerEvent<T>
+  const cache = new Map(objects.map((one) => [one.metadata.name!, one]))
+  const indexes = new Map<string, (object: T) => string[]>()
   const listeners = new Set<(event: Event) => void>()
   const pending: Event[] = []
-  host.watchers.add(function watch(sent) {
-    if (process.isDead) return void host.watchers.delete(watch)
+  watchers.add(function watch(sent) {
+    if (process.isDead) return void watchers.delete(watch)
     pending.push(sent)
     void process.call('watch', () => {
       const event = pending.shift()!
@@ -116,6 +119,7 @@ export function createServices(process: Process, claims: PortClaims) {
   return {
     endpoints: [],
     reachable: false,
+    isPortPublished: (port: number) => services.values().some((one) => one === port),
     takeMoves: () => [],
     has: ({ name }: Owner) => services.has(name),
     getApiPort: ({ name }: Owner) => services.get(name),

@@ -9,11 +9,13 @@ import type { VirtualCluster } from '../../../src/manager/api/virtual-cluster.ts
 
 export const NAMESPACE = 'tenantry'
 export const CLUSTERS = 'virtualclusters'
+export const SLICES = 'endpointslices'
 
 export class Host {
   /** By `resource/name`. */
   readonly objects = new Map<string, KubeObject>()
   readonly watchers = new Set<(event: InformerEvent<VirtualCluster>) => void>()
+  readonly sliceWatchers = new Set<(event: InformerEvent) => void>()
   readonly #now: () => number
   #revision = 0
 
@@ -23,6 +25,10 @@ export class Host {
 
   findCluster(name: string): VirtualCluster | undefined {
     return this.objects.get(`${CLUSTERS}/${name}`) as VirtualCluster | undefined
+  }
+
+  listSlices(): KubeObject[] {
+    return [...this.objects].flatMap(([key, object]) => (key.startsWith(SLICES) ? [object] : []))
   }
 
   get(resource: string, name: string, { uid, resourceVersion }: ObjectMeta = {}): KubeObject {
@@ -67,6 +73,7 @@ export class Host {
     else this.objects.set(key, object)
     const event = { type: isGone ? 'delete' : old ? 'update' : 'add', object, old } as InformerEvent<VirtualCluster>
     if (resource === CLUSTERS) for (const watcher of this.watchers) watcher(event)
+    if (resource === SLICES) for (const watcher of this.sliceWatchers) watcher(event)
     return object
   }
 }

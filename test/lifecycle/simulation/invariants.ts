@@ -7,6 +7,7 @@ import type { Running } from '../../../src/manager/runtime/cluster-runtime.ts'
 import { cover } from '../commands.ts'
 import type { ClusterModel } from '../model.ts'
 import type { Name } from '../system.ts'
+import { checkPortOwners, checkSlices } from './activator.ts'
 import { toKey, type Fleet } from './fleet.ts'
 import type { World } from './world.ts'
 
@@ -37,6 +38,7 @@ export class Invariants {
   checkTurn(): void {
     const { model, violation } = this.#world
     if (violation !== undefined) assert.fail(violation)
+    checkPortOwners(this.#world, this.#fleet.replicas)
     for (const { context, process } of this.#fleet.replicas)
       for (const { state, running } of context.runtimes.list()) {
         cover(state)
@@ -89,6 +91,7 @@ export class Invariants {
       assert.equal(isDedicated, settings?.engine === 'dedicated', `the control plane pod of ${name} is wrong`)
       assert.equal(runtime.route().to, state === 'Serving' || state === 'Asleep' ? 'local' : 'nowhere')
     }
+    checkSlices(this.#world, this.#fleet.findHolder(name)!.activator, runtime, cluster)
     if (cluster.port === undefined || cluster.override !== undefined) return
     assert.equal(runtime.hasCurrentData, cluster.hasData, `scheduled backups misjudge the data of ${name}`)
     const dataId = this.#fleet.findHolder(name)!.context.states.getDataId(toStateId(id))
@@ -105,6 +108,7 @@ export class Invariants {
     return [
       ...(isServing ? [`plane ${id}`, `memory ${id}`, `dns ${id}`] : []),
       ...(isServing && cluster.quarantine !== 'unsynced' ? [`sync ${id}`] : []),
+      ...this.#fleet.findHolder(name)!.activator.listExpectedResources(this.#fleet.findRuntime(name)!),
       ...(state === 'Asleep' ? [`standby ${name}`] : []),
       ...(cluster.quarantine === 'stopped' ? [] : [`trial ${id}`]),
       ...(cluster.config !== 'unused' && cluster.isSpecRead && isWatched ? [`watch ${name}`] : []),

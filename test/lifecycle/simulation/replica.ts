@@ -18,6 +18,8 @@ import { StatusWriter } from '../../../src/manager/runtime/status-writer.ts'
 import { StateRegistry } from '../../../src/manager/state/registry.ts'
 import { ValidSpecs } from '../../../src/manager/state/valid-specs.ts'
 import type { Owner } from '../../../src/syncer/host/control-plane-services.ts'
+import { NAMES } from '../system.ts'
+import { createActivator, type FakeActivator } from './activator.ts'
 import { createEngines, FakeStandby } from './engines.ts'
 import { createClasses, createClient, createInformer, createReferencedObjects, createServices } from './host-clients.ts'
 import { NAMESPACE } from './host.ts'
@@ -33,6 +35,7 @@ const EXPECTED_ERROR = /injected|has been modified|not found|exited during its s
 export interface Replica {
   readonly process: Process
   readonly context: ControllerContext
+  readonly activator: FakeActivator
   readonly shards: HeldShards
   readonly acceptedTransfers: ReadonlySet<string>
   take(shard: number): void
@@ -49,7 +52,11 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     world.require(typeof error !== 'string' || EXPECTED_ERROR.test(error), `${message}: ${String(error)}`)
   const log = { debug: ignore, info: ignore, warn, error: warn }
   const registry = createRegistry(process)
-  const informer = createInformer(process)
+  const informer = createInformer(
+    process,
+    NAMES.flatMap((one) => world.host.findCluster(one) ?? []),
+    world.host.watchers,
+  )
   const storage = createStorage(process)
   const runtimes = new Runtimes()
   const shards = new HeldShards({ clock, log, signal: new AbortController().signal })
@@ -82,6 +89,8 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   })
   const acceptedTransfers = new Set<string>()
   const watchdog = fake({ beginStep: ignore, watch: (id: string, what?: object) => track(`trial ${id}`, !!what) })
+  const services = createServices(process, ports.claims)
+  const activator = createActivator(process, name, { ports, services, runtimes })
   const context: ControllerContext = fake({
     ...common,
     runtimes,
@@ -99,7 +108,8 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     syncer: createSyncer(process),
     store: createStore(process),
     transfers: createTransfers(process, states, acceptedTransfers),
-    services: createServices(process, ports.claims),
+    services,
+    activator,
     referenced: createReferencedObjects(process),
     kubeconfigs: { isWatching: false },
     copies: {
@@ -148,5 +158,5 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     registry.refresh()
     shards.add([shard])
   }
-  return { process, context, shards, acceptedTransfers, take }
+  return { process, context, activator, shards, acceptedTransfers, take }
 }

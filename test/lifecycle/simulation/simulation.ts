@@ -4,6 +4,7 @@ import { timestamp } from '../../../src/machinery/codec/times.ts'
 import { TRANSFER_ANNOTATION } from '../../../src/manager/api/virtual-cluster.ts'
 import type { Model } from '../model.ts'
 import { CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type View } from '../system.ts'
+import { listSlices } from './activator.ts'
 import { FakePlane, FakeStandby } from './engines.ts'
 import { Fleet, toKey } from './fleet.ts'
 import { CLUSTERS, NAMESPACE } from './host.ts'
@@ -20,7 +21,7 @@ const UPLOAD_MS = 50
 const HOUR_MS = 3_600_000
 
 export class Simulation implements SimulatedSystem {
-  readonly sleep = { afterIdle: `${IDLE_HOURS}h`, wakeSchedule: '0 0 29 2 *' }
+  readonly sleep = { afterIdle: `${IDLE_HOURS}h`, wakeOnTraffic: true, wakeSchedule: '0 0 29 2 *' }
   readonly #loop: Loop
   readonly #world: World
   readonly #fleet: Fleet
@@ -99,6 +100,30 @@ export class Simulation implements SimulatedSystem {
     return isServed
   }
 
+  /** It uses the activator whenever a slice names that, and connects again after a failure. */
+  async visit(name: Name): Promise<boolean> {
+    const id = readStateId(this.#world, name)
+    const hasPod = (): boolean => this.#world.listPods(id).some(({ endsAt }) => endsAt === undefined)
+    return this.#loop.run(SETTLE_MS, () => {
+      const [slice] = listSlices(this.#world, toKey(name))
+      const replica = this.#fleet.replicas.find(({ activator }) => activator.address === slice?.address)
+      if (replica === undefined || replica.process.stalled.all > this.#loop.elapsedMs) return !slice && hasPod()
+      const held = replica.activator.listening.get(slice!.port)
+      held?.recordRequest('browser')
+      return held?.getMode() === 'awake' && held.listBackends().length > 0
+    })
+  }
+
+  async idleWithTraffic(name: Name): Promise<void> {
+    for (let half = 0; half < 2; half++) {
+      this.#loop.elapsedMs += 0.6 * IDLE_HOURS * HOUR_MS
+      await this.#loop.run(SETTLE_MS)
+      assert.ok(await this.visit(name), `a visit to ${name} has failed`)
+      await this.#loop.run(SETTLE_MS)
+      assert.deepEqual(listSlices(this.#world, toKey(name)), [], `the activator stays beside the pods of ${name}`)
+    }
+  }
+
   async setStuck(name: Name, isStuck: boolean): Promise<void> {
     for (const pod of this.#world.hostPods) if (pod.cluster === name) this.#world.reap(Object.assign(pod, { isStuck }))
   }
@@ -147,6 +172,7 @@ export class Simulation implements SimulatedSystem {
     host.objects.delete(`secrets/${name}-kubeconfig`)
     services.delete(name)
     controlPlanePods.delete(id)
+    this.#world.exposed.delete(id)
     for (const pod of this.#world.listPods(id)) hostPods.delete(pod)
     await this.create(name, spec)
     return id

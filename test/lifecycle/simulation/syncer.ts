@@ -23,8 +23,11 @@ export function createSyncer(process: Process) {
       const pod = pods.find((one) => one.name === name)
       if (isBound && (pod === undefined || pod.endsAt !== undefined)) keys.delete(name)
       else if (pod?.endsAt === undefined) {
-        if (pod === undefined)
+        if (pod === undefined) {
           world.hostPods.add({ id, cluster: plane.spec.name as Name, name, revision, isStuck: false })
+          world.exposed.add(id)
+          world.changes.emit('endpoints', id)
+        }
         keys.set(name, true)
       }
     }
@@ -68,6 +71,7 @@ export function createSyncer(process: Process) {
     async purge(id: string, signal: AbortSignal) {
       while ((await process.write('host', () => withdraw(id))).length > 0)
         await pause(process.clock, PURGE_POLL_MS, signal)
+      world.exposed.delete(id)
     },
   }
 }

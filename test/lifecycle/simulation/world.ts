@@ -27,7 +27,13 @@ export class World {
   readonly loop: Loop
   readonly model: Model
   readonly host: Host
-  readonly changes = new EventEmitter<{ pods: [id: string]; class: []; config: []; registry: [] }>().setMaxListeners(0)
+  readonly changes = new EventEmitter<{
+    pods: [id: string]
+    endpoints: [id: string]
+    class: []
+    config: []
+    registry: []
+  }>().setMaxListeners(0)
   /** The registry as the list of its changes. */
   readonly registryLog: (readonly [key: string, value: string | undefined])[] = []
   /** By state id, like the next four. */
@@ -41,6 +47,8 @@ export class World {
   readonly hostPods = new Set<HostPod>()
   /** By cluster name, with the port of the endpoints. */
   readonly services = new Map<string, number | undefined>()
+  /** The states that have a Service with a node port. The first pod brings it. */
+  readonly exposed = new Set<string>()
   readonly configs = new Set<string>()
   class = { metadata: { name: '', uid: 'class', generation: 0 }, spec: {} }
   /** The error of the managers' wall clocks. */
@@ -65,6 +73,7 @@ export class World {
   terminate(pod: HostPod): void {
     if (pod.endsAt !== undefined) return
     pod.endsAt = this.loop.now() + GRACE_MS
+    this.changes.emit('endpoints', pod.id)
     this.loop.after(GRACE_MS, () => this.reap(pod))
   }
 

@@ -11,6 +11,7 @@ import { isReason } from '../../../machinery/status.ts'
 import type { Endpoint } from '../../../machinery/types/kinds.ts'
 import { CONTROL_PLANE_ROLE_LABEL } from '../../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../../api/virtual-cluster.ts'
+import { ACTIVATOR_SELECTOR } from '../activator-slices.ts'
 import { ZONE_SETTINGS_ANNOTATION, type EndpointSlice } from '../installation.ts'
 
 export interface SliceKeeperOptions {
@@ -41,10 +42,11 @@ export const isDnsSlice = ({ metadata }: EndpointSlice): boolean =>
 export class SliceKeeper {
   readonly #options: SliceKeeperOptions
   readonly #slices: Informer<EndpointSlice>
+  readonly #activatorSlices: Informer<EndpointSlice>
   readonly #queue: FairQueue<SliceName>
   /** The addresses that are still to be evicted from each slice. */
   readonly #evictions = new Map<string, Set<string>>()
-  #unsubscribe: (() => void) | undefined
+  #unsubscribe: (() => void)[] = []
   #isFailing = false
 
   constructor(options: SliceKeeperOptions) {
@@ -54,24 +56,29 @@ export class SliceKeeper {
       labelSelector: CONTROL_PLANE_ROLE_LABEL,
       unmanaged: true,
     })
+    this.#activatorSlices = options.host.informer(resources.endpointslices, {
+      labelSelector: ACTIVATOR_SELECTOR,
+      unmanaged: true,
+    })
     this.#slices.addIndex(PORT_INDEX, (slice) => this.#listPorts(slice).map(String))
   }
 
-  ready(): Promise<void> {
-    return this.#slices.ready()
+  async ready(): Promise<void> {
+    await Promise.all([this.#slices.ready(), this.#activatorSlices.ready()])
   }
 
   start(): void {
-    this.#unsubscribe = this.#slices.onEvent((event) => {
+    const stop = this.#slices.onEvent((event) => {
       for (const slice of event.type === 'update' ? [event.old, event.object] : [event.object])
         for (const port of this.#listPorts(slice)) this.#options.onPort(port)
       this.#enqueue(event.object)
     })
+    this.#unsubscribe = [stop, this.#activatorSlices.onEvent(({ object }) => this.#enqueue(object))]
     for (let i = 0; i < WORKERS; i++) void this.#work()
   }
 
   stop(): void {
-    this.#unsubscribe?.()
+    for (const stop of this.#unsubscribe) stop()
     this.#queue.close()
   }
 
@@ -91,7 +98,7 @@ export class SliceKeeper {
   }
 
   reconcileAll(): void {
-    for (const slice of this.#slices.list()) this.#enqueue(slice)
+    for (const slice of [...this.#slices.list(), ...this.#activatorSlices.list()]) this.#enqueue(slice)
   }
 
   /** Offers the plan once for each DNS slice to remove these addresses. A pod that is alive then adds itself again. */
@@ -148,7 +155,7 @@ export class SliceKeeper {
   }
 
   async #write({ namespace, name }: SliceName, evicted: ReadonlySet<string>): Promise<void> {
-    const slice = this.#slices.get(namespace, name)
+    const slice = this.#slices.get(namespace, name) ?? this.#activatorSlices.get(namespace, name)
     if (slice === undefined || !this.#isKept(slice)) return
     const endpoints = this.#options.plan(slice, evicted)
     if (equalJson(endpoints, slice.endpoints ?? [])) return

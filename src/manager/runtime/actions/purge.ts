@@ -8,6 +8,7 @@ import { listNames } from './drain.ts'
 import { deleteForkSnapshots } from './fork.ts'
 import { deleteExportedKubeconfigs } from './kubeconfig-secrets.ts'
 import { deleteControlPlanePods } from './release.ts'
+import { purgeTraffic } from './traffic.ts'
 
 const FIRST_REPORT_MS = 1000
 const MAX_REPORT_INTERVAL_MS = 10_000
@@ -23,6 +24,7 @@ export async function purge(context: ReconcileContext, current: Reconciliation):
   const deletion = deleteState(context, { id, of: key }, signal).finally(() => ended.abort())
   await settle(deletion, reportPods(context, current, ended.signal))
   await deleteForkSnapshots(context, object, id)
+  await purgeTraffic(context, key)
   await context.services.remove(owner)
   await deleteKubeconfig(context.host, object)
   await deleteExportedKubeconfigs(context, object)

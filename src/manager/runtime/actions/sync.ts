@@ -10,6 +10,7 @@ import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../cont
 import { SyncLatency } from '../sync-latency.ts'
 import { reportAddressChanges, type ApiAddresses } from './expose.ts'
 import { listVolumes } from './fork.ts'
+import { extendIsolation } from './traffic.ts'
 
 /** How long the request that loads a cluster waits for the host's changes, which the tenant's webhooks can delay. */
 const CATCH_UP_TIMEOUT_MS = 250
@@ -17,7 +18,7 @@ const CATCH_UP_TIMEOUT_MS = 250
 export async function ensureSync(
   context: ReconcileContext,
   current: Reconciliation,
-  { isolation, rules, withdrawnRules, dns: { settings, status: domains } }: ResolvedSettings,
+  { isolation: configured, rules, withdrawnRules, dns: { settings, status: domains } }: ResolvedSettings,
   { service }: ApiAddresses,
   running: Running,
 ): Promise<void> {
@@ -39,6 +40,7 @@ export async function ensureSync(
   if (running.scope.disposed) return dns.close(id)
   const dnsMoved = reportAddressChanges(context, current)
   const isStopped = isSyncStopped(object.status?.quarantine)
+  const isolation = extendIsolation(context, runtime, configured)
   const fingerprint = JSON.stringify([isolation, rules === syncer.rules || rules, isStopped, domains])
   const syncing = running.syncing ?? openScope(context, runtime, running, weight)
   if (syncing.weight !== weight) syncer.setWeight(id, (syncing.weight = weight))

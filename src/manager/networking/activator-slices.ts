@@ -1,0 +1,139 @@
+/** The EndpointSlices that add the activator (traffic/contract.ts) to the host Services of tenants. */
+import { hash } from 'node:crypto'
+import type { Client, Informer } from '../../client/contract.ts'
+import { ignoreNotFound, ignoreReasons } from '../../client/errors.ts'
+import { resources } from '../../client/resources.ts'
+import { MANAGED_BY, SERVICE_NAME } from '../../controllers/endpoints/slices.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { Semaphore } from '../../machinery/semaphore.ts'
+import { isReason } from '../../machinery/status.ts'
+import { ACTIVATOR_NAME } from '../api/sleep.ts'
+import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
+import { CLUSTER_ANNOTATION } from './host-services.ts'
+import { buildEndpoint, type EndpointSlice } from './installation.ts'
+
+export const ACTIVATOR_SELECTOR = `${MANAGED_BY}=${ACTIVATOR_NAME}`
+const CLUSTER_INDEX = 'activator-cluster'
+const PORT_INDEX = 'activator-port'
+const CONCURRENT_DELETIONS = 32
+
+export interface ActivatorSlicesOptions {
+  readonly host: Client
+  /** The pod that the manager runs in. @default none */
+  readonly pod?: { readonly namespace: string; readonly name: string } | undefined
+  /** The namespace of the installation whose DNS pods remove the address of a manager that is gone. @default none */
+  readonly installation?: string | undefined
+}
+
+/** Returns `namespace/name` of the VirtualCluster. */
+export const getSliceCluster = ({ metadata }: KubeObject): string => metadata.annotations?.[CLUSTER_ANNOTATION] ?? ''
+
+export const isSliceOf = ({ metadata }: KubeObject, service: KubeObject['metadata']): boolean =>
+  metadata.ownerReferences?.[0]?.uid === service.uid
+
+export class ActivatorSlices {
+  readonly #options: ActivatorSlicesOptions
+  readonly #slices: Informer<EndpointSlice>
+
+  constructor(options: ActivatorSlicesOptions) {
+    this.#options = options
+    this.#slices = options.host.informer(resources.endpointslices, { labelSelector: ACTIVATOR_SELECTOR })
+    this.#slices.addIndex(CLUSTER_INDEX, (slice) => [getSliceCluster(slice)])
+    this.#slices.addIndex(PORT_INDEX, ({ ports }) => (ports ?? []).map(({ port }) => String(port)))
+  }
+
+  ready(): Promise<void> {
+    return this.#slices.ready()
+  }
+
+  /** Calls `handler` with the cluster of each slice that is added, changed or deleted. Returns a function that unsubscribes. */
+  onChange(handler: (cluster: string) => void): () => void {
+    let isReplaying = true
+    const stop = this.#slices.onEvent(({ object }) => isReplaying || handler(getSliceCluster(object)))
+    isReplaying = false
+    return stop
+  }
+
+  list(cluster: string): EndpointSlice[] {
+    return this.#slices.byIndex(CLUSTER_INDEX, cluster)
+  }
+
+  listClustersAt(port: number): string[] {
+    return this.#slices.byIndex(PORT_INDEX, String(port)).map(getSliceCluster)
+  }
+
+  build(
+    cluster: string,
+    { namespace, name, uid }: KubeObject['metadata'],
+    address: string,
+    ports: NonNullable<EndpointSlice['ports']>,
+  ): EndpointSlice {
+    const { pod, installation } = this.#options
+    const addressType = address.includes(':') ? 'IPv6' : 'IPv4'
+    return {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: {
+        namespace: namespace!,
+        name: `tenantry-activator-${hash('sha256', uid!).slice(0, 16)}-${addressType.toLowerCase()}`,
+        labels: { [MANAGED_BY]: ACTIVATOR_NAME, [SERVICE_NAME]: name! },
+        annotations: {
+          [CLUSTER_ANNOTATION]: cluster,
+          ...(installation !== undefined && { [INSTALLATION_ANNOTATION]: installation }),
+        },
+        ownerReferences: [{ apiVersion: 'v1', kind: 'Service', name: name!, uid: uid! }],
+      },
+      addressType,
+      endpoints: [buildEndpoint(address, pod)],
+      ports,
+    }
+  }
+
+  /** @throws StatusError with the reason AlreadyExists if a slice of somebody else has the name */
+  async write(slice: EndpointSlice): Promise<void> {
+    const { host } = this.#options
+    const { metadata, endpoints, ports } = slice
+    const where = { namespace: metadata.namespace! }
+    let existing = this.#slices.get(where.namespace, metadata.name!)
+    try {
+      if (existing === undefined) return void (await host.create(resources.endpointslices, slice, where))
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+      existing = await host.get<EndpointSlice>(resources.endpointslices, metadata.name!, where)
+      if (existing.metadata.labels?.[MANAGED_BY] !== ACTIVATOR_NAME) throw error
+    }
+    if (equalJson([existing.endpoints, existing.ports], [endpoints, ports])) return
+    const annotations = { [INSTALLATION_ANNOTATION]: null, ...metadata.annotations }
+    const body = { metadata: { uid: existing.metadata.uid, annotations }, endpoints, ports }
+    await host.patch(resources.endpointslices, metadata.name!, { type: 'merge', body }, where)
+  }
+
+  async delete({ metadata }: KubeObject): Promise<void> {
+    const query = { namespace: metadata.namespace!, preconditions: { uid: metadata.uid! } }
+    await this.#options.host
+      .delete(resources.endpointslices, metadata.name!, query)
+      .catch(ignoreReasons('NotFound', 'Conflict'))
+  }
+
+  /** Deletes a cluster's slices, including those that the cache has not seen yet. */
+  async purge(cluster: string): Promise<void> {
+    const { items } = await this.#options.host.list(resources.endpointslices, { labelSelector: ACTIVATOR_SELECTOR })
+    for (const slice of items) if (getSliceCluster(slice) === cluster) await this.delete(slice)
+  }
+
+  /** Deletes the selected slices, unless another manager has rewritten them. Resolves with the first error, if any. */
+  async sweep(selects: (slice: EndpointSlice) => boolean, signal: AbortSignal): Promise<unknown> {
+    const turns = new Semaphore(CONCURRENT_DELETIONS)
+    const remove = async ({ metadata }: KubeObject): Promise<void> => {
+      const preconditions = { resourceVersion: metadata.resourceVersion! }
+      const query = { namespace: metadata.namespace!, preconditions, signal }
+      await ignoreNotFound(this.#options.host.delete(resources.endpointslices, metadata.name!, query)).catch(
+        ignoreReasons('Conflict'),
+      )
+    }
+    const selected = this.#slices.list().filter(selects)
+    const results = await Promise.allSettled(selected.map((slice) => turns.take(() => remove(slice))))
+    return results.find((result) => result.status === 'rejected')?.reason
+  }
+}

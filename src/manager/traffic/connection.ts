@@ -1,0 +1,135 @@
+/** Serves one connection of the activator: reads its first bytes, holds it until a pod is ready, and forwards it. */
+import { connect, type Socket } from 'node:net'
+import type { Clock } from '../../client/clock.ts'
+import { TCP_OPTIONS } from '../ports/peer-link.ts'
+import { splice } from '../ports/router.ts'
+import { TRAFFIC_LIMITS, type Backend, type Destination } from './contract.ts'
+import type { TrafficMetrics } from './metrics.ts'
+import { formatResponse, isHeadIncomplete, parseRequest, type Request } from './requests.ts'
+
+export interface ConnectionContext {
+  readonly destination: Destination
+  readonly clock: Clock
+  readonly metrics: TrafficMetrics
+  /** Returns undefined if too many connections are held. */
+  reserveHold(): Disposable | undefined
+  /** Resolves a little later with the backends at that time. The connections of a port share one timer. */
+  pollBackends(): Promise<Backend[]>
+}
+
+const CONNECT_TIMEOUT_MS = 3000
+/** A pod without a readiness probe is ready before it listens. */
+const REDIAL_DELAY_MS = 100
+/** How long a client has to read the activator's own response. */
+const CLOSE_TIMEOUT_MS = 1000
+
+/** Resolves with undefined if the connection fails. */
+export function dial(backend: Backend, clock: Clock): Promise<Socket | undefined> {
+  const socket = connect({ ...backend, ...TCP_OPTIONS, allowHalfOpen: true }).on('error', () => undefined)
+  const cancel = clock.after(CONNECT_TIMEOUT_MS, () => socket.destroy())
+  return new Promise<Socket | undefined>((resolve) => {
+    socket.once('connect', () => resolve(socket)).once('close', () => resolve(undefined))
+  }).finally(cancel)
+}
+
+const dialAny = async (backends: readonly Backend[], clock: Clock): Promise<Socket | undefined> =>
+  backends.length === 0 ? undefined : dial(backends[Math.floor(Math.random() * backends.length)]!, clock)
+
+/** Never rejects. @param client has not been read from */
+export async function serveConnection(client: Socket, context: ConnectionContext): Promise<void> {
+  const { destination, clock, metrics } = context
+  const source = await destination.classifySource((client.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/, ''))
+  if (source === 'denied') {
+    metrics.countRejected('other_tenant')
+    return void client.destroy()
+  }
+  // The pods of a cluster do not keep it awake, and those that terminate must not wait for each other.
+  const counts = source !== 'own'
+  const isAwake = (destination.getMode() ?? 'awake') === 'awake'
+  const ready = isAwake || !counts ? await dialAny(destination.listBackends(), clock) : undefined
+  if (ready !== undefined) return forward(client, ready, context, counts)
+  if (!isAwake && !counts) return void client.destroy()
+
+  using hold = context.reserveHold()
+  if (hold === undefined) {
+    metrics.countRejected('limit')
+    return void client.destroy()
+  }
+  const head = await peekHead(client, clock)
+  if (head === undefined) return void client.destroy()
+  const request = parseRequest(head, destination.getIgnoredUserAgents())
+  if (request?.status !== undefined) return respond(client, request.status, clock)
+  const upstream = await waitForPod(client, context, counts ? (request?.userAgent ?? '') : undefined)
+  if (upstream !== undefined) forward(client, upstream, context, counts)
+  else if (request === undefined) client.destroy()
+  else respond(client, 503, clock)
+}
+
+/**
+ * Resolves with the first bytes, which stay in the socket, or with undefined if the client has left without any. The socket
+ * is then no longer read, so TCP holds the rest.
+ */
+function peekHead(client: Socket, clock: Clock): Promise<Buffer | undefined> {
+  return new Promise((resolve) => {
+    let head = Buffer.alloc(0)
+    const finish = (isGone: boolean): void => {
+      cancel()
+      client.pause().off('data', read).off('end', leave).off('close', leave)
+      if (!isGone) client.unshift(head)
+      resolve(isGone ? undefined : head)
+    }
+    const read = (chunk: Buffer): void => {
+      head = Buffer.concat([head, chunk])
+      if (!isHeadIncomplete(head)) finish(false)
+    }
+    const leave = (): void => finish(true)
+    const cancel = clock.after(TRAFFIC_LIMITS.silenceMs, () => finish(false))
+    if (client.destroyed || client.readableEnded) leave()
+    else client.on('data', read).on('end', leave).on('close', leave).resume()
+  })
+}
+
+/** @param userAgent undefined for a connection that is not activity */
+async function waitForPod(
+  client: Socket,
+  context: ConnectionContext,
+  userAgent: string | undefined,
+): Promise<Socket | undefined> {
+  const { destination, clock, metrics } = context
+  const deadline = clock.steady() + TRAFFIC_LIMITS.holdMs
+  for (let backends = destination.listBackends(); !client.destroyed; backends = await context.pollBackends()) {
+    const mode = destination.getMode()
+    // In each round, so that the cluster does not go to sleep while its pods start.
+    if (userAgent !== undefined) destination.recordRequest(userAgent || undefined)
+    if ((mode ?? 'awake') === 'awake' && backends.length > 0) {
+      const upstream = await dialAny(backends, clock)
+      if (upstream !== undefined) return upstream
+      await new Promise<void>((resolve) => clock.after(REDIAL_DELAY_MS, resolve))
+    }
+    if (mode === undefined || clock.steady() >= deadline) {
+      metrics.countFailed(mode === undefined ? 'stopped' : 'timeout')
+      break
+    }
+  }
+  return undefined
+}
+
+function forward(client: Socket, upstream: Socket, { destination, metrics }: ConnectionContext, counts: boolean): void {
+  metrics.countForwarded()
+  // An ingress controller sends health checks and the requests of users on one connection.
+  let request: Request | undefined
+  if (counts)
+    client.on('data', (chunk: Buffer) => {
+      request = parseRequest(chunk, destination.getIgnoredUserAgents()) ?? request
+      if (request?.status === undefined) destination.recordRequest(request?.userAgent)
+    })
+  for (const socket of [client, upstream]) socket.setTimeout(TRAFFIC_LIMITS.idleMs, () => socket.destroy())
+  splice(client, upstream)
+}
+
+/** Reads the rest of the request, because closing a socket with unread data would discard the response. */
+function respond(client: Socket, status: 200 | 503, clock: Clock): void {
+  if (client.destroyed) return
+  const cancel = clock.after(CLOSE_TIMEOUT_MS, () => client.destroy())
+  client.once('close', cancel).resume().end(formatResponse(status))
+}
