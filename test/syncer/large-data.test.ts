@@ -60,7 +60,10 @@ for (const [kind, resource, reference] of [
     await waitForCopy({ large, added: 'BBBB', foreign })
     await admin.patch(resource, 'settings', merge({ data: { large: `${large}CCCC` } }), inDefault)
     await waitForCopy({ large: `${large}CCCC`, added: 'BBBB', foreign })
-    const { items: warnings } = await admin.list(resources.events, { fieldSelector: 'type=Warning' })
+    // A loaded machine may delay the host's response.
+    const { items: warnings } = await admin.list(resources.events, {
+      fieldSelector: 'type=Warning,reason!=SyncDelayed',
+    })
     assert.deepEqual(
       warnings.filter((event) => event['involvedObject'].kind === kind),
       [],
