@@ -13,6 +13,8 @@ export interface Scenario {
   readonly hasAliases?: boolean
   /** Multiplies the length to which a part grows. */
   readonly scale?: number
+  /** The CPU time of a child process until its own memory limit ends it. */
+  readonly jobCpuMs?: number
   buildParts(random: Random): Record<string, unknown>
   run(trial: Trial, parts): Promise<unknown>
 }

@@ -70,6 +70,8 @@ function submitChart(trial: Trial, fields: object, files = {}, text = ''): Promi
 const BACKUP_SCALE = 20
 /** The largest archive is then about as long as a spec can be. */
 const CHART_SCALE = 4
+/** Helm expands the aliases of a template until it reaches its 512 MiB. */
+const HELM_CPU_MS = 4000
 
 /** @param edit puts the grown part into the text of a backup */
 const restoring = (name, part, edit): Scenario => ({
@@ -124,6 +126,7 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'spec.init chart archive',
+    jobCpuMs: HELM_CPU_MS,
     hasAliases: true,
     scale: CHART_SCALE,
     buildParts: () => ({ data: { a: 'a' } }),
@@ -152,7 +155,10 @@ export const MANAGER_SCENARIOS: readonly Scenario[] = [
     buildParts: () => ({ args: ['a'] }),
     async run(trial, { args }) {
       const expression = buildExpression(trial.input.createRandom(), 'value')
-      await trial.connect({ rules: { patches: [{ kind: 'Pod', path: 'spec.containers[*].args[*]', expression }] } })
+      await submit(trial, { rules: { patches: [{ kind: 'Pod', path: 'spec.containers[*].args[*]', expression }] } })
+      // The manager rejects an expression whose estimated cost is too high.
+      if (!trial.steps.at(-1).outcome.startsWith('Serving')) return
+      await trial.open()
       await trial.create(build('v1', 'Pod', { spec: { containers: [{ ...CONTAINERS[0], args }] } }))
     },
   },

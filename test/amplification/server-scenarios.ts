@@ -67,9 +67,9 @@ const aggregating = (name, scale, parts, find, paths): Scenario => ({
     }
     const registerAll = async () => {
       for (const [n, group] of GROUPS.entries()) await register(group, n)
-      await trial.waitFor('the APIServices are available', async () => {
+      await trial.waitFor('the APIServices are available, or exceed the limit of a response', async () => {
         const { text } = await session.must(APISERVICES, { keep: true })
-        return text.match(/all checks passed/g)?.length === GROUPS.length
+        return text.match(/all checks passed|the response is larger than/g)?.length === GROUPS.length
       })
     }
     const { length } = JSON.stringify(grown)

@@ -81,7 +81,7 @@ export class Trial {
   async step(name: string, requestBytes: number, act, streamedBytes = 0): Promise<void> {
     const allow = (): Cost => ({
       bytes: this.#allow(requestBytes, this.#storedBytes).bytes,
-      cpuMs: this.#allow(requestBytes + streamedBytes, this.#storedBytes).cpuMs,
+      cpuMs: this.#allow(requestBytes + streamedBytes, this.#storedBytes).cpuMs + (this.input.scenario.jobCpuMs ?? 0),
     })
     const { bytes, cpuMs } = allow()
     let outcome = ''
@@ -104,6 +104,11 @@ export class Trial {
   async connect(spec: object = {}): Promise<Session> {
     if (this.#session !== undefined) return this.#session
     await this.subject.host.create(this.name, { spec })
+    return this.open()
+  }
+
+  /** Connects to the cluster that a step has created. */
+  async open(): Promise<Session> {
     return (this.#session = this.stack.adopt(await this.subject.connect(this.name), (session) => session.close()))
   }
 
