@@ -20,6 +20,16 @@ test('the pod guard rejects isolation violations and warns about a CSI driver th
   ])
 })
 
+test('the pod guard rejects a pod with more than 1,000 containers', () => {
+  const guard = createPodGuard({ isolation: { podSecurity: 'baseline' }, rules: defaultRules })
+  const containers = Array.from({ length: 1000 }, (_, n) => ({ name: `c${n}`, image: 'i' }))
+  assert.equal(guard.findRejection(pod('many', 'default', { containers })), undefined)
+  assert.match(
+    guard.findRejection(pod('more', 'default', { containers, initContainers: [{ name: 'first', image: 'i' }] })),
+    /have 1001 containers, which exceeds the limit of 1000: split the pod$/,
+  )
+})
+
 test('the pod guard counts the overhead of allowed runtime classes', () => {
   const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
   const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }

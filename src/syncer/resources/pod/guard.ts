@@ -5,7 +5,7 @@ import { evaluate, violationText } from '../../../machinery/podsecurity/evaluate
 import { standardText, type Level, type Standard } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { wasOnHost } from './binding.ts'
-import { checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
+import { checkContainerCount, checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
 import { getEffectiveRules, findSelectorConflict, type IsolationPolicy } from '../../policy/isolation.ts'
 
@@ -57,7 +57,7 @@ export function createPodGuard(podRules: PodRules): PodGuard {
       }
       const broken = checkPodSecurity(pod, isolation.podSecurity)
       if (broken !== undefined || wasOnHost(pod)) return broken
-      return checkPodHostRules(pod, within) ?? findSelectorConflict(pod, isolation)
+      return checkContainerCount(pod) ?? checkPodHostRules(pod, within) ?? findSelectorConflict(pod, isolation)
     },
     warning: (pod) => checkCsiDrivers(pod as Pod, within),
   }

@@ -35,6 +35,15 @@ export function checkStoredPodSecurity(pod: Pod, level?: Level): string | undefi
   return found.why
 }
 
+/** The translation adds variables and mounts to each container, which multiplies the size of a pod with many small ones. */
+export const MAX_POD_CONTAINERS = 1000
+
+export function checkContainerCount({ spec }: Pod): string | undefined {
+  const count = (spec.initContainers?.length ?? 0) + (spec.containers?.length ?? 0)
+  if (count <= MAX_POD_CONTAINERS) return undefined
+  return `spec.containers and spec.initContainers have ${count} containers, which exceeds the limit of ${MAX_POD_CONTAINERS}: split the pod`
+}
+
 /** Returns why a new pod, and the objects that it refers to, cannot be synced to the host. */
 export function validateNewPod(
   pod: Pod,
@@ -42,6 +51,7 @@ export function validateNewPod(
 ): string | undefined {
   const { isolation, rules } = view
   return (
+    checkContainerCount(pod) ??
     checkStoredPodSecurity(pod, isolation.podSecurity) ??
     checkPodHostRules(pod, rules) ??
     checkCsiDrivers(pod, rules) ??
