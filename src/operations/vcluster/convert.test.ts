@@ -401,6 +401,7 @@ test('convertValues maps the wake schedule and the ignored user agents', () => {
   const sleep = { wakeSchedule: '0 8 * * 1-5' }
   assertSpec('sleep: {auto: {wakeup: {schedule: 0 8 * * 1-5}}}', { sleep })
   assertSpec('sleepMode: {enabled: true, autoWakeup: {schedule: 0 8 * * 1-5}}', { sleep })
+  assertSpec('experimental: {sleepMode: {enabled: true, autoWakeup: {schedule: 0 8 * * 1-5}}}', { sleep })
   const annotate = (entry) => `controlPlane: {statefulSet: {annotations: {team: a, sleepmode.loft.sh/${entry}}}}`
   assertSpec(annotate('ignore-user-agents: "argo*, probe/1"'), {
     sleep: { ignoreClients: { userAgents: ['argo*', 'probe/1'] }, ignoreUserAgents: ['argo*', 'probe/1'] },

@@ -1,4 +1,4 @@
-/** The keys below `sleep`, and below `sleepMode`, its name in earlier releases of vcluster. */
+/** The keys below `sleep`, and below `sleepMode` and `experimental.sleepMode`, its names in earlier releases of vcluster. */
 import { mapped, unsupported, type Row } from '../row.ts'
 import type { Setting } from '../setting.ts'
 import type { Target } from '../target.ts'
@@ -55,8 +55,8 @@ export const SLEEP_ROWS: readonly Row[] = [
   mapped('sleep.auto.afterInactivity', '`sleep.afterIdle` and `sleep.wakeOnTraffic`', setTrigger('afterIdle')),
   mapped('sleep.auto.schedule', '`sleep.schedule` and `sleep.wakeOnTraffic`', setTrigger('schedule')),
   mapped('sleep.auto.timezone', '`sleep.timeZone`', setField('timeZone')),
-  mapped('sleepMode', '`sleep`', convertSleepMode),
+  mapped('sleepMode experimental.sleepMode', '`sleep`', convertSleepMode),
   mapped('sleep.auto.wakeup.schedule', '`sleep.wakeSchedule`', setField('wakeSchedule')),
   mapped('controlPlane.statefulSet.annotations', `\`sleep.ignoreClients.userAgents\` and \`sleep.ignoreUserAgents\` for \`${USER_AGENTS_ANNOTATION}\`; no \`sleep.wakeOnTraffic\` with \`${NO_WAKE_ANNOTATION}\``, convertAnnotations),
-  unsupported('sleep.auto.exclude sleepMode.autoSleep.exclude', 'all pods stop; run those that must stay up in another virtual cluster'),
+  unsupported('sleep.auto.exclude sleepMode.autoSleep.exclude experimental.sleepMode.autoSleep.exclude', 'all pods stop; run those that must stay up in another virtual cluster'),
 ]
