@@ -23,7 +23,9 @@ test('an option of create overrides the class, a restored copy keeps the class a
 
   const spec = { defaults: { placement: 'single', nodeView: 'all' }, rules: { ingressClasses: ['public'] } }
   await host.create(resources.virtualclusterclasses, { metadata: { name: 'team' }, spec })
-  await run('create a --class team --placement namespaces')
+  const created = await cli.run('create a --class team --placement namespaces')
+  assert.equal(created.code, 0, created.stderr)
+  assert.match(created.stderr, /^warning: rule ingressClasses: the host cluster has no IngressClass public/m)
   await run(`backup a -o ${backup}`)
   assert.match((await cli.run(`restore ${backup} other/a`)).stderr, /has no virtual cluster "other\/a"/)
   await run(`restore ${backup} tenantry/a --as tenantry/b`)

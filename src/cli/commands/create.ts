@@ -8,6 +8,7 @@ import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { checkWaiting } from '../../operations/dry-run/waiting.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
+import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { addInitFlags, initOption } from '../flags/init.ts'
 import { ttlOption } from '../flags/ttl.ts'
 import { openHost } from '../host.ts'
@@ -204,6 +205,7 @@ export const command: Command = {
     if (upgrade === undefined && hasAdoptedState(running))
       printMessage(`warning: virtual cluster "${name}" continues with the data of an earlier one of this name`)
     printExpiryNotice(host, running)
+    printRuleProblems(host, running)
     if (
       upgrade?.isChanged === true &&
       object.spec.init !== undefined &&

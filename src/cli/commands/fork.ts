@@ -8,6 +8,7 @@ import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { exitCodes, toCliError } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
+import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
 import { acceptVersionOption } from '../flags/kubernetes.ts'
 import { openHost } from '../host.ts'
@@ -77,6 +78,7 @@ export const command: Command = {
     )
     for (const line of await describeFork(host, fork, source)) printMessage(line)
     printExpiryNotice(host, fork)
+    printRuleProblems(host, fork)
     print(readString(input, 'output'), summarizeCluster(fork), () => `${name}\n`)
     const next =
       phase === 'Paused' ? host.again(`resume ${name}`) : `${host.again(`connect ${name}`)} -- kubectl get pods -A`

@@ -39,6 +39,7 @@ export const REPLACING = delayed(
 const REJECTION_CODES: ReadonlySet<number> = new Set([400, 403, 413, 422])
 /** Rejections that occur while a host namespace is being created or deleted. */
 const TRANSIENT_REJECTION = /error looking up service account|because it is being terminated/
+const MISSING_ACCOUNT = /error looking up service account/
 
 /** A failure that the syncer has already put into words for the tenant. The work is retried. */
 export class BlockedError extends Error {
@@ -55,8 +56,9 @@ export class BlockedError extends Error {
  * Describes any error of a sync. Only messages of the host's API server are quoted: other errors may name its addresses.
  *
  * @param rename replaces host names in a message with the tenant's
+ * @param ruleAccount the value of the rule `serviceAccount`
  */
-export function describeError(error: unknown, rename: (message: string) => string): Blocker {
+export function describeError(error: unknown, rename: (message: string) => string, ruleAccount?: string): Blocker {
   if (error instanceof BlockedError) return error.blocker
   if (error instanceof NamespaceQuotaError) return holdBack(error.message)
   if (error instanceof ConnectionError || error instanceof NotKubernetesError)
@@ -64,6 +66,10 @@ export function describeError(error: unknown, rename: (message: string) => strin
   if (!(error instanceof StatusError))
     return delayed("the sync failed and is retried; the host administrator finds the error in the manager's log")
   const message = rename(error.message)
+  if (ruleAccount !== undefined && MISSING_ACCOUNT.test(message))
+    return delayed(
+      `the rule serviceAccount names the ServiceAccount ${ruleAccount}, which the pod's host namespace lacks: have the host administrator create it, or correct the rule`,
+    )
   if (REJECTION_CODES.has(error.code) && !TRANSIENT_REJECTION.test(message)) return { reason: 'SyncError', message }
   const what = isUnavailable(error)
     ? "the host's API server is unavailable or overloaded"

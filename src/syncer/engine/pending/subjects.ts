@@ -47,11 +47,11 @@ export function findSubjects(
 
 /** Describes an error of any work, with the names that the tenant knows. */
 export function describeFailure(host: Host, work: TrackedWork, error: unknown): Blocker {
-  const { tenant } = work.session
+  const { tenant, rules } = work.session
   const hostName =
     work.what === 'object' ? host.listHostNames(work.kind, tenant, work.namespace, work.name)[0] : undefined
   const namespace = work.what === 'object' ? work.namespace : work.use.namespace
   const own = { metadata: { namespace, name: work.what === 'object' ? work.name : '' } }
   const copy = { metadata: { name: hostName ?? own.metadata.name } }
-  return describeError(error, (message) => translateMessage(message, copy, own, tenant))
+  return describeError(error, (message) => translateMessage(message, copy, own, tenant), rules.serviceAccount)
 }
