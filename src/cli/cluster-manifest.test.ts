@@ -32,6 +32,11 @@ test('readManifest gives the values of --set the types of the schema', () => {
     manifests: [],
   })
   assert.deepEqual(set('expose.ingress.annotations.secure=true').expose.ingress.annotations, { secure: 'true' })
+  assert.deepEqual(set('rules.namespaceLabels.a=true,rules.storageClasses={1,2},rules.patches[0].expression=1').rules, {
+    namespaceLabels: { a: 'true' },
+    storageClasses: ['1', '2'],
+    patches: [{ expression: '1' }],
+  })
   assert.deepEqual(set('rules.preemption=true,isolation.quota.pods=10'), {
     rules: { preemption: true },
     isolation: { quota: { pods: 10 } },

@@ -5,6 +5,7 @@ import { isObject } from '../machinery/json-value.ts'
 import { SPEC_FIELDS } from '../manager/api/effective-spec.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../manager/api/kubernetes.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
+import { defaultRules } from '../syncer/policy/host-rules.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readInteger, readString, readStrings, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
@@ -20,7 +21,7 @@ import { readValuesFile } from './vcluster/values-file.ts'
 
 const API_VERSION = 'tenantry.dev/v1alpha1'
 const KIND = 'VirtualCluster'
-const SPEC_SCHEMA = { properties: SPEC_FIELDS } as TypeSchema
+const SPEC_SCHEMA = { properties: { ...SPEC_FIELDS, rules: buildRulesSchema() } } as TypeSchema
 const OBJECT_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status']
 
 /**
@@ -92,6 +93,17 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
   }
 }
 
+/** The CRD leaves `spec.rules` open. Apart from `customResources`, the lists and maps of the rules hold only strings. */
+function buildRulesSchema(): TypeSchema {
+  const text: { -readonly [K in keyof TypeSchema]: TypeSchema[K] } = { type: 'string' }
+  text.items = text.additionalProperties = text
+  const properties = Object.entries(defaultRules).map(([rule, value]): [string, TypeSchema] => {
+    if (typeof value === 'boolean' || rule === 'customResources') return [rule, {}]
+    return [rule, { ...text, type: Array.isArray(value) ? 'array' : typeof value }]
+  })
+  return { properties: Object.fromEntries(properties), additionalProperties: text }
+}
+
 /** Returns a spec with the changes of `--set`. @throws CliError */
 export function applySetFlags(input: Input, spec: object): Values {
   try {
@@ -104,7 +116,7 @@ export function applySetFlags(input: Input, spec: object): Values {
     return normalizeKubernetes(quoteQuantities(merged))
   } catch (error) {
     if (!(error instanceof SetError)) throw error
-    const hint = String.raw`Write KEY=VALUE. A dot within a key needs a backslash: --set 'isolation.quota.services\.nodeports=0'.`
+    const hint = String.raw`Write KEY=VALUE. A dot within a key, or a comma within a value, needs a backslash: --set 'isolation.quota.services\.nodeports=0'.`
     throw new CliError(`--set: ${error.message}`, exitCodes.usage, hint)
   }
 }
