@@ -27,6 +27,11 @@ test('planExtension with fromNow does not add up, and never shortens', () => {
   assert.deepEqual(plan({ left: 5, kept: inHours(200) }, true), [200, 200])
 })
 
+test('planExtension stops at the last day that RFC 3339 can express', () => {
+  const [keepUntil] = plan({ left: 5, kept: '9999-12-30T00:00:00Z' })
+  assert.equal(inHours(keepUntil), '9999-12-31T00:00:00Z')
+})
+
 test('parseTtl rounds up to seconds, and returns a time that RFC 3339 can express', () => {
   assert.deepEqual(['1.1h', '1ms', '0s', 'never', '72'].map(parseTtl), [
     3_960_000,

@@ -23,6 +23,7 @@ export interface ExpiryStatus {
 const MAX_TTL_LENGTH = 32
 /** A longer time would end after the last year that RFC 3339 can express. */
 const MAX_TTL_MS = 1_000_000 * 86_400_000
+const LAST_TIME_MS = Date.UTC(9999, 11, 31)
 
 /** Returns a duration in milliseconds, rounded up to seconds. Returns undefined for zero and other text, including `never`. */
 export function parseTtl(text = ''): number | undefined {
@@ -97,7 +98,8 @@ export function planExtension(
   const end = recorded !== undefined && recorded.ttl === ttl ? Date.parse(recorded.time) : now + (parseTtl(ttl) ?? 0)
   const kept = Date.parse(metadata.annotations?.[KEEP_UNTIL_ANNOTATION] ?? '') || 0
   // The annotation is written even if the expiry is later: it ends a suspension, and outlasts a shorter `spec.ttl`.
-  const keepUntil = fromNow ? Math.max(kept, now + durationMs) : Math.max(now, end, kept) + durationMs
+  const wanted = fromNow ? Math.max(kept, now + durationMs) : Math.max(now, end, kept) + durationMs
+  const keepUntil = Math.min(wanted, LAST_TIME_MS)
   return { keepUntil: timestamp(keepUntil), time: timestamp(Math.max(end, keepUntil)) }
 }
 
