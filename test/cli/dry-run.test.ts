@@ -88,6 +88,11 @@ for (const [name, spec, expected] of [
     /^success/,
   ],
   ['valid-pod', withManifests(format('Pod', 'name: a', 'spec: {containers: [{name: a, image: a}]}')), /^success/],
+  [
+    'pod-account',
+    withManifests(format('Pod', 'name: a', 'spec: {serviceAccountName: nope, containers: [{name: a, image: a}]}')),
+    /serviceaccount "nope" not found/,
+  ],
   ['valid-fork', { className: 'forking' }, /^success/],
   ['source', {}, /already exists/],
   ['secret-taken', {}, /secret-taken-kubeconfig exists and is not this virtual cluster's/],

@@ -60,7 +60,11 @@ export async function checkInitContent(
     warn(`${field} is not checked, because the host downloads the chart`)
   const runsPods = charts.map(mayRunPods).includes(true)
   const failure = await rehearseContent({ ...content, charts, missing: [] })
-  if (failure === undefined) return
+  if (failure === undefined) {
+    if ((existing ?? from) !== undefined)
+      warn('spec.init is not checked against the existing objects, whose immutable fields it must not change')
+    return
+  }
   const hasOtherContent =
     (existing ?? from ?? kubernetes?.version) !== undefined ||
     isImporting(object) ||

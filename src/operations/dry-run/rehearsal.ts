@@ -20,7 +20,7 @@ export async function rehearseContent(content: InitContent): Promise<string | un
   await using cleanup = new AsyncDisposableStack()
   const store = await openStore({ store: 'memory', dataDir: '' })
   const runtime = cleanup.adopt(new Runtime({ log: silentLog, store }), (one) => one.close())
-  const cluster = cleanup.adopt(await startHost(runtime, { nodes: 0, controllers: 'envtest' }), (one) => one.stop())
+  const cluster = cleanup.adopt(await startHost(runtime, { nodes: 0 }), (one) => one.stop())
   const connection = parseKubeconfig(cluster.kubeconfig)
   const wire = openWire(connection, ignore)
   const client = cleanup.adopt(new HttpsClient(wire), (one) => one.close())

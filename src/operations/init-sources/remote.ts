@@ -16,17 +16,14 @@ export async function downloadFile(location: string): Promise<Buffer> {
   const credentials = Buffer.from(decodeURIComponent(`${url.username}:${url.password}`))
   const headers = url.username === '' ? {} : { authorization: `Basic ${credentials.toString('base64')}` }
   url.username = url.password = ''
-  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((error: Error) => {
-    const reason = (error.cause instanceof Error && error.cause.message) || error.message
-    throw new Error(`${reason}; check the URL, or download the file and pass its path`, { cause: error })
-  })
+  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(explainFailure)
   if (!response.ok) {
     await response.body?.cancel()
     throw new Error(`the server responded with status ${response.status}; check the URL`)
   }
   const chunks: Uint8Array[] = []
   let bytes = 0
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+  for await (const chunk of readBody(response)) {
     if ((bytes += chunk.length) > MAX_DOWNLOAD_BYTES)
       throw new Error(`it is larger than ${MAX_DOWNLOAD_BYTES >> 20} MiB; check the URL`)
     chunks.push(chunk)
@@ -53,4 +50,17 @@ export async function pullChart(reference: string): Promise<Buffer | undefined> 
   }
   const [file = ''] = await readdir(folder.path)
   return await readFile(join(folder.path, file))
+}
+
+function explainFailure(error: Error): never {
+  const reason = (error.cause instanceof Error && error.cause.message) || error.message
+  throw new Error(`${reason}; check the URL, or download the file and pass its path`, { cause: error })
+}
+
+async function* readBody({ body }: Response): AsyncGenerator<Uint8Array> {
+  try {
+    yield* (body ?? []) as AsyncIterable<Uint8Array>
+  } catch (error) {
+    explainFailure(error as Error)
+  }
 }

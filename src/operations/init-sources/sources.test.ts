@@ -31,6 +31,28 @@ async function read(...sources) {
   return { ...init, objects, names: objects.map(({ metadata }) => metadata.name), messages: lines.join('\n') }
 }
 
+test('addInitSources gives a chart the settings of the first entry without one', async (t) => {
+  const root = save(t, { 'Chart.yaml': CHART })
+  const spec = { init: { charts: [{ namespace: 'shop', values: { replicas: 2 } }] } }
+  const { init } = await addInitSources(spec, [root, root], { option: '--init', notify: () => undefined })
+  assert.deepEqual(
+    init.charts.map(({ archive, ...rest }) => [typeof archive, rest]),
+    [
+      ['string', { name: 'shop', namespace: 'shop', values: { replicas: 2 } }],
+      ['string', { name: 'shop' }],
+    ],
+  )
+})
+
+test('addInitSources rejects an empty standard input', () => {
+  const program = `import { addInitSources } from '${import.meta.resolve('./sources.ts')}'
+    await addInitSources({}, ['-'], { option: '--init' })`
+  assert.throws(
+    () => execFileSync(process.execPath, ['--input-type=module', '-e', program], { input: '', stdio: 'pipe' }),
+    /--init: cannot read standard input: it is empty/,
+  )
+})
+
 test('addInitSources reads a folder and a glob in the order of the names, and names what it skips', async (t) => {
   const root = save(t, {
     'b.yml': formatMap('b'),

@@ -46,10 +46,7 @@ export async function addInitSources<T extends { readonly init?: InitSpec }>(
     try {
       const content = await readSource(source, notify)
       if ('chart' in content) {
-        const { name } = content.chart
-        if (charts.some((other) => other.name === name && (other.namespace ?? 'default') === 'default'))
-          throw new Error(`an earlier chart has the release name ${name} too; pass only one of them`)
-        charts.push(content.chart)
+        addChart(charts, content.chart)
         continue
       }
       bundles.push(content.objects)
@@ -71,6 +68,16 @@ export async function addInitSources<T extends { readonly init?: InitSpec }>(
     ...spec,
     init: { ...spec.init, ...(manifests.length > 0 && { manifests }), ...(charts.length > 0 && { charts }) },
   }
+}
+
+/** Completes the first entry that has settings but no chart, or appends one. */
+function addChart(charts: InitChart[], chart: InitChart): void {
+  const open = charts.findIndex((one) => one.chart === undefined && one.archive === undefined)
+  const added = { ...chart, ...charts[open] }
+  const getRelease = ({ namespace = 'default', name }: InitChart): string => `${namespace}/${name}`
+  if (charts.some((other, index) => index !== open && getRelease(other) === getRelease(added)))
+    throw new Error(`an earlier chart has the release name ${added.name} too; pass only one of them`)
+  charts[open < 0 ? charts.length : open] = added
 }
 
 /** The credentials and the query of a URL may be secret. */
@@ -113,6 +120,8 @@ async function readSource(source: string, notify: SourceOptions['notify']): Prom
     : source === '-'
       ? await buffer(process.stdin)
       : readFileSync(source)
+  // A pipeline reports only the exit code of its last command.
+  if (source === '-' && content.length === 0) throw new Error('it is empty; check the command that writes it')
   if (!isGzip(content)) return toObjects(decodeFile(name, content, notify))
   const chart = inspectArchive(content)
   if (isUrl && content.length > MAX_SECRET_BYTES && name === source)
