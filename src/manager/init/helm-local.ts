@@ -15,6 +15,7 @@ import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import { hostOf } from '../../client/url-host.ts'
 import { JOB_MEMORY_BYTES } from '../../cluster/jobs/contract.ts'
 import { abortAtLimit } from '../../cluster/jobs/limits.ts'
+import { endWithParent } from '../../cluster/jobs/orphans.ts'
 import { limitProcessMemory } from '../../cluster/jobs/process-memory.ts'
 import { runUnqueuedJob } from '../../cluster/jobs/run.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
@@ -116,7 +117,8 @@ async function runHelm(args: readonly string[], { home, signal, memoryBytes, tim
     child.stderr
       .setEncoding('utf8')
       .on('data', (text: string) => stderr.length < KEPT_STDERR_LENGTH && (stderr += text))
-    using _ = limitProcessMemory(child.pid!, memoryBytes, (limit) =>
+    using _orphan = endWithParent(child.pid!, home)
+    using _memory = limitProcessMemory(child.pid!, memoryBytes, (limit) =>
       abortAtLimit(excess, limit, { activity: 'Helm', memoryBytes, timeoutMs }),
     )
     await once(child, 'close')
