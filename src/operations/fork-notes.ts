@@ -1,9 +1,10 @@
-/** Describes what needs attention in a new fork: unapplied edits of the source, empty claims, and host names that the source claims too. */
+/** Describes what needs attention in a new fork: unapplied edits and content of the source, empty claims, and host names that the source claims too. */
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { discoverKind } from '../controllers/discovery.ts'
 import { equalJson } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
+import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
 import { selectInheritedFields, type ForkStatus } from '../manager/api/fork.ts'
 import { revertUnappliedEdits } from '../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -29,6 +30,7 @@ export async function describeFork(
   const status = fork.status?.fork
   return [
     ...describeUnappliedEdits(source),
+    ...(await describeUnappliedInit(host, source)),
     ...(status === undefined ? [] : describeVolumes(status, volumesOption)),
     ...(await describeCopiedHostNames(host, fork, source)),
   ]
@@ -40,6 +42,17 @@ function describeUnappliedEdits(source: VirtualCluster): string[] {
   return Object.keys({ ...written, ...inForce })
     .filter((name) => !equalJson(written[name], inForce[name]))
     .map((name) => `note: the source has not applied a change of spec.${name}, so the fork inherits the value in force`)
+}
+
+/** The source is read again, because the fork may have waited for its initial content. */
+async function describeUnappliedInit({ client }: Host, source: VirtualCluster): Promise<string[]> {
+  if (getEffectiveSpec(source).init === undefined) return []
+  const { name = '', namespace = '' } = source.metadata
+  const { status } = await client
+    .get<VirtualCluster>(resources.virtualclusters, name, { namespace })
+    .catch(() => source)
+  const failed = status?.conditions?.find(({ type, reason }) => type === 'Initialized' && reason === 'InitFailed')
+  return failed === undefined ? [] : [`warning: the fork lacks a part of the source's spec.init: ${failed.message}`]
 }
 
 function describeVolumes({ claims, volumes }: ForkStatus, volumesOption: string): string[] {

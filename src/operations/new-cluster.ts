@@ -1,6 +1,6 @@
 /** Creates a VirtualCluster on a host, tolerating lost responses. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { ConnectionError, isUnavailable } from '../client/errors.ts'
+import { ConnectionError, ignoreNotFound, isUnavailable } from '../client/errors.ts'
 import { queryString, resourcePath } from '../client/path.ts'
 import { resources } from '../client/resources.ts'
 import { parseJson } from '../machinery/codec/json.ts'
@@ -13,7 +13,7 @@ import { warnIfExposed } from './init-secret-content.ts'
 import type { Change } from './dry-run/init.ts'
 import { undoCreation } from './undo-creation.ts'
 import { createUnknownFieldsError, parseUnknownFields } from './unknown-fields.ts'
-import type { Host } from './virtual-clusters.ts'
+import { waitFor, type Host } from './virtual-clusters.ts'
 
 /** An object younger than this may have been created by this command. The value allows for clock skew. */
 const MAX_OWN_AGE_MS = 10 * 60_000
@@ -26,6 +26,28 @@ const RETRY_DELAY_MS = 1000
  * @throws StatusError, ConnectionError, CliError
  */
 export async function createOnHost(host: Host, wanted: VirtualCluster, seconds: number): Promise<VirtualCluster> {
+  const { name = '', namespace = '' } = wanted.metadata
+  try {
+    return await createWithSecrets(host, wanted, seconds)
+  } catch (error) {
+    if (!isReason(error, 'AlreadyExists')) throw error
+    const existing = await ignoreNotFound(
+      host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }),
+    ).catch(() => Promise.reject(error as Error))
+    if (existing !== undefined && existing.metadata.deletionTimestamp === undefined) throw error
+    if (existing !== undefined) await waitForPredecessor(host, existing, seconds)
+    return createWithSecrets(host, wanted, seconds)
+  }
+}
+
+/** Waits until the name of a virtual cluster that is being deleted is free. @throws CliError */
+export async function waitForPredecessor(host: Host, { metadata }: VirtualCluster, seconds: number): Promise<void> {
+  const { name = '', namespace = '', uid } = metadata
+  const done = (now: VirtualCluster | undefined) => now?.metadata.uid !== uid || undefined
+  await waitFor(host, { namespace, name, seconds, subject: `deletion of virtual cluster "${name}"`, done })
+}
+
+async function createWithSecrets(host: Host, wanted: VirtualCluster, seconds: number): Promise<VirtualCluster> {
   const { name = '', namespace = '' } = wanted.metadata
   const until = performance.now() + seconds * 1000
   await retryUntil(host, until, () => ensureNamespace(host, namespace))

@@ -13,10 +13,10 @@ import {
   reportInitSecret,
   reportUnreadSecrets,
 } from './init-secret.ts'
-import { checkDryRun, createOnHost } from './new-cluster.ts'
+import { checkDryRun, createOnHost, waitForPredecessor } from './new-cluster.ts'
 import { createUnknownFieldsError, findUnknownFields } from './unknown-fields.ts'
 import { buildUpgradePatch, recordKeys, type UpgradePatch } from './upgrade-patch.ts'
-import { waitFor, type Host } from './virtual-clusters.ts'
+import type { Host } from './virtual-clusters.ts'
 
 const MAX_ATTEMPTS = 10
 
@@ -65,8 +65,7 @@ export async function upgradeOnHost(
     )
     if (existing === undefined) return undefined
     if (existing.metadata.deletionTimestamp !== undefined && !dryRun) {
-      const done = (now: VirtualCluster | undefined) => now?.metadata.uid !== existing.metadata.uid || undefined
-      await waitFor(host, { namespace, name, seconds, subject: `deletion of virtual cluster "${name}"`, done })
+      await waitForPredecessor(host, existing, seconds)
       continue
     }
     // The host would drop an unknown field from a patch.

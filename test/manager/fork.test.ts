@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { after, before, describe, it, test } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -287,6 +288,25 @@ describe('tenantry fork', () => {
     await waitFor('by-class', 'Serving')
     await succeed('create confirmed --class seeded')
     await (await connect('confirmed')).get(configmaps, 'settings', inDefault)
+  })
+
+  it('waits for the deletion of a cluster with the same name, and removes an inherited rule with null', async () => {
+    const finalizers = ['example.com/held']
+    await host.create('ruled', { spec: { rules: { preemption: true, daemonSets: true } } })
+    const { metadata } = await host.create('again', { metadata: { finalizers }, spec: { paused: true } })
+    await host.client.delete(virtualclusters, 'again', at)
+    const forked = succeed('fork ruled again --set rules.daemonSets=null')
+    // The command that does not wait has failed by then, unless the machine is slow.
+    await Promise.race([forked, delay(1500)])
+    await eventually(
+      'only the own finalizer is left',
+      async () => (await host.get('again')).metadata.finalizers.length === 1,
+    )
+    await host.client.patch(virtualclusters, 'again', { type: 'merge', body: { metadata: { finalizers: null } } }, at)
+    await forked
+    const fork = await host.get('again')
+    assert.notEqual(fork.metadata.uid, metadata.uid)
+    assert.deepEqual(fork.spec.rules, { preemption: true })
   })
 
   it('rejects a source that is missing or too large, and every fork without the admission policy', async () => {

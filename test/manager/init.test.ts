@@ -36,6 +36,14 @@ spec:
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
 `
 const WIDGET = 'apiVersion: example.com/v1\nkind: Widget\nmetadata: {name: first}\n'
+/** Helm waits for the deletion of this hook, which lasts until its finalizer is removed. */
+const HELD_HOOK = `apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hook
+  finalizers: [example.com/held]
+  annotations: {helm.sh/hook: pre-install, helm.sh/hook-delete-policy: hook-succeeded}
+`
 const widgets = { group: 'example.com', version: 'v1', resource: 'widgets', kind: 'Widget', namespaced: false }
 
 describe('spec.init', () => {
@@ -118,11 +126,34 @@ describe('spec.init', () => {
     for (const name of ['one', 'fork', 'copy']) assert.deepEqual(await listNames(name), ['changed', 'from-map'], name)
   })
 
+  it('lets a fork wait until its source has applied the content', { skip }, async () => {
+    const files = { 'templates/a.yaml': HELD_HOOK, 'templates/b.yaml': configMap('after-hook') }
+    await host.create('slow', {
+      spec: { init: { charts: [{ name: 'a', archive: packageChart(files).toString('base64') }] } },
+    })
+    await waitFor('slow', 'Initialized', 'Initializing')
+    await host.create('of-slow', { spec: { from: { name: 'slow' } } })
+    await waitFor('of-slow', 'Ready', 'WaitingForSource', /is still applying spec\.init/)
+    const tenant = await connect('slow')
+    const body = { metadata: { finalizers: null } }
+    await eventually(
+      'Helm deletes the hook',
+      async () => (await tenant.get(configmaps, 'hook', inDefault)).metadata.deletionTimestamp,
+    )
+    await tenant.patch(configmaps, 'hook', { type: 'merge', body }, inDefault)
+    await waitFor('of-slow', 'Ready', 'Serving')
+    assert.deepEqual(await listNames('of-slow'), ['a', 'after-hook'])
+  })
+
   it('names a rejected object, and is not Ready until it is corrected', async () => {
     writeFileSync(host.path('bad.yaml'), configMap('Bad_Name'))
     const { code, stderr } = await run(`create bad --engine dedicated --init ${host.path('bad.yaml')}`)
     assert.equal(code, 1)
     assert.match(stderr, /spec\.init\.manifests\[0\]: ConfigMap default\/Bad_Name: .*Invalid value/)
+    assert.match(
+      (await run('fork bad of-bad')).stderr,
+      /^warning: the fork lacks a part of the source's spec\.init: .*Bad_Name/m,
+    )
     await edit('bad', { init: { manifests: [{ inline: WIDGET }] } })
     await waitFor('bad', 'Ready', 'InitFailed', /Widget first: the virtual cluster has no kind Widget/)
     await edit('bad', { init: { manifests: [{ secretKeyRef: { name: 'late', key: 'a' } }] } })

@@ -107,5 +107,8 @@ export function buildFork(input: Input, source: VirtualCluster, namespace: strin
     ...(options['paused'] === true && { paused: true }),
   }
   const { manifest } = readManifest({ ...input, words: words.slice(1) }, { spec })
-  return markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace } })
+  // Null removes an inherited field. The host drops it only from fields that have a schema.
+  const rules = manifest.spec.rules && Object.entries(manifest.spec.rules).filter(([, value]) => value !== null)
+  const own = { ...manifest.spec, ...(rules && { rules: Object.fromEntries(rules) }) }
+  return markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace }, spec: own })
 }

@@ -2,6 +2,7 @@
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
+import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import type { ForkSource } from '../api/fork.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
@@ -29,6 +30,15 @@ export interface Source {
   readonly object: VirtualCluster
   /** Undefined if this manager has no state of the source. */
   readonly id: StateId | undefined
+}
+
+/** Whether the manager is applying `spec.init`, or is about to for the first time. */
+export function isInitializing(source: VirtualCluster): boolean {
+  const { phase, conditions } = source.status ?? {}
+  if ((phase !== 'Running' && phase !== 'Pending') || getEffectiveSpec(source).init === undefined) return false
+  const find = (wanted: string) => conditions?.find(({ type }) => type === wanted)
+  const initialized = find('Initialized')
+  return initialized === undefined ? find('Ready')?.status !== 'True' : initialized.reason === 'Initializing'
 }
 
 /** @throws InvalidSpecError */

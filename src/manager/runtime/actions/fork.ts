@@ -15,7 +15,7 @@ import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { CopyRejectedError, NoRoomError } from '../../backup/copy-admission.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { validateFork } from '../../fork/checks.ts'
-import { findSource, SourceMissingError } from '../../fork/source.ts'
+import { findSource, isInitializing, SourceMissingError } from '../../fork/source.ts'
 import { listBoundClaims, VolumeCloner } from '../../fork/volumes.ts'
 import type { IdentifiedState } from '../../state/identify.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
@@ -109,6 +109,8 @@ async function copySource(
   // The copy would bring the objects that have ended a manager back into its process.
   if (isQuarantined(source.object)) return wait('is quarantined; see its condition Quarantined')
   if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
+  // The copy of a release that Helm is installing would stay pending.
+  if (isInitializing(source.object)) return wait('is still applying spec.init; see its condition Initialized')
   validateFork(object, source.object)
   const dataVersion = getDataVersion(source.object)
   const rules = resolveRules(context, object.spec)
