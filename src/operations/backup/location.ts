@@ -38,8 +38,9 @@ export function createUrlError(url: string): CliError {
 export async function openLocation(settings: LocationSettings, text: string): Promise<Location> {
   if (text.startsWith('s3://')) return openBucket(settings, text)
   const found = await stat(text).catch((error: Error) => {
-    if (!text.includes('://')) throw new CliError(`cannot read the backup: ${error.message}`, exitCodes.notFound)
-    throw createUrlError(text)
+    if (text.includes('://')) throw createUrlError(text)
+    const hint = 'Name a file, a folder or an s3:// URL. status.backup.location shows where scheduled backups go.'
+    throw new CliError(`cannot read the backup: ${error.message}`, exitCodes.notFound, hint)
   })
   if (found.isDirectory()) return { directory: new VolumeDirectory(text), name: undefined }
   return { directory: new VolumeDirectory(dirname(text)), name: basename(text) }

@@ -12,6 +12,7 @@ import { STATE_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../.
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printExpiryNotice } from '../expiry.ts'
 import { recreateOnHost } from '../new-cluster.ts'
+import { formatCount } from '../plural.ts'
 import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
@@ -141,7 +142,7 @@ export async function restoreBackup(
   const now = await waitUntilRestored(host, namespace, name, own, timeoutSeconds)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
   host.notify(
-    `virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects - skipped.union(new Set(strayKeys)).size} objects`,
+    `virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
   )
   for (const key of strayKeys)
     host.notify(

@@ -1,5 +1,6 @@
 /** Predicts whether the manager can apply `spec.init`. */
 import { ignoreNotFound } from '../../client/errors.ts'
+import { KUBERNETES_VERSION } from '../../cluster/version.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -63,6 +64,10 @@ export async function checkInitContent(
   if (failure === undefined) {
     if ((existing ?? from) !== undefined)
       warn('spec.init is not checked against the existing objects, whose immutable fields it must not change')
+    if (kubernetes?.version)
+      warn(
+        `spec.init is checked against Kubernetes ${KUBERNETES_VERSION}, and ${kubernetes.version} may lack a kind or a field`,
+      )
     return
   }
   const hasOtherContent =

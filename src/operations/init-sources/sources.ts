@@ -70,9 +70,11 @@ export async function addInitSources<T extends { readonly init?: InitSpec }>(
   }
 }
 
-/** Completes the first entry that has settings but no chart, or appends one. */
+/** Completes an entry that has settings but no chart, preferably that of the same name, or appends one. */
 function addChart(charts: InitChart[], chart: InitChart): void {
-  const open = charts.findIndex((one) => one.chart === undefined && one.archive === undefined)
+  const isOpen = (one: InitChart): boolean => one.chart === undefined && one.archive === undefined
+  const named = charts.findIndex((one) => isOpen(one) && one.name === chart.name)
+  const open = named < 0 ? charts.findIndex(isOpen) : named
   const added = { ...chart, ...charts[open] }
   const getRelease = ({ namespace = 'default', name }: InitChart): string => `${namespace}/${name}`
   if (charts.some((other, index) => index !== open && getRelease(other) === getRelease(added)))
