@@ -188,7 +188,9 @@ const idOf = ({ namespace, name }: ClusterRow): string => `${namespace}/${name}`
 function matchesSearch(row: ClusterRow, wanted: string): boolean {
   const labels = row.labels.map((label) => label.toLowerCase())
   const problem = findClusterProblem(row) ?? row.problem
-  const text = [idOf(row), describeState(row), row.className, problem, ...labels].join(' ').toLowerCase()
+  const text = [idOf(row), describeState(row), row.className, problem, ...labels, ...(row.urls?.shown ?? [])]
+    .join(' ')
+    .toLowerCase()
   return wanted.split(/[\s,]+/).every((word) => (/=./.test(word) ? labels.includes(word) : text.includes(word)))
 }
 
