@@ -72,11 +72,12 @@ export class Reconciler {
     return 'done'
   }
 
-  /** Stops serving a cluster and deletes nothing. Returns its state id if this manager held it. @param key `namespace/name` */
+  /** Stops serving a cluster and deletes nothing. Returns its state id if this manager held it, and has not deleted the state. @param key `namespace/name` */
   async release(key: string): Promise<StateId | undefined> {
     const runtime = this.#context.runtimes.findByKey(key)
     if (runtime !== undefined) await release(this.#context, runtime)
-    return runtime?.id
+    // A reconciliation from a stale cache acquires a runtime again after the deletion.
+    return runtime === undefined || this.#context.states.isDeleted(runtime.id) ? undefined : runtime.id
   }
 
   /** Finishes an interrupted deletion whose VirtualCluster no longer exists. */
