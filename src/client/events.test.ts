@@ -131,6 +131,15 @@ test('the event recorder limits events per object and in total', async () => {
   assert.equal(created.length, 65)
 })
 
+test('the event recorder can limit each reason by itself, and reports what it drops', async () => {
+  const dropped = []
+  const { recorder, created } = setup({ limitsPerReason: true, onDrop: (_, { message }) => dropped.push(message) })
+  for (let i = 0; i < 26; i++) recorder.record(object('a'), { ...hello, message: `number ${i}` })
+  recorder.record(object('a'), { ...hello, reason: 'Other' })
+  await recorder.flush()
+  assert.deepEqual([created.length, created.at(-1).reason, dropped], [26, 'Other', ['number 25']])
+})
+
 test('the event recorder does not fail its caller when the server fails', async () => {
   const { recorder, reported, created, state } = setup()
   state.fail = new Error('away')

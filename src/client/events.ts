@@ -61,6 +61,10 @@ export interface EventRecorderOptions {
   readonly steady?: () => number
   /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number
+  /** Whether each reason of an object has its own rate limit. @default the reasons share one, as in client-go */
+  readonly limitsPerReason?: boolean
+  /** Called with each event that a limit drops. */
+  readonly onDrop?: (object: KubeObject, event: EventText) => void
   /** Called when an event could not be written. @default the error is ignored */
   readonly onError?: (error: unknown) => void
 }
@@ -111,7 +115,7 @@ class Recorder implements EventRecorder {
     const objectKey = `${uid}/${namespace}/${name}`
     const reasonKey = `${objectKey}/${text.type}/${text.reason}`
     const messageKey = `${reasonKey}/${text.message}`
-    const budget = this.#refill(objectKey)
+    const budget = this.#refill(this.#options.limitsPerReason === true ? reasonKey : objectKey)
     const messages = budget.messages.get(text.reason) ?? 0
     const isCombined = messages >= combineAfter && !this.#queue.has(messageKey) && !this.#written.has(messageKey)
     const key = isCombined ? reasonKey : messageKey
@@ -123,7 +127,7 @@ class Recorder implements EventRecorder {
       queued.count++
       return
     }
-    if (this.#queue.size >= pending || budget.tokens < 1) return
+    if (this.#queue.size >= pending || budget.tokens < 1) return this.#options.onDrop?.(object, text)
     budget.tokens--
     if (!this.#written.has(key)) budget.messages.set(text.reason, messages + 1)
     this.#queue.set(key, { object, event, isCombined, count: 1 })

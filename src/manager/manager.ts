@@ -398,6 +398,12 @@ export class Manager {
     const recorder = createEventRecorder(host, {
       component: 'tenantry-manager',
       now,
+      // Frequent sleeps must not displace a warning.
+      limitsPerReason: true,
+      onDrop: ({ metadata: { namespace, name } }, event) =>
+        log.info(`virtual cluster ${namespace!}/${name!} has too many events, so this one is only logged`, {
+          ...event,
+        }),
       onError: (error) => log.debug('cannot record an event', { error: String(error) }),
     })
     return new Reconciler({
