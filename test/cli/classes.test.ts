@@ -23,9 +23,10 @@ test('an option of create overrides the class, a restored copy keeps the class a
 
   const spec = { defaults: { placement: 'single', nodeView: 'all' }, rules: { ingressClasses: ['public'] } }
   await host.create(resources.virtualclusterclasses, { metadata: { name: 'team' }, spec })
-  const created = await cli.run('create a --class team --placement namespaces')
+  const created = await cli.run('create a --class team --placement namespaces --sleep-wake-on-traffic')
   assert.equal(created.code, 0, created.stderr)
   assert.match(created.stderr, /^warning: rule ingressClasses: the host cluster has no IngressClass public/m)
+  assert.match(created.stderr, /^warning: virtual cluster "a" never sleeps/m)
   await run(`backup a -o ${backup}`)
   assert.match((await cli.run(`restore ${backup} other/a`)).stderr, /has no virtual cluster "other\/a"/)
   await run(`restore ${backup} tenantry/a --as tenantry/b`)
@@ -34,6 +35,7 @@ test('an option of create overrides the class, a restored copy keeps the class a
     /^Class: +team$/m,
     /^Placement: +namespaces$/m,
     /^Node view: +all$/m,
+    /^Sleep: +wakeOnTraffic: true$/m,
     /^Rules: +ingressClasses: \["public"\]$/m,
   ])
     assert.match(status, line)

@@ -8,6 +8,8 @@ import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { checkWaiting } from '../../operations/dry-run/waiting.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
+import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
+import { maySleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { addInitFlags, initOption } from '../flags/init.ts'
 import { ttlOption } from '../flags/ttl.ts'
@@ -206,6 +208,9 @@ export const command: Command = {
       printMessage(`warning: virtual cluster "${name}" continues with the data of an earlier one of this name`)
     printExpiryNotice(host, running)
     printRuleProblems(host, running)
+    const { wakeOnTraffic, wakeSchedule } = running.spec.sleep ?? {}
+    if ((wakeOnTraffic === true || Boolean(wakeSchedule)) && !maySleep(getEffectiveSpec(running).sleep))
+      printMessage(`warning: virtual cluster "${name}" never sleeps; add --sleep-after or --sleep-schedule`)
     if (
       upgrade?.isChanged === true &&
       object.spec.init !== undefined &&
