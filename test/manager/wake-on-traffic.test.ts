@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, get } from 'node:http'
+import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { after, before, suite, test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
@@ -204,6 +205,24 @@ suite('spec.sleep.wakeOnTraffic', () => {
     await waitForEvent('routed', 'Waking', /Service default\/web with the user agent "a \\"b\\"\?+"$/)
     await waitForSlices('routed', 0)
     await remove('routed')
+  })
+
+  test('an event names the Service whose connections exceed the limit', async () => {
+    await create('flooded', {}, (tenant) =>
+      tenant.create(resources.services, toService('web', { type: 'NodePort', selector: { app: 'none' } }), inDefault),
+    )
+    await fallAsleep('flooded')
+    const [{ endpoints, ports }] = await waitForSlices('flooded', 1)
+    const sockets = Array.from({ length: 257 }, () => connect(ports[0].port, endpoints[0].addresses[0]))
+    for (const socket of sockets)
+      socket
+        .on('error', () => undefined)
+        .resume()
+        .write('request\n')
+    await Promise.race(sockets.map((socket) => new Promise((resolve) => socket.once('close', resolve))))
+    await waitForEvent('flooded', 'ServiceNotCovered', /^connections to the Service default\/web were closed/)
+    for (const socket of sockets) socket.destroy()
+    await remove('flooded')
   })
 
   test('a pause, a stopped sync, turning the field off and a deletion each remove the slices', async () => {

@@ -154,7 +154,8 @@ export const EVENT_REASONS = {
   Paused: 'The pods and the API server have stopped.',
   Sleeping: 'The virtual cluster is going to sleep. The message gives the cause.',
   Waking: 'The virtual cluster is waking up. The message gives the cause.',
-  ServiceNotCovered: '`spec.sleep.wakeOnTraffic` does not apply to a Service. The message gives the cause.',
+  ServiceNotCovered:
+    '`spec.sleep.wakeOnTraffic` does not apply to a Service, or has closed some of its connections. The message gives the cause.',
   Forked: 'The objects of the virtual cluster in `spec.from` were copied.',
   Failed: 'A reconciliation failed. The message gives the cause.',
   StateAdopted: 'A new VirtualCluster continues with the data of an earlier one of the same name.',

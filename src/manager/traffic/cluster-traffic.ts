@@ -49,6 +49,11 @@ interface OpenPort {
 const CHANGE_DELAY_MS = 250
 /** After a failed probe or a rejected slice. */
 const RECHECK_MS = 10_000
+/** Bounds the reconciliations that a flood of connections causes. */
+const OVERFLOW_DELAY_MS = 2000
+
+const describeOverflow = (service: string): string =>
+  `connections to the Service ${service} were closed, because the activator holds at most ${TRAFFIC_LIMITS.heldPerCluster} and forwards at most ${TRAFFIC_LIMITS.openPerCluster} for a virtual cluster, and fewer when the manager is busy; check that its pods become ready`
 
 const toPortKey = ({ metadata }: CoveredService, portName: string): string => `${metadata.uid!} ${portName}`
 
@@ -69,6 +74,8 @@ export class ClusterTraffic implements Disposable {
   #startingUntil = -Infinity
   /** Whether a request has asked for the reconciliation that ends the sampling. */
   #hasSample = false
+  /** The Services whose connections a limit has closed since the last update. */
+  readonly #overflowed = new Set<string>()
 
   constructor(activator: Activator, owner: TrafficOwner) {
     this.#activator = activator
@@ -106,7 +113,8 @@ export class ClusterTraffic implements Disposable {
     const { id, key } = this.#owner
     await view.start()
     const { services, problems } = view.readCoverage(id)
-    const warnings = [...problems]
+    const warnings = [...problems, ...Array.from(this.#overflowed, describeOverflow)]
+    this.#overflowed.clear()
     const existing = slices.list(key)
     // A port goes to another Service of the cluster only after its slice is gone.
     const { kept = [], obsolete = [] } = Object.groupBy(existing, (slice) =>
@@ -184,6 +192,10 @@ export class ClusterTraffic implements Disposable {
       classifySource: (address) => view.classifySource(id, address, this.#settings!.isolation),
       listBackends: () => view.listBackends(id, service, portName),
       recordRequest: (userAgent) => this.#recordRequest(service, userAgent),
+      recordOverflow: () => {
+        if (this.#overflowed.size === 0) this.#owner.enqueue(OVERFLOW_DELAY_MS)
+        this.#overflowed.add(service.displayName)
+      },
     }
   }
 

@@ -53,6 +53,7 @@ export async function serveConnection(client: Socket, context: ConnectionContext
   using hold = context.reserveHold()
   if (hold === undefined) {
     metrics.countRejected('limit')
+    destination.recordOverflow()
     return void client.destroy()
   }
   const head = await peekHead(client, clock)
@@ -114,7 +115,12 @@ async function waitForPod(
   return undefined
 }
 
-function forward(client: Socket, upstream: Socket, { destination, metrics }: ConnectionContext, counts: boolean): void {
+function forward(
+  client: Socket,
+  upstream: Socket,
+  { destination, metrics, clock }: ConnectionContext,
+  counts: boolean,
+): void {
   metrics.countForwarded()
   // An ingress controller sends health checks and the requests of users on one connection.
   let request: Request | undefined
@@ -123,8 +129,24 @@ function forward(client: Socket, upstream: Socket, { destination, metrics }: Con
       request = parseRequest(chunk, destination.getIgnoredUserAgents()) ?? request
       if (request?.status === undefined) destination.recordRequest(request?.userAgent)
     })
-  for (const socket of [client, upstream]) socket.setTimeout(TRAFFIC_LIMITS.idleMs, () => socket.destroy())
+  closeWhenIdle(client, upstream, clock)
   splice(client, upstream)
+}
+
+function closeWhenIdle(client: Socket, upstream: Socket, clock: Clock): void {
+  const { idleMs, responseMs } = TRAFFIC_LIMITS
+  let deadline = clock.steady() + idleMs
+  client.on('data', () => (deadline = clock.steady() + responseMs))
+  upstream.on('data', () => (deadline = clock.steady() + idleMs))
+  const check = (): void => {
+    const leftMs = deadline - clock.steady()
+    if (leftMs > 0) cancel = clock.after(Math.min(leftMs, idleMs), check)
+    else for (const socket of [client, upstream]) socket.destroy()
+  }
+  let cancel = clock.after(idleMs, check)
+  // The other socket may still have data for a peer that does not read.
+  for (const socket of [client, upstream])
+    socket.once('close', () => client.destroyed && upstream.destroyed && cancel())
 }
 
 /** Reads the rest of the request, because closing a socket with unread data would discard the response. */

@@ -20,6 +20,8 @@ export const TRAFFIC_LIMITS = {
   holdMs: 120_000,
   /** A forwarded connection closes after this time without data, so that connection pools move to the pods. */
   idleMs: 30_000,
+  /** The same while the client has sent the last data, and so waits for a response. */
+  responseMs: 3_600_000,
   /** A connection that stays silent for this long counts as a request, because the server may speak first. */
   silenceMs: 2000,
 } as const
@@ -80,6 +82,8 @@ export interface Destination {
   listBackends(): Backend[]
   /** Wakes the cluster, or resets its idle time. */
   recordRequest(userAgent: string | undefined): void
+  /** Reports that a limit has closed a connection. */
+  recordOverflow(): void
 }
 
 /** The sockets of the activator. */

@@ -97,7 +97,7 @@ function findObstacle({ spec }: Service, addresses: readonly string[]): string |
   if (spec.clusterIP === 'None') return 'it is headless; use a Service with a cluster IP'
   if (spec.selector === undefined) return 'it has no spec.selector; select the pods by label'
   return addresses.length === 0
-    ? 'pods cannot reach the manager in an IP family of the Service; install the manager on the host, or check its --address'
+    ? 'pods cannot reach the manager in an IP family of the Service; install the manager on a host with real nodes, or check its --address'
     : undefined
 }
 

@@ -30,7 +30,7 @@ async function start(t, changes = {}) {
   const [clock, registry] = [new JumpingClock(0), new Registry()]
   const listeners = new TcpListeners({ address: HOST, clock, metrics: registerTrafficMetrics(registry) })
   t.after(() => listeners[Symbol.dispose]())
-  const cluster = { mode: 'asleep', source: 'allowed', backends: [], requests: new Set(), ...changes }
+  const cluster = { mode: 'asleep', source: 'allowed', backends: [], requests: new Set(), overflows: 0, ...changes }
   const destination = {
     cluster: 'team/a',
     getMode: () => cluster.mode,
@@ -38,6 +38,7 @@ async function start(t, changes = {}) {
     classifySource: async () => cluster.source,
     listBackends: () => cluster.backends,
     recordRequest: (userAgent) => cluster.requests.add(userAgent),
+    recordOverflow: () => cluster.overflows++,
   }
   let port
   do port = 20_000 + Math.floor(Math.random() * 10_000)
@@ -132,7 +133,7 @@ test('TcpListeners bounds the number of held connections and their wait, and end
   const held = Array.from({ length: TRAFFIC_LIMITS.heldPerCluster }, (_, i) => send(format(`curl/${i}`)))
   await until(() => cluster.requests.size === held.length)
   assert.equal(await send(format('curl/8')), '')
-  assert.equal(read('rejected_connections_total{reason="limit"}'), 1)
+  assert.deepEqual([read('rejected_connections_total{reason="limit"}'), cluster.overflows], [1, 1])
   clock.jump(TRAFFIC_LIMITS.holdMs)
   for (const response of await Promise.all(held)) assert.match(response, /^HTTP\/1.1 503 /)
   assert.equal(read('failed_connections_total{reason="timeout"}'), held.length)
@@ -141,6 +142,24 @@ test('TcpListeners bounds the number of held connections and their wait, and end
   cluster.mode = undefined
   assert.match(await last, /^HTTP\/1.1 503 /)
   assert.deepEqual([read('failed_connections_total{reason="stopped"}'), read('held_connections')], [1, 0])
+})
+
+test('TcpListeners waits for a slow response, and closes the connection when it is idle after that', async (t) => {
+  const pod = createServer()
+  const { clock, open } = await start(t, { mode: 'awake', backends: [await listen(t, pod)] })
+  const client = open()
+  client.write('request')
+  const [socket] = await once(pod, 'connection')
+  await once(
+    socket.on('error', () => undefined),
+    'data',
+  )
+  clock.jump(10 * TRAFFIC_LIMITS.idleMs)
+  socket.write('response')
+  const ended = once(client, 'close').then(() => 'closed')
+  assert.equal(String(await Promise.race([once(client, 'data'), ended])), 'response')
+  clock.jump(TRAFFIC_LIMITS.idleMs)
+  await ended
 })
 
 test('TcpListeners gives a released port to no other cluster while it still forwards', async (t) => {

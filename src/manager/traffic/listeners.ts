@@ -112,6 +112,7 @@ export class TcpListeners implements Listeners, Disposable {
     socket.on('error', () => undefined)
     if (!this.#open.take(cluster)) {
       metrics.countRejected('limit')
+      destination.recordOverflow()
       return void socket.destroy()
     }
     this.#sockets.add(socket)
