@@ -16,6 +16,7 @@ import {
   readCurrent,
   rotateCredentials as rotate,
 } from '../manager/api/operations.ts'
+import { hasPhase } from '../manager/api/readiness.ts'
 import type { VirtualClusterSpec } from '../manager/api/public-types.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -113,7 +114,7 @@ export async function validateVirtualCluster(
     await ensureNamespace(host, manifest.metadata.namespace!)
     const settings = { prunes: true, dryRun: true, seconds: TIMEOUT_SECONDS }
     const changed = options.upgrade === true ? await upgradeOnHost(host, manifest, settings) : undefined
-    return changed?.object ?? validateOnHost(host, manifest)
+    return omitDefaultStatus(changed?.object ?? (await validateOnHost(host, manifest)))
   })
 }
 
@@ -181,7 +182,13 @@ export async function listVirtualClusters(
   for (const warning of listUnknownOptions(query, SELECTION_OPTIONS)) host.reporting.warn(warning)
   await host.manager()
   const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters, query)
-  return items.filter(({ metadata }) => name === undefined || metadata.name === name)
+  return items.filter(({ metadata }) => name === undefined || metadata.name === name).map(omitDefaultStatus)
+}
+
+/** The type of the status promises a phase, which the default of the CRD lacks. */
+function omitDefaultStatus(object: VirtualCluster): VirtualCluster {
+  const { status: _status, ...rest } = object
+  return hasPhase(object) ? object : rest
 }
 
 /** Deletes the virtual clusters with a name or with labels, and returns them once they are gone. None need exist. */

@@ -31,11 +31,16 @@ export function summarizeLifecycle(
 }
 
 function describeSleep(sleep: SleepSpec = {}): string {
-  const { afterIdle, schedule, timeZone = 'UTC' } = sleep
-  return [
+  const { afterIdle, schedule, wakeSchedule, wakeOnTraffic, timeZone = 'UTC' } = sleep
+  const sleeps = [
     ...(getIdleLimitMs(sleep) === Infinity ? [] : [`after ${afterIdle!} idle`]),
     ...(schedule ? [`at "${schedule}" (${timeZone})`] : []),
   ].join(', and ')
+  const wakes = [
+    ...(wakeOnTraffic ? ['on traffic'] : []),
+    ...(wakeSchedule ? [`at "${wakeSchedule}" (${timeZone})`] : []),
+  ]
+  return sleeps === '' || wakes.length === 0 ? sleeps : `${sleeps}; wakes ${wakes.join(', and ')}`
 }
 
 export function buildDetail({ status }: VirtualCluster, { error, warningsVersion }: TenantWatch): DetailRow {

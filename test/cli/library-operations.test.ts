@@ -157,6 +157,7 @@ for (const [title, library] of Object.entries({ tenantry: published, 'tenantry/i
     it('upgrades, validates, lists and deletes virtual clusters', async () => {
       const options = { host, name: 'pr', upgrade: true, labels: { preview: 'true' } }
       assert.equal((await library.validateVirtualCluster(options)).spec.engine, 'packed')
+      assert.equal((await library.validateVirtualCluster(options)).status, undefined)
       await assert.rejects(library.validateVirtualCluster({ ...options, weight: 0 }), { code: 422 })
       assert.deepEqual(await listNames(), [])
 

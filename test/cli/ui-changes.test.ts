@@ -272,7 +272,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     const metadata = { name: 'broken', labels: { preview: 'true', pr: '17' } }
     const spec = {
       init: { manifests: [{ inline: '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {in/valid: a}}' }] },
-      sleep: { afterIdle: '1d' },
+      sleep: { afterIdle: '1d', wakeOnTraffic: true },
     }
     await host.create(resources.virtualclusters, { metadata, spec }, onHost)
     await page.getByRole('row', { name: /^broken .*pr=17.*in\/valid.* Not ready/ }).waitFor()
@@ -288,7 +288,7 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     }
     await show('tenantry/broken')
     await heading('broken Not ready')
-    await page.getByText('after 1d idle').waitFor()
+    await page.getByText('after 1d idle; wakes on traffic').waitFor()
     assert.equal(await page.getByRole('button', { name: 'Extend' }).count(), 0)
     await page.getByText('Settings and rules as YAML').click()
     await page.locator('pre').getByText('afterIdle: 1d').waitFor()

@@ -1,8 +1,11 @@
 /** The records of the lifecycle, as managers have stored them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { resources } from '../../src/client/resources.ts'
+import { createCluster } from '../../src/index.ts'
 import { readIncident, readStop } from '../../src/manager/api/lifecycle.ts'
 import { computeNextWake } from '../../src/manager/lifecycle/sleep-timing.ts'
+import { ActivatorSlices, isSliceOf } from '../../src/manager/networking/activator-slices.ts'
 import { PortClaims } from '../../src/manager/ports/claims.ts'
 import { ValidSpecs } from '../../src/manager/state/valid-specs.ts'
 
@@ -29,6 +32,31 @@ test('status.nextWake is honoured after its time has passed', () => {
   const stored = { time: '2026-12-28T07:00:00Z', schedule: '0 8 * * *', timeZone: 'Europe/Berlin' }
   const sleep = { wakeSchedule: '0 8 * * *', timeZone: 'Europe/Berlin' }
   assert.deepEqual(computeNextWake(sleep, stored, Date.parse('2027-01-05T12:00:00Z')), stored)
+})
+
+test('an EndpointSlice of the activator is found by its cluster, its Service and its port', async () => {
+  await using host = await createCluster({ nodes: 0, controllers: 'none' })
+  const service = { apiVersion: 'v1', kind: 'Service', name: 'web', uid: 'service-uid' }
+  const stored = {
+    metadata: {
+      name: 'tenantry-activator-62d2f3d1a56c47b8-ipv4',
+      labels: {
+        'endpointslice.kubernetes.io/managed-by': 'activator.tenantry.dev',
+        'kubernetes.io/service-name': 'web',
+      },
+      annotations: { 'tenantry.dev/cluster': 'team/a' },
+      ownerReferences: [service],
+    },
+    addressType: 'IPv4',
+    endpoints: [{ addresses: ['192.0.2.1'], conditions: { ready: true } }],
+    ports: [{ name: '', port: 20_500, protocol: 'TCP' }],
+  }
+  await host.client.create(resources.endpointslices, stored, { namespace: 'default' })
+  const slices = new ActivatorSlices({ host: host.client })
+  await slices.ready()
+  assert.ok(isSliceOf(slices.list('team/a')[0], service))
+  assert.deepEqual(slices.listClustersAt(20_500), ['team/a'])
+  assert.equal(slices.build('team/a', service, '192.0.2.1', []).metadata.name, stored.metadata.name)
 })
 
 test('the last valid spec and the port are read from the registry', () => {

@@ -135,6 +135,7 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
     const file = (name: string) => join(cli.home, name)
     let admin: HttpsClient
     let user: HttpsClient
+    let manager
 
     const connect = (text: string) => parts.adopt(new HttpsClient(parseKubeconfig(text)), (client) => client.close())
     const create = (spec: object, client = user) => client.create(clusters, { metadata: { name: 'a' }, spec }, dry)
@@ -166,6 +167,7 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       await run('install --no-wait')
       writeFileSync(file('manager'), await asAccount(admin, kubeconfig, 'tenantry', 'tenantry'))
       const { child } = await cli.start(`manager --kubeconfig ${file('manager')} --store memory`)
+      manager = child
       parts.defer(async () => void (await end(child, 'SIGTERM')))
 
       await admin.create(resources.namespaces, { metadata: { name: at.namespace, labels: { tier: 'teams' } } })
@@ -243,6 +245,18 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       await soonDenied(() => create({ isolation: { quota: { pods: 1000 } } }), 'isolation.quota')
       await denied(create({ className: '' }), 'className')
       await create({})
+    })
+
+    test('a user cannot write the status of a virtual cluster that still waits for the default class', async (t) => {
+      manager.kill('SIGSTOP')
+      t.after(() => manager.kill('SIGCONT'))
+      await admin.create(clusters, { metadata: { name: 'unseen' }, spec: {} }, at)
+      for (const status of [{ phase: 'Pending', classPending: null }, { version: 'v1' }])
+        await denied(
+          user.patch(clusters, 'unseen', { type: 'merge', body: { status } }, { ...dry, subresource: 'status' }),
+          'status.class',
+        )
+      await admin.delete(clusters, 'unseen', at)
     })
 
     test('a Cluster API control plane gets the grants of the default class only by naming it', async () => {

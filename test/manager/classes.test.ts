@@ -34,7 +34,7 @@ const connect = async (name: string) => manager.manager.controlPlane((await host
 
 async function start(name: string, spec: object, metadata: object = {}) {
   const { status } = await host.create(name, { spec, metadata })
-  assert.deepEqual(status, { observedGeneration: 0 }, 'Helm and Flux wait for a new object')
+  assert.deepEqual(status, { observedGeneration: 0, classPending: true }, 'Helm and Flux wait for a new object')
   return host.phase(name, 'Running')
 }
 
@@ -228,6 +228,15 @@ test('the default class goes to new virtual clusters only, and stays when a clie
   assert.equal((await host.get('older')).spec.className, undefined)
   await edit('newer', { className: null })
   await eventually('the class is back', async () => (await host.get('newer')).spec.className === 'standard')
+
+  // An earlier manager writes a phase beside the default status, and assigns no class.
+  await manager[Symbol.asyncDispose]()
+  await host.create('missed')
+  const body = { status: { phase: 'Pending', observedGeneration: 1 } }
+  await host.client.patch(clusters, 'missed', { type: 'merge', body }, { ...at, subresource: 'status' })
+  manager = await host.manager('data', OPTIONS)
+  const missed = await host.phase('missed', 'Running')
+  assert.deepEqual([missed.spec.className, missed.status.classPending], ['standard', undefined])
 })
 
 test('a namespace-scoped manager reports that it cannot use classes', async () => {

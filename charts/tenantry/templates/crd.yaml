@@ -1025,6 +1025,7 @@ spec:
               type: object
               default:
                 observedGeneration: 0
+                classPending: true
               description: The observed state of the virtual cluster.
               properties:
                 phase:
@@ -1038,6 +1039,9 @@ spec:
                     - Waiting
                     - Failed
                     - Terminating
+                classPending:
+                  type: boolean
+                  description: True until a manager has looked for the default class of a new virtual cluster.
                 endpoint:
                   type: string
                   description: The URL of the API server.

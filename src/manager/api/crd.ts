@@ -248,12 +248,16 @@ export const virtualClusterCrd: KubeObject = {
               status: {
                 type: 'object',
                 // Helm and Flux use kstatus, which takes an object without a status for ready.
-                default: { observedGeneration: 0 },
+                default: { observedGeneration: 0, classPending: true },
                 description: 'The observed state of the virtual cluster.',
                 properties: {
                   phase: {
                     type: 'string',
                     enum: ['Pending', 'Running', 'Pausing', 'Paused', 'Sleeping', 'Waiting', 'Failed', 'Terminating'],
+                  },
+                  classPending: {
+                    type: 'boolean',
+                    description: 'True until a manager has looked for the default class of a new virtual cluster.',
                   },
                   endpoint: { type: 'string', description: 'The URL of the API server.' },
                   nextSleep: NEXT_SLEEP_SCHEMA,

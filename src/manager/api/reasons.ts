@@ -7,7 +7,7 @@ export const REASONS = {
     Pausing: 'Pods are terminating because of `spec.paused` or `spec.sleep`. The message names them.',
     Paused: '`spec.paused` is set. The pods and the API server are stopped.',
     Sleeping:
-      'The pods and the control plane are stopped because of `spec.sleep`. The next API request wakes the cluster.',
+      'The pods and the control plane are stopped because of `spec.sleep`. The next API request wakes the cluster, as do `wakeSchedule` and `wakeOnTraffic`.',
     Invalid: 'A spec field or annotation is invalid. The message names it. See the condition SpecValid.',
     Error: 'The reconciliation failed and will be retried. The message gives the cause.',
     StateLost: "The virtual cluster's state is missing from the manager's store.",

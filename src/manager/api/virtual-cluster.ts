@@ -51,7 +51,7 @@ export interface VirtualClusterSpec {
   readonly from?: ForkSource
   /** Stops the pods and then the API server. All objects and volumes are kept. @default false */
   readonly paused?: boolean
-  /** When the cluster pauses by itself, until the next API request. @default never */
+  /** When the cluster pauses by itself, until something wakes it. @default never */
   readonly sleep?: SleepSpec
   /**
    * An apiserver.config.k8s.io/v1 AuthenticationConfiguration without `apiVersion` and `kind`: JWT issuers and
@@ -182,6 +182,11 @@ export interface UnappliedField {
 
 export interface VirtualClusterStatus {
   readonly phase: Phase
+  /**
+   * True until a manager has looked for the default class. Managers of earlier releases take the CRD's default status for
+   * that of a known cluster, and assign no class. They keep this field, so a later manager catches up.
+   */
+  readonly classPending?: boolean
   /** The URL of the API server, such as `https://127.0.0.1:40123`. */
   readonly endpoint?: string
   /** The URL on the manager's machine, if `endpoint` is an exposed address and no Service of the host has endpoints. */

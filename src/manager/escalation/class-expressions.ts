@@ -71,7 +71,9 @@ function mergeClass(specs: string, fields: readonly string[] | undefined): strin
   return `[${CLASS}].map(c, ${specs}.map(o, size(c) == 0 ? o : dyn({${entries.join(', ')}})))[0]`
 }
 
-const formatHasPhase = (object: string): string => `dyn(${object}).?status.?phase.hasValue()`
+/** Whether a manager has looked for the default class. */
+const formatIsSeen = (object: string): string =>
+  `(dyn(${object}).?status.?phase.hasValue() && !dyn(${object}).?status.?classPending.hasValue())`
 
 export const IS_CLUSTER = `request.kind.kind == 'VirtualCluster'`
 const IS_KNOWN = 'variables.newClassName in variables.classes'
@@ -97,10 +99,9 @@ export const buildClassVariables = (table: ClassTable, fields?: readonly string[
   ...buildTableVariables(table),
   named('newOwn', 'dyn(variables.newControlPlane.?virtualCluster.orValue({}))'),
   named('oldOwn', 'dyn(variables.oldControlPlane.?virtualCluster.orValue({}))'),
-  // A VirtualCluster gets the default class before it gets a phase.
   named(
     'impliedClass',
-    `${IS_CLUSTER} && oldObject != null && ${formatHasPhase('oldObject')} ? '' : variables.defaultClass`,
+    `${IS_CLUSTER} && oldObject != null && ${formatIsSeen('oldObject')} ? '' : variables.defaultClass`,
   ),
   named('oldClassName', 'string(variables.oldOwn.?className.orValue(variables.impliedClass))'),
   named(
@@ -140,10 +141,10 @@ export const REPLACED_FIELDS = `
 
 const statusClass = (object: string): string => `dyn(${object}).?status.?class`
 const KEEPS_CLASS_STATUS = `${statusClass('object')} == ${statusClass('oldObject')}`
-const KEEPS_PHASE_PRESENCE = `${formatHasPhase('object')} == ${formatHasPhase('oldObject')}`
+const KEEPS_NOVELTY = `(${formatIsSeen('oldObject')} ? ${formatIsSeen('object')} : dyn(object).?status == dyn(oldObject).?status)`
 
-/** The manager trusts the class in the status, and gives the default class only to a VirtualCluster without a phase. */
-export const CHANGES_CLASS_STATUS = `${IS_CLUSTER} && !(${KEEPS_CLASS_STATUS} && ${KEEPS_PHASE_PRESENCE})`
+/** The manager trusts the class in the status, and gives the default class only to a VirtualCluster whose status is new. */
+export const CHANGES_CLASS_STATUS = `${IS_CLUSTER} && !(${KEEPS_CLASS_STATUS} && ${KEEPS_NOVELTY})`
 
 export const IS_CLASS = `request.kind.kind == 'VirtualClusterClass'`
 
@@ -195,7 +196,7 @@ export const CLASS_VALIDATIONS: readonly Validation[] = [
   ),
   deny(
     `!(${IS_CLUSTER}) || oldObject == null
-    || ${KEEPS_CLASS_STATUS} && (${KEEPS_PHASE_PRESENCE} || variables.defaultClass == '')`,
+    || ${KEEPS_CLASS_STATUS} && (${KEEPS_NOVELTY} || variables.defaultClass == '')`,
     `status.class is written by the Tenantry manager. Leave the status as it is, or ${ESCALATE_HINT}`,
   ),
 ]

@@ -95,6 +95,7 @@ export function computeStatus(
     ...(lifecycle?.stop && { nextSleep: undefined }),
     nextWake: lifecycle?.stop?.next === 'Asleep' ? plan.nextWake : undefined,
     phase: computePhase(outcome, cause),
+    classPending: undefined,
     lifecycle,
     replica: facts.replica,
     observedGeneration: facts.generation,

@@ -52,7 +52,8 @@ export async function assignDefaultClass(context: ControllerContext, cached: Vir
   const { spec, status, metadata } = object
   if (spec.className !== undefined) return { object, isDefault: false }
   const kept = status?.class?.default === true ? status.class.name : undefined
-  const className = hasPhase(object) ? kept : await classes.findDefault(metadata.namespace!)
+  const isSeen = hasPhase(object) && status?.classPending !== true
+  const className = isSeen ? kept : await classes.findDefault(metadata.namespace!)
   if (className === undefined) return { object, isDefault: false }
   return { object: await statusWriter.updateSpec(object, { className }), isDefault: true }
 }

@@ -81,7 +81,7 @@ export class ExpiryController {
     const uid = metadata.uid!
     const isTracked =
       type !== 'delete' &&
-      // The first status must be the reconciler's, because only a VirtualCluster without one gets the default class.
+      // The first status must be the reconciler's, because only a VirtualCluster without a phase gets the default class.
       status?.phase !== undefined &&
       (status.expiry !== undefined || parseTtl(spec.ttl) !== undefined) &&
       metadata.deletionTimestamp === undefined &&
