@@ -172,12 +172,14 @@ test('writePlan reports unknown fields, unserved resources, lost owners and miss
     source('secrets', 'default/orphan', { metadata: ownedBy('ConfigMap', 'newer') }),
     { ...removed, resource: { ...removed.resource, version: 'v1beta1' } },
     source('persistentvolumeclaims', 'default/claim', { spec }),
+    source('pods', 'default/gated', { spec: { ...template.spec, schedulingGroup: { podGroupName: 'a' } } }),
   ]
   const { failed, warnings } = await writePlan(cluster.client, plan(objects), ignoreProgress)
   assert.match(reasonsOf(failed)['default/newer'], /unknown field "fieldOfTomorrow"/)
   assert.match(reasonsOf(failed)['default/old'], /does not serve this resource in policy\/v1beta1/)
   assert.match(reasonsOf(warnings)['default/orphan'], /owner that was not copied/)
   assert.match(reasonsOf(warnings)['default/claim'], /no StorageClass "gp2"/)
+  assert.match(reasonsOf(warnings)['default/gated'], /^they lack spec\.schedulingGroup; choose a Kubernetes version/)
 })
 
 test('findObstacles names unserved resources and missing StorageClasses, unless the mapping keeps them', async () => {

@@ -9,6 +9,7 @@ import { forEachLimited } from '../../controllers/batches.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
+import { findDroppedFields } from '../../syncer/translate/dropped-fields.ts'
 import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
 import { isUnserved } from '../errors.ts'
 import { countByResource, Findings, formatResource } from './contract.ts'
@@ -42,10 +43,13 @@ const isMerged = ({ resource, object }: PlannedObject): boolean =>
   formatResource(resource) === 'namespaces' ||
   (formatResource(resource) === 'serviceaccounts' && object.metadata.name === 'default')
 
-function describeDifferences(fields: readonly string[]): string {
+function listFields(fields: readonly string[]): string {
   const rest = fields.length > MAX_NAMED_FIELDS ? ` and ${fields.length - MAX_NAMED_FIELDS} more fields` : ''
-  return `they were not copied, because they exist with other values of ${fields.slice(0, MAX_NAMED_FIELDS).join(', ')}${rest}; copy the values that you need`
+  return fields.slice(0, MAX_NAMED_FIELDS).join(', ') + rest
 }
+
+const describeDifferences = (fields: readonly string[]): string =>
+  `they were not copied, because they exist with other values of ${listFields(fields)}; copy the values that you need`
 
 /**
  * An object that the virtual cluster rejects is reported, and does not stop the others.
@@ -142,7 +146,15 @@ class PlanWriter {
     const query = queryString({ fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' })
     try {
       const response = await this.#client.raw('POST', resourcePath(resource, namespace) + query, JSON.stringify(copy))
-      return { created: parseJson(response) as KubeObject, differences: [] }
+      const created = parseJson(response) as KubeObject
+      // Strict validation accepts a known field whose feature gate is off, which is then dropped.
+      const dropped = findDroppedFields(copy['spec'], created['spec'], 'spec')
+      if (dropped.length > 0)
+        this.#warnings.add(
+          planned,
+          `they lack ${listFields(dropped)}; choose a Kubernetes version or feature gates that have these fields`,
+        )
+      return { created, differences: [] }
     } catch (error) {
       // Admission runs first, so an exhausted quota or a webhook can hide that the object exists.
       const existing =
