@@ -11,7 +11,7 @@ test('an option of create overrides the class, a restored copy keeps the class a
   await using parts = new AsyncDisposableStack()
   const cli = parts.use(new Tenantry())
   const [data, backup] = [join(cli.home, 'data'), join(cli.home, 'backup')]
-  const { child } = await cli.start(`up --nodes 1 --data-dir ${data}`)
+  const { child } = await cli.start(`up --nodes 1 --data-dir ${data} --kubernetes-dir ${cli.home}`)
   parts.defer(async () => void (await end(child, 'SIGTERM')))
   const host = new HttpsClient(await loadKubeconfig({ path: join(data, 'host.kubeconfig') }))
   parts.defer(() => host.close())
@@ -20,6 +20,9 @@ test('an option of create overrides the class, a restored copy keeps the class a
     assert.equal(code, 0, stderr)
     return stdout
   }
+
+  const pinned = await cli.run('create pinned --kubernetes-version v1.36.1')
+  assert.ok(pinned.code === 1 && pinned.stderr.includes(join(cli.home, 'v1.36.1')), pinned.stderr)
 
   const spec = { defaults: { placement: 'single', nodeView: 'all' }, rules: { ingressClasses: ['public'] } }
   await host.create(resources.virtualclusterclasses, { metadata: { name: 'team' }, spec })

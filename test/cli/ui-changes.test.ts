@@ -69,7 +69,9 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
 
   before(async () => {
     cli = parts.use(new Tenantry())
-    await start(`up --nodes 1 --rules {"ingressClasses":["public*"]} --data-dir ${join(cli.home, 'data')}`)
+    await start(
+      `up --nodes 1 --kubernetes-dir ${cli.home} --rules {"ingressClasses":["public*"]} --data-dir ${join(cli.home, 'data')}`,
+    )
     connection = await loadKubeconfig({ path: join(cli.home, 'data/host.kubeconfig') })
     host = parts.adopt(new HttpsClient(connection), (client) => client.close())
     const defaults = { isolation: { quota: { pods: '4' } } }
@@ -358,6 +360,12 @@ describe('the dashboard with --allow-changes', { skip: skipWithoutBrowser }, () 
     assert.match(await send('create', { ...onHost, name: 'a', set: 'x' }), /^400 .*unknown field/)
     assert.match(await send('create', { ...onHost, name: 'a', ttl: 'x'.repeat(5000) }), /^400 .*at most/)
     assert.match(await send('create', { ...onHost, name: 'a', kubernetesVersion: 'v1.20' }), /a release from v1\.31/)
+    assert.match(
+      await send('create', { ...onHost, name: 'pinned', kubernetesVersion: '1.36' }),
+      /^422 .*v1\.36\.\d+ has no executable/,
+    )
+    assert.deepEqual((await getCluster('pinned')).spec.kubernetes, { version: 'v1.36' })
+    assert.match(await send('delete', await refer('pinned')), /^200 /)
     assert.match(await send('extend', { ...shop, duration: 'never' }), /^400 .*duration is/)
     assert.match(await send('constructor', {}), /^404 /)
 

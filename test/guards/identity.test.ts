@@ -36,6 +36,8 @@ for (const engine of ENGINES)
         at,
       )
       await world.runs(world.other, 'theirs')
+      // A tenant sees the nodes of its pods.
+      await world.runs(world.tenant, 'ours')
     })
     after(async () => {
       for (const client of clients) await client.close()
@@ -72,6 +74,15 @@ for (const engine of ENGINES)
             move(client(own(), { actAs: { name, groups } })),
             /^422 .*spec\.clusterIPs?.*may not change once set/,
           ))
+        test(`by impersonation, for a mirrored node: ${name}`, async () => {
+          const [{ metadata }] = (await world.tenant.client.list(resources.nodes)).items
+          const body = { status: { addresses: [{ type: 'InternalIP', address: '127.0.0.1' }] } }
+          const by = client(own(), { actAs: { name, groups } })
+          await world.assertRejected(
+            () => by.patch(resources.nodes, metadata.name, { type: 'merge', body }, { subresource: 'status' }),
+            /^403 .*status\.addresses is mirrored/,
+          )
+        })
         test(`by a certificate: ${name}`, async () => {
           const { request: text, key: clientKey } = requestOf({ commonName: name })
           const request = Buffer.from(text).toString('base64')

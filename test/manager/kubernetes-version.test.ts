@@ -45,7 +45,7 @@ suite('spec.kubernetes', () => {
     host = parts.use(await ManagedHost.start())
     const directory = host.path('programs')
     mkdirSync(join(directory, KUBERNETES_VERSION), { recursive: true })
-    const script = `#!/bin/sh\necho "$0" >> ${host.path('starts')}\necho "Error: this program is broken" >&2\nexit 1\n`
+    const script = `#!/bin/sh\necho "$0 $*" >> ${host.path('starts')}\necho "Error: this program is broken" >&2\nexit 1\n`
     for (const name of ['kube-apiserver', 'kube-controller-manager'])
       writeFileSync(join(directory, KUBERNETES_VERSION, name), script, { mode: 0o755 })
     const server = createServer((_, response) => void released.promise.then(() => response.writeHead(404).end()))
@@ -122,6 +122,17 @@ suite('spec.kubernetes', () => {
     assert.equal((await waitForCondition('broken', 'VersionApplied', 'StartFailed')).phase, 'Pending')
     await patch('broken', { spec: { kubernetes: null } })
     await host.phase('broken', 'Running')
+  })
+
+  test("a change of a class moves its cluster, and the class's feature gates reach kube-apiserver", async () => {
+    await host.client.create(resources.virtualclusterclasses, { metadata: { name: 'pinned' }, spec: {} })
+    await host.create('classed', { spec: { className: 'pinned' } })
+    await host.phase('classed', 'Running')
+    const defaults = { kubernetes: { version: KUBERNETES_VERSION, featureGates: { OfTheClass: true } } }
+    await host.client.patch(resources.virtualclusterclasses, 'pinned', { type: 'merge', body: { spec: { defaults } } })
+    await waitForCondition('classed', 'VersionApplied', 'RolledBack')
+    assert.match(readFileSync(host.path('starts'), 'utf8'), /kube-apiserver .*--feature-gates=OfTheClass=true/)
+    await host.client.delete(resources.virtualclusters, 'classed', at)
   })
 
   test('the previous server serves again when the next one fails, which only an annotation or the next manager tries again', async () => {

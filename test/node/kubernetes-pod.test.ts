@@ -135,6 +135,18 @@ test('kube-apiserver and kube-controller-manager run in the pod of a control pla
     )
   })
 
+  await t.test("a tenant's pod has port-forward", async () => {
+    let port: string | undefined
+    await tenant.watch(
+      `port-forward ${podName} :8080`,
+      (output) => (port ??= /127\.0\.0\.1:(\d+)/.exec(output)?.[1]) !== undefined,
+      async () => {
+        await eventually('the port is open', () => port)
+        assert.equal(await (await fetch(`http://127.0.0.1:${port}/hostname`)).text(), podName)
+      },
+    )
+  })
+
   await t.test('a restarted manager adopts all running containers', async () => {
     await node.killContainers('tenantry', 'manager')
     assert.deepEqual(getContainerIds(await checkCluster()), getContainerIds(pod))

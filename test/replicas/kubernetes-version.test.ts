@@ -104,4 +104,20 @@ test('a virtual cluster on kube-apiserver with two replicas', { skip }, async (t
     await tenant.create(resources.secrets, { metadata: { name: 'after' } }, where)
     for (const secret of ['before', 'after']) await waitForAuditEvent(secret)
   })
+
+  await t.test('the death of its replica under writes loses no acknowledged write', async () => {
+    await set.start(2)
+    await set.balanced(2)
+    const { replica } = (await host.get(name)).status
+    const [holder, survivor] = replica.includes(LEAVING) ? [LEAVING, STAYING] : [STAYING, LEAVING]
+    tenant = await set.connect(name, survivor)
+    await using writes = new Writes(tenant, 'failover')
+    await writes.waitForMore()
+    await end(set.replicas.get(holder)!.child, 'SIGKILL')
+    await set.balanced(1)
+    await writes.waitForMore()
+    await writes.check()
+    await assertUpstream(tenant)
+    await running(tenant, 3)
+  })
 })

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { after, before, suite, test, type TestContext } from 'node:test'
 import { checkedAuditPolicy } from '../../src/apiserver/audit/policy.ts'
+import { readAuthentication } from '../../src/apiserver/authn/oidc/config.ts'
 import { httpsServer } from '../../src/apiserver/dial/fixture.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -21,6 +22,7 @@ import { resources, type KubeObject, type Resource } from '../../src/index.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { assertRejected, at, pod, World } from '../guards/world.ts'
 import { eventually } from '../support/eventually.ts'
+import { issuerKey, startIssuer } from '../support/issuer.ts'
 import { KUBERNETES_VERSION, skipWithout, UPSTREAM_VERSIONS, findUpstream } from '../support/kubernetes.ts'
 import { createRawSender } from '../support/raw-request.ts'
 
@@ -246,6 +248,24 @@ for (const version of UPSTREAM_VERSIONS) {
       const viewer = connect({ token: issueGrantToken(cluster.adminCredentials.key, GRANT, Date.now()) })
       await eventually('the role is aggregated', () => viewer.list(resources.configmaps, at))
       await assertRejected(() => createMap('by-viewer', viewer), /^403 .*cannot create/)
+      cluster.setTokenGrants([])
+      await assertRejected(() => viewer.list(resources.configmaps, at), /^401 /)
+      cluster.setTokenGrants([GRANT])
+    })
+
+    test('kube-apiserver authorizes an OIDC user', async () => {
+      await using issuer = await startIssuer([issuerKey('first', 'ES256')], ALLOWED)
+      const jwt = {
+        issuer: { url: issuer.url, audiences: ['one'], certificateAuthority: issuer.ca },
+        claimMappings: { username: { claim: 'sub', prefix: 'oidc:' } },
+      }
+      const config = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration', jwt: [jwt] }
+      cluster.setAuthentication(readAuthentication(JSON.stringify(config)))
+      const jane = connect({
+        token: issuer.token({ iss: issuer.url, aud: 'one', sub: 'jane', exp: Date.now() / 1000 + 3600 }),
+      })
+      await assertRejected(() => jane.list(resources.configmaps, at), /^403 .*User "oidc:jane" cannot list/)
+      cluster.setAuthentication(undefined)
     })
 
     test('the own server serves exec and resource metrics, and discovery lists them', async () => {
@@ -431,7 +451,12 @@ for (const version of UPSTREAM_VERSIONS) {
   })
 
   test(`a Deployment of kube-apiserver ${version} runs on the host, with logs and a Service`, { skip }, async () => {
-    await using world = await World.start({ kubernetes: { version } }, { kubernetesDir: dirname(directory!) })
+    const isNewest = version === KUBERNETES_VERSION
+    const featureGates = isNewest ? { GenericWorkload: true } : {}
+    await using world = await World.start(
+      { kubernetes: { version, featureGates } },
+      { kubernetesDir: dirname(directory!), rules: { volumes: ['nfs'] } },
+    )
     const { client } = world.tenant
     const [metadata, labels] = [{ name: 'web' }, { app: 'web' }]
     const template = pod('web', { containers: [{ name: 'c', image: 'nginx' }] }, { labels })
@@ -451,6 +476,25 @@ for (const version of UPSTREAM_VERSIONS) {
     const name = (await client.list(resources.pods, at)).items[0]!.metadata.name!
     assert.equal((await world.getHostObject(resources.pods, name))['status'].phase, 'Running')
     assert.notEqual(await client.raw('GET', `/api/v1/namespaces/default/pods/${name}/log`), '')
+
+    // kube-controller-manager's binder is off, and Tenantry's takes its place.
+    const [size, modes] = [{ storage: '1Gi' }, { accessModes: ['ReadWriteMany'], storageClassName: 'manual' }]
+    const nfs = { server: 'files.example', path: '/exports' }
+    await client.create(resources.persistentvolumes, { metadata, spec: { ...modes, capacity: size, nfs } })
+    await client.create(
+      resources.persistentvolumeclaims,
+      { metadata, spec: { ...modes, resources: { requests: size } } },
+      at,
+    )
+    await eventually(
+      'the claim is bound',
+      async () => (await client.get(resources.persistentvolumeclaims, 'web', at)).status.phase === 'Bound',
+    )
+
+    if (!isNewest) return
+    const gated = await client.create(resources.pods, pod('gated', { schedulingGroup: { podGroupName: 'a' } }), at)
+    assert.deepEqual(gated['spec'].schedulingGroup, { podGroupName: 'a' })
+    assert.equal((await world.getHostObject(resources.pods, 'gated'))['spec'].schedulingGroup, undefined)
   })
 
   suite(`the start of kube-apiserver ${version}`, { skip }, () => {

@@ -47,13 +47,13 @@ export function signed(key: IssuerKey, claims: object, header: object = {}): str
   return `${text}.${sign(hash, Buffer.from(text), options).toString('base64url')}`
 }
 
-export async function startIssuer(keys: readonly IssuerKey[]): Promise<Issuer> {
+export async function startIssuer(keys: readonly IssuerKey[], address = '127.0.0.1'): Promise<Issuer> {
   const now = Date.now()
   const authority = createCa({ commonName: 'issuer-ca', now })
   const { certificate, key } = issueCertificate(authority, {
     commonName: 'issuer',
     usage: 'server',
-    ips: ['127.0.0.1'],
+    ips: [address],
     dns: ['localhost'],
     now,
   })
@@ -78,9 +78,9 @@ export async function startIssuer(keys: readonly IssuerKey[]): Promise<Issuer> {
       response.end(document?.(request.headers.authorization))
     }
   })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  await new Promise<void>((resolve) => server.listen(0, address, resolve))
   const issuer = {
-    url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: `https://${address}:${(server.address() as AddressInfo).port}`,
     ca: authority.certificate,
     keys,
     documents,

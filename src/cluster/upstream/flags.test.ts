@@ -16,6 +16,24 @@ test('kube-apiserver gets a compaction interval that is not 0 and never ends', (
   assert.ok(Number(hours) > 10 * 365 * 24)
 })
 
+test('kube-controller-manager runs no controller that decides about nodes, or holds a private key', () => {
+  const controllers = buildControllerManagerFlags(OPTIONS)
+    .find((flag) => flag.startsWith('--controllers='))
+    .split(/[=,]/)
+  for (const name of [
+    'node-ipam',
+    'node-lifecycle',
+    'pod-garbage-collector',
+    'ttl',
+    'persistentvolume-attach-detach',
+    'persistentvolume-binder',
+    'persistentvolume-expander',
+    'certificatesigningrequest-signing',
+    'serviceaccount-token',
+  ])
+    assert.ok(controllers.includes(`-${name}-controller`), name)
+})
+
 test('the name of a feature gate cannot set other gates', () => {
   for (const name of ['A=true,CBORServingAndStorage', 'kube:AllAlpha', '$(HOME)', ''])
     assert.throws(
