@@ -1,6 +1,6 @@
 /** The life of a virtual cluster on kube-apiserver, through the commands. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { after, before, suite, test } from 'node:test'
 import { ignoreNotFound } from '../../src/client/errors.ts'
@@ -115,8 +115,9 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
   before(async () => {
     host = parts.use(await ManagedHost.start())
     writeFileSync(host.path('host'), host.kubeconfig)
+    mkdirSync(host.path('backups'))
     const { child } = await cli.start(
-      `manager --kubeconfig ${host.path('host')} --data-dir ${host.path('data')} --kubernetes-dir ${dirname(programs!)} --memory-limit 4Gi`,
+      `manager --kubeconfig ${host.path('host')} --data-dir ${host.path('data')} --kubernetes-dir ${dirname(programs!)} --memory-limit 4Gi --backup-dir ${host.path('backups')}`,
     )
     parts.defer(async () => void (await end(child, 'SIGTERM')))
   })
