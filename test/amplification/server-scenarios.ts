@@ -34,6 +34,8 @@ async function listen(trial: Trial, respond?) {
 const buildService = (name, port) =>
   build('v1', 'Service', { spec: { type: 'ExternalName', externalName: ADDRESS, ports: [{ port }] } }, { name })
 
+const encodeJson = (value) => value && Buffer.from(JSON.stringify(value))
+
 /** Each APIService refers to the documents of its server. */
 const GROUPS = times(64, (n) => `g${n}.example.com`)
 
@@ -49,7 +51,8 @@ const aggregating = (name, scale, parts, find, paths): Scenario => ({
     const bodies = new Map()
     const { port } = await listen(trial, ({ url }, response) => {
       const kind = url.replace(/g\d+/, 'g0')
-      if (!bodies.has(kind)) bodies.set(kind, JSON.stringify(find(kind, grown)))
+      // Encoding megabytes for each response would make the manager's probes time out.
+      if (!bodies.has(kind)) bodies.set(kind, encodeJson(find(kind, grown)))
       const body = bodies.get(kind) ?? (url.endsWith('/v1') ? '{}' : undefined)
       response.writeHead(body ? 200 : 404, { 'content-type': url === '/apis' ? AGGREGATED : 'application/json' })
       response.end(body)
