@@ -216,6 +216,13 @@ test('application traffic wakes a virtual cluster on a real node', { skip }, asy
       return (await Promise.race([probes, delay(5000, [''], { ref: false })])).every((one) => one === '200 ')
     })
 
+  /** A request that reaches a pod directly is not seen, so one request may not be enough. */
+  const resetIdleTime = () =>
+    eventually(
+      'the activator has left',
+      async () => (await send(ingress, 'shop')) === '200 shop' && listSlices('shop').length === 0,
+    )
+
   await t.test('health checks, crawlers and the pod of another tenant wake nothing', async () => {
     await waitForSleep('shop')
     for (const port of [ingress, nodePort, balancer]) {
@@ -269,8 +276,7 @@ test('application traffic wakes a virtual cluster on a real node', { skip }, asy
 
   await t.test("beside the pods, the activator forwards the cluster's own pods, and no other tenant", async () => {
     await setIdleTime('shop', '60s')
-    await waitForResponse('shop')
-    await waitForSlices('shop', 0)
+    await resetIdleTime()
     await waitForSlices('shop', 3)
     const [slice] = listSlices('shop')
     const [own, foreign] = await Promise.all(['shop', 'other'].map((name) => curl(listOf(pods, name)[0], slice)))
@@ -306,8 +312,7 @@ test('application traffic wakes a virtual cluster on a real node', { skip }, asy
     })
   const STEPS = {
     'while the slices join the pods': async () => {
-      await waitForResponse('shop')
-      await waitForSlices('shop', 0)
+      await resetIdleTime()
       await waitForEvent(slices, () => listSlices('shop').length > 0)
     },
     'while the pods terminate': () => waitForEvent(clusters, () => getStatus('shop').phase !== 'Running'),
