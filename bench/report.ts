@@ -1,5 +1,6 @@
 /** Shared benchmark helpers: percentiles, waiting, and printing results. */
 import { appendFileSync, readFileSync } from 'node:fs'
+import { getCostRatio, getCostRatios, getMedian, passesControl, type Comparison } from './figure.ts'
 
 /** Node never exits with this code by itself, so `all.ts` can tell a missed goal from a crash. */
 export const MISSED_GOAL_EXIT_CODE = 2
@@ -26,6 +27,22 @@ export function publish(figure: Figure): void {
   report(reference === undefined ? figure : { comparison: `against ${format(reference)} ${unit}`, ...figure })
   const file = process.env['BENCH_FIGURES']
   if (file !== undefined) appendFileSync(file, `${JSON.stringify({ name, value, unit, reference })}\n`)
+}
+
+/** Reports the cost ratio of the rounds of `interleave`, and hands them to `all.ts` for the benchmark page. */
+export function compare(comparison: Comparison): void {
+  const { name, unit, values, references, goal } = comparison
+  const medians = `${format(getMedian(values))} against ${format(getMedian(references))} ${unit}`
+  const verdict = passesControl(comparison) ? '' : '; CONTROL FAILED'
+  report({
+    name,
+    value: getCostRatio(comparison),
+    unit: 'cost ratio',
+    ...(goal !== undefined && { goal: { sign: '<=', value: goal } }),
+    comparison: `${medians}; rounds ${getCostRatios(comparison).map(format).join(', ')}${verdict}`,
+  })
+  const file = process.env['BENCH_FIGURES']
+  if (file !== undefined) appendFileSync(file, `${JSON.stringify(comparison)}\n`)
 }
 
 /** Prints a result. After a missed goal the benchmark continues, and exits with {@link MISSED_GOAL_EXIT_CODE}. */
