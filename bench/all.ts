@@ -1,27 +1,26 @@
 /**
  * Runs the benchmarks of docs/reference/benchmarks.md, each in a process of its own, and writes that page. It needs an idle
- * machine, the prerequisites of a real node, and about an hour.
+ * machine, the prerequisites of a real node, and about three hours.
  *
- * The figures are saved in figures.json after each section. An interrupted run continues, unless the sources or the machine
- * have changed. A missed goal stops nothing, but the run fails at its end.
+ * All sections run once, and then those with ratios run again. The figures are saved in figures.json after each section, and
+ * an interrupted run continues, unless the sources or the machine have changed. A run whose control fails is not saved.
+ * Neither that nor a missed goal stops the other sections, but the program fails at its end.
  *
- * Usage: node bench/all.ts [--again] [SECTION …]     --again discards the saved figures
+ * Usage: node bench/all.ts [--again] [SECTION …]     --again discards the saved figures of the sections
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { renderPage, type Run } from './page/render.ts'
+import type { Figure } from './figure.ts'
+import { findFaults, isComplete, type Origin, type SectionRecord } from './page/record.ts'
+import { renderPage } from './page/render.ts'
 import { formatCommand, SECTIONS, type Section } from './page/sections.ts'
-import { MISSED_GOAL_EXIT_CODE, type Figure } from './report.ts'
+import { MISSED_GOAL_EXIT_CODE } from './report.ts'
 
-interface SavedRun extends Run {
-  /** The Git tree of `src`. */
-  readonly sources: string
-  /** The commands that missed a goal. */
-  readonly missed?: readonly string[]
-}
+/** Two runs, and one more in place of a rejected one. */
+const PASSES = 3
 
 const { values: flags, positionals: titles } = parseArgs({
   allowPositionals: true,
@@ -33,44 +32,63 @@ const figuresFile = join(import.meta.dirname, 'figures.json')
 const program = join(root, '.tests/program/bin/tenantry.js')
 const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
 
-function measure({ commands }: Section): { figures: Figure[]; missed: string[] } {
+/** Returns nothing if a command crashed or its figures cannot be trusted. */
+function measure({ commands }: Section): { figures: Figure[]; missed: string[] } | undefined {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'tenantry-figures-'))
   const file = join(directory.path, 'figures')
+  const figures: Figure[] = []
   const missed: string[] = []
   for (const command of commands) {
     process.stdout.write(`\n${formatCommand(command)}\n`)
+    writeFileSync(file, '')
     const { status, signal } = spawnSync(process.execPath, command.split(' '), {
       cwd: root,
       stdio: 'inherit',
       env: { ...process.env, BENCH_FIGURES: file, TENANTRY_PROGRAM: program },
     })
+    const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)
+    const own = lines.map((line) => JSON.parse(line) as Figure)
+    const hasEnded = status === 0 || status === MISSED_GOAL_EXIT_CODE
+    const faults = hasEnded ? findFaults(own) : [`it ended with ${signal ?? status}`]
+    for (const fault of faults) process.stderr.write(`the run of ${formatCommand(command)} is rejected: ${fault}\n`)
+    if (faults.length > 0) return undefined
+    figures.push(...own)
     if (status === MISSED_GOAL_EXIT_CODE) missed.push(formatCommand(command))
-    else if (status !== 0) throw new Error(`${formatCommand(command)} ended with ${signal ?? status}`)
   }
-  const lines = readFileSync(file, 'utf8').trim().split('\n')
-  return { figures: lines.map((line) => JSON.parse(line) as Figure), missed }
+  return { figures, missed }
 }
 
+const unknown = titles.find((title) => !SECTIONS.some((section) => section.title === title))
+if (unknown !== undefined) throw new Error(`no section has the title "${unknown}"; see bench/page/sections.ts`)
 if (git('status', '--porcelain', 'src') !== '') throw new Error('src has uncommitted changes; commit them first')
 execFileSync(process.execPath, [join(root, 'scripts/tested.ts')])
-const fresh: SavedRun = {
+const origin: Origin = {
   commit: git('rev-parse', '--short', 'HEAD'),
   sources: git('rev-parse', 'HEAD:src'),
   machine: `${cpus().length} cores (${cpus()[0]!.model}) with ${Math.round(totalmem() / 2 ** 30)} GiB and Node ${process.versions.node}`,
-  figures: {},
 }
-const saved = JSON.parse(readFileSync(figuresFile, 'utf8')) as SavedRun
-let run = !flags.again && saved.sources === fresh.sources && saved.machine === fresh.machine ? saved : fresh
+const sections = SECTIONS.filter(({ title }) => titles.length === 0 || titles.includes(title))
+const records = JSON.parse(readFileSync(figuresFile, 'utf8')) as Record<string, SectionRecord>
+const isCurrent = ({ sources, machine }: Origin): boolean => sources === origin.sources && machine === origin.machine
+const current = new Map(Object.entries(records).filter(([, record]) => !flags.again && isCurrent(record)))
+const isDone = ({ title }: Section): boolean => current.has(title) && isComplete(current.get(title)!)
 
-for (const section of SECTIONS) {
-  if (section.title in run.figures || (titles.length > 0 && !titles.includes(section.title))) continue
-  const { figures, missed } = measure(section)
-  run = { ...run, figures: { ...run.figures, [section.title]: figures }, missed: [...(run.missed ?? []), ...missed] }
-  writeFileSync(figuresFile, `${JSON.stringify(run, undefined, 2)}\n`)
+for (let pass = 0; pass < PASSES; pass++) {
+  for (const section of sections.filter((one) => !isDone(one))) {
+    const run = measure(section)
+    if (run === undefined) continue
+    const record = { ...origin, runs: [...(current.get(section.title)?.runs ?? []), run.figures], missed: run.missed }
+    current.set(section.title, record)
+    records[section.title] = record
+    writeFileSync(figuresFile, `${JSON.stringify(records, undefined, 2)}\n`)
+    writeFileSync(join(root, 'docs/reference/benchmarks.md'), renderPage(records))
+  }
 }
-if (SECTIONS.every(({ title }) => title in run.figures))
-  writeFileSync(join(root, 'docs/reference/benchmarks.md'), renderPage(run))
-for (const command of run.missed ?? []) {
+for (const command of sections.flatMap(({ title }) => current.get(title)?.missed ?? [])) {
   process.stderr.write(`${command} missed a goal\n`)
   process.exitCode = MISSED_GOAL_EXIT_CODE
+}
+for (const { title } of sections.filter((one) => !isDone(one))) {
+  process.stderr.write(`the section "${title}" has too few accepted runs; run bench/all.ts again on an idle machine\n`)
+  process.exitCode = 1
 }

@@ -6,14 +6,14 @@
  */
 import { spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { buildQuery } from '../src/dns/message-fixture.ts'
 import { createCluster } from '../src/index.ts'
 import { findCoreDns, startCoreDns } from '../test/support/coredns.ts'
 import { fill, names } from './dns/cluster.ts'
-import { format, pause, publish, readRss } from './report.ts'
+import { compare, compareWithItself, pause, readCpuMs } from './report.ts'
+import { interleave } from './rounds.ts'
 
 const COUNT = Number(process.argv[2] ?? 100_000)
 /** Warm-up queries, which fill caches and let the JIT compiler finish. */
@@ -29,21 +29,8 @@ const queries = Array.from({ length: 1000 }, (_, i) => names(i))
   .flat()
   .flatMap((name) => ['A', 'AAAA'].map((type) => buildQuery(name, type)))
 
-interface Load {
-  /** Per second of CPU time. */
-  readonly answers: number
-  readonly memory: number
-}
-
-/** Returns a process's CPU time in milliseconds. */
-function cpuOf(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /s, '').split(' ')
-  // Clock ticks, at 100 per second.
-  return 10 * (Number(fields[11]) + Number(fields[12]))
-}
-
-/** Sends queries as fast as responses arrive. */
-async function load(port: number, pid: number): Promise<Load> {
+/** Sends queries as fast as responses arrive, and returns the responses per second of the server's CPU time. */
+async function load(port: number, pid: number): Promise<number> {
   let [answers, next, isOver] = [0, 0, false]
   const sockets = Array.from({ length: SOCKETS }, () => {
     const socket = createSocket('udp4')
@@ -70,18 +57,18 @@ async function load(port: number, pid: number): Promise<Load> {
   })
   const until = async (count: number): Promise<number> => {
     while (answers < count) await pause(20)
-    return cpuOf(pid)
+    return readCpuMs(pid)
   }
   const before = await until(WARM)
   const first = answers
   const used = (await until(WARM + COUNT)) - before
-  const load = { answers: (1000 * (answers - first)) / used, memory: readRss(pid) }
+  const rate = (1000 * (answers - first)) / used
   isOver = true
   for (const close of sockets) close()
-  return load
+  return rate
 }
 
-async function ours(): Promise<Load> {
+async function measureOwn(): Promise<number> {
   const prof = process.env['PROF']
   const flags = prof === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${prof}`]
   const child = spawn(process.execPath, [...flags, join(import.meta.dirname, 'dns/server.ts')], {
@@ -95,22 +82,18 @@ async function ours(): Promise<Load> {
   return result
 }
 
-async function theirs(): Promise<Load | undefined> {
-  if (findCoreDns() === undefined) return undefined
+async function measureCoreDns(): Promise<number> {
   await using cluster = await createCluster({ controllers: 'none', nodes: 0 })
   await fill(cluster.client)
   await using coredns = await startCoreDns({ kubeconfig: cluster.kubeconfig, resolver: '127.0.0.1:9' })
   return await load(coredns.port, coredns.pid)
 }
 
-const own = await ours()
-const other = await theirs()
-publish({
-  name: 'Responses per CPU second, for Services, endpoints and unknown names',
-  value: own.answers,
-  unit: '/s',
-  ...(other !== undefined && {
-    reference: other.answers,
-    comparison: `CoreDNS ${format(other.answers)} /s, ${format(other.memory)} MiB`,
-  }),
+if (findCoreDns() === undefined) throw new Error('CoreDNS is missing; run "node scripts/kubernetes.ts"')
+const { references, values, control } = await interleave({
+  references: measureCoreDns,
+  values: measureOwn,
+  control: measureCoreDns,
 })
+compare({ name: 'Responses per CPU second, for Services, endpoints and unknown names', unit: '/s', values, references })
+compareWithItself('CoreDNS', '/s', control, references)

@@ -4,7 +4,7 @@
  *
  *     node bench/fork.ts [OBJECTS …]
  */
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../src/client/contract.ts'
 import { HttpsClient } from '../src/client/https.ts'
@@ -12,7 +12,9 @@ import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { resources } from '../src/client/resources.ts'
 import { waitFor } from '../src/operations/virtual-clusters.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
-import { format, publish } from './report.ts'
+import { getMedian } from './figure.ts'
+import { compare, compareWithItself, format, publish } from './report.ts'
+import { interleave } from './rounds.ts'
 
 const GOALS_MS = new Map([
   [1000, 300],
@@ -59,6 +61,15 @@ async function createFork(name: string): Promise<void> {
   )
 }
 
+async function measureRestore(): Promise<number> {
+  const file = join(cli.home, 'source.backup')
+  rmSync(file, { force: true })
+  return measure('restored', async () => {
+    await run(`backup source -o ${file}`)
+    await run(`restore ${file} --as restored`)
+  })
+}
+
 try {
   await run('create source')
   let count = 0
@@ -69,27 +80,18 @@ try {
         await client.create(resources.configmaps, { metadata: { name: `c-${count++}` }, data }, inDefault)
     }
     await withTenant('source', (client) => Promise.all(Array.from({ length: WRITERS }, () => fill(client))))
-    const objectMs = await measure('by-object', () => createFork('by-object'))
-    const commandMs = await measure('by-command', () => run('fork source by-command'))
-    const file = join(cli.home, `${objects}.backup`)
-    const restoreMs = await measure('restored', async () => {
-      await run(`backup source -o ${file}`)
-      await run(`restore ${file} --as restored`)
+    const { byObject, references, values, control } = await interleave({
+      byObject: () => measure('by-object', () => createFork('by-object')),
+      references: measureRestore,
+      values: () => measure('by-command', () => run('fork source by-command')),
+      control: measureRestore,
     })
     const goalMs = GOALS_MS.get(objects)
     const goal = goalMs !== undefined && { goal: { sign: '<=', value: goalMs } as const }
-    publish({
-      name: `${format(objects)} objects, with spec.from`,
-      value: objectMs,
-      unit: 'ms',
-      ...goal,
-    })
-    publish({
-      name: `${format(objects)} objects, with the command`,
-      value: commandMs,
-      unit: 'ms',
-      reference: restoreMs,
-    })
+    const size = `${format(objects)} objects`
+    publish({ name: `${size}, with spec.from`, value: getMedian(byObject), unit: 'ms', ...goal })
+    compare({ name: `${size}, with the command`, unit: 'ms', values, references })
+    compareWithItself(`the restore of ${size}`, 'ms', control, references)
   }
 } finally {
   await host.close()

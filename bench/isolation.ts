@@ -18,7 +18,7 @@ import { adminKubeconfig, startManager, tenantryOn } from '../test/support/node/
 import { startNode, type RealNode } from '../test/support/node/node.ts'
 import { findTool } from '../test/support/node/requirements.ts'
 import { PodTarget, waitForServiceAccount } from './pod-target.ts'
-import { cpuSince, pause, percentile, publish, report } from './report.ts'
+import { compare, compareWithItself, cpuSince, pause, percentile, publish, report } from './report.ts'
 
 /** The number of rounds per profile. The first rounds are warm-up and are not counted. */
 const ROUNDS = 8
@@ -153,32 +153,33 @@ await startManager(node, ['--sandbox-class', 'gvisor'])
 
 using tenants = new DisposableStack()
 const host = tenants.use(new Tenant(node.kubeconfig))
-const places = new Map<Profile | 'host', Tenant>([['host', host]])
+const places = new Map<Profile | 'host' | 'control', Tenant>([['host', host]])
 for (const profile of Object.keys(PROFILES) as Profile[]) {
   await tenantryOn(node, 'create', profile, '--set', `isolation.profile=${profile}`)
   places.set(profile, tenants.use(new Tenant(await adminKubeconfig(node, profile))))
 }
+places.set('control', host)
 const starts = new Map([...places.keys()].map((name) => [name, [] as number[]]))
 for (const { client } of places.values()) await waitForServiceAccount(client)
 for (let round = 0; round < ROUNDS; round++) {
   const order = [...places]
   // Alternate the order, so that no target always runs after the same other target.
   for (const [name, place] of round % 2 === 0 ? order : order.toReversed()) {
-    const took = await place.start(`start-${round}`)
-    await place.end(`start-${round}`)
+    const took = await place.start(`${name}-${round}`)
+    await place.end(`${name}-${round}`)
     if (round >= WARM) starts.get(name)!.push(took)
   }
 }
 
 const profiles = Object.entries(PROFILES) as [Profile, (typeof PROFILES)[Profile]][]
 for (const [profile, { runtime }] of profiles)
-  publish({
-    name: `${profile} (${runtime}): pod creation to Ready, median`,
-    value: median(starts.get(profile)!),
+  compare({
+    name: `${profile} (${runtime}): pod creation to Ready`,
     unit: 'ms',
-    reference: median(starts.get('host')!),
-    comparison: `p90 ${percentile(starts.get(profile)!, 0.9).toFixed(0)} ms; directly on the host p50 ${median(starts.get('host')!).toFixed(0)} ms`,
+    values: starts.get(profile)!,
+    references: starts.get('host')!,
   })
+compareWithItself('a pod on the host', 'ms', starts.get('control')!, starts.get('host')!)
 for (const [profile] of profiles) for (let i = 0; i < KEPT; i++) await places.get(profile)!.start(`kept-${i}`)
 await pause(SETTLED)
 for (const [profile] of profiles)

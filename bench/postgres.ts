@@ -3,7 +3,7 @@
  * server is a local PostgreSQL with default settings, reached over loopback without TLS. A tenth of the values are
  * Secrets, which the PostgreSQL store encrypts.
  *
- * Usage: node bench/postgres.ts [--rounds 5] [--seconds 3]
+ * Usage: node bench/postgres.ts [--seconds 1]
  */
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -15,11 +15,13 @@ import { durableStore } from '../src/store/durable.ts'
 import { PostgresBackend } from '../src/store/postgres.ts'
 import { sqliteStore } from '../src/store/sqlite.ts'
 import { PostgresServer } from '../test/support/postgres.ts'
-import { percentile, publish, report } from './report.ts'
+import { compare, compareWithItself } from './report.ts'
+import { interleave } from './rounds.ts'
 
 const { values: flags } = parseArgs({
-  options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '3' } },
+  options: { seconds: { type: 'string', default: '1' } },
 })
+const ROUNDS = 7
 const KEYSPACES = 100
 const KEYS_PER_WRITER = 100
 const VALUE_BYTES = 1500
@@ -64,20 +66,10 @@ const postgres = await openRanges(
 )
 
 for (const writers of [64, 1]) {
-  const rounds: { readonly sqlite: number; readonly postgres: number }[] = []
-  for (let round = 0; round < Number(flags.rounds); round++)
-    rounds.push({ sqlite: await measureRate(sqlite, writers), postgres: await measureRate(postgres, writers) })
-  const median = (of: (round: (typeof rounds)[number]) => number): number => percentile(rounds.map(of), 0.5)
-  publish({
-    name: `Writes with ${writers} ${writers === 1 ? 'writer' : 'writers'}`,
-    value: median((round) => round.postgres),
-    unit: '/s',
-    reference: median((round) => round.sqlite),
-  })
-  report({
-    name: 'the same, relative to SQLite in each round',
-    value: median((round) => round.postgres / round.sqlite),
-    unit: 'ratio',
-    ...(writers === 64 && { goal: { sign: '>=', value: 0.5 } }),
-  })
+  const onSqlite = (): Promise<number> => measureRate(sqlite, writers)
+  const cases = { references: onSqlite, rates: () => measureRate(postgres, writers), control: onSqlite }
+  const { references, rates, control } = await interleave(cases, ROUNDS)
+  const load = `${writers} ${writers === 1 ? 'writer' : 'writers'}`
+  compare({ name: `Writes with ${load}`, unit: '/s', values: rates, references, ...(writers === 64 && { goal: 2 }) })
+  compareWithItself(`SQLite with ${load}`, '/s', control, references)
 }

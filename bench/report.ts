@@ -1,6 +1,6 @@
 /** Shared benchmark helpers: percentiles, waiting, and printing results. */
 import { appendFileSync, readFileSync } from 'node:fs'
-import { getCostRatio, getCostRatios, getMedian, passesControl, type Comparison } from './figure.ts'
+import { getCostRatio, getCostRatios, getMedian, passesControl, type Comparison, type Figure } from './figure.ts'
 
 /** Node never exits with this code by itself, so `all.ts` can tell a missed goal from a crash. */
 export const MISSED_GOAL_EXIT_CODE = 2
@@ -15,18 +15,10 @@ export interface Result {
   readonly comparison?: string
 }
 
-/** A row of the benchmark page. */
-export interface Figure extends Result {
-  /** The same measurement of what Tenantry is compared with. */
-  readonly reference?: number
-}
-
-/** Reports a figure, and hands it to `all.ts` for the benchmark page. */
-export function publish(figure: Figure): void {
-  const { name, value, unit, reference } = figure
-  report(reference === undefined ? figure : { comparison: `against ${format(reference)} ${unit}`, ...figure })
-  const file = process.env['BENCH_FIGURES']
-  if (file !== undefined) appendFileSync(file, `${JSON.stringify({ name, value, unit, reference })}\n`)
+/** Reports a figure without a reference, and hands it to `all.ts` for the benchmark page. */
+export function publish(result: Result): void {
+  report(result)
+  save({ name: result.name, unit: result.unit, values: [result.value] })
 }
 
 /** Reports the cost ratio of the rounds of `interleave`, and hands them to `all.ts` for the benchmark page. */
@@ -41,8 +33,17 @@ export function compare(comparison: Comparison): void {
     ...(goal !== undefined && { goal: { sign: '<=', value: goal } }),
     comparison: `${medians}; rounds ${getCostRatios(comparison).map(format).join(', ')}${verdict}`,
   })
+  save(comparison)
+}
+
+/** Reports a control: a case that ran twice in each round must agree with itself. */
+export function compareWithItself(what: string, unit: string, values: number[], references: number[]): void {
+  compare({ name: `Control: ${what}, against itself`, unit, values, references, control: { min: 0.85, max: 1 / 0.85 } })
+}
+
+function save(figure: Figure): void {
   const file = process.env['BENCH_FIGURES']
-  if (file !== undefined) appendFileSync(file, `${JSON.stringify(comparison)}\n`)
+  if (file !== undefined) appendFileSync(file, `${JSON.stringify(figure)}\n`)
 }
 
 /** Prints a result. After a missed goal the benchmark continues, and exits with {@link MISSED_GOAL_EXIT_CODE}. */

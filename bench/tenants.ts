@@ -80,7 +80,7 @@ async function many(before: number): Promise<void> {
     unit: 'ms',
   })
   const filled = await settledRss()
-  publish({
+  report({
     name: `Resident memory for each of ${format(COUNT)} unused clusters`,
     value: (filled - before) / COUNT,
     unit: 'MiB',
@@ -109,7 +109,7 @@ async function many(before: number): Promise<void> {
   const cpu = process.cpuUsage()
   await useAll(host, COUNT)
   report({ name: 'CPU time for the first use of each, over TLS', value: cpuSince(cpu) / COUNT, unit: 'ms' })
-  publish({
+  report({
     name: 'The same after a request to each',
     value: ((await settledRss()) - before) / COUNT,
     unit: 'MiB',

@@ -1,20 +1,21 @@
 /**
  * Compares a virtual cluster that has `spec.kubernetes.version` with the same kube-apiserver on etcd. Each round starts
- * both afresh, one after the other and in alternating order. A goal applies to the median of the rounds' ratios.
+ * both afresh, and the reference twice.
  *
  * The objects are ConfigMaps and PodTemplates. A pod would also measure the syncer and the host, which the reference lacks.
  *
- * Usage: node bench/upstream.ts [--rounds 3] [--scale 1]
+ * Usage: node bench/upstream.ts [--scale 1]
  */
 import { parseArgs } from 'node:util'
 import { eventually } from '../test/support/eventually.ts'
-import { format, pause, percentile, publish, readCpuMs, readRss, report, type Result } from './report.ts'
+import { compare, compareWithItself, format, pause, readCpuMs, readRss } from './report.ts'
+import { interleave } from './rounds.ts'
 import { Client } from './server/client.ts'
 import { pod, rateOf } from './server/work.ts'
 import { startOnEtcd, startOnTenantry, type ControlPlane } from './upstream/servers.ts'
 
 const { values } = parseArgs({
-  options: { rounds: { type: 'string', default: '3' }, scale: { type: 'string', default: '1' } },
+  options: { scale: { type: 'string', default: '1' } },
 })
 const scale = (count: number): number => Math.ceil(count * Number(values.scale))
 const OBJECTS = scale(1000)
@@ -26,11 +27,8 @@ const IDLE_CPU_MS = 150
 const MAX_SETTLE_SECONDS = 10
 const DEFAULT_NAMESPACE = '/api/v1/namespaces/default'
 
-const GOALS = {
-  '/s': { sign: '>=', value: 0.8 },
-  MiB: { sign: '<=', value: 1.3 },
-  ms: { sign: '<=', value: 1.5 },
-} as const satisfies Record<string, Result['goal']>
+/** Cost ratios, by the unit of the measurement. */
+const GOALS = { '/s': 1 / 0.8, MiB: 1.3, ms: 1.5 } as const
 
 interface Measurement {
   readonly name: string
@@ -58,7 +56,8 @@ function buildRequests({ kind, buildFields }: (typeof KINDS)[number], namespace:
   }
 }
 
-async function measure(start: () => Promise<ControlPlane>): Promise<Measurement[]> {
+async function measure(title: string, start: () => Promise<ControlPlane>): Promise<Measurement[]> {
+  process.stderr.write(`kube-apiserver on ${title}\n`)
   await using plane = await start()
   using parts = new DisposableStack()
   const client = parts.adopt(new Client(plane.kubeconfig), (one) => one.close())
@@ -107,25 +106,12 @@ async function measure(start: () => Promise<ControlPlane>): Promise<Measurement[
   ]
 }
 
-const subject = { title: 'Tenantry', start: startOnTenantry, rounds: [] as Measurement[][] }
-const reference = { title: 'etcd', start: startOnEtcd, rounds: [] as Measurement[][] }
-for (let round = 1; round <= Number(values.rounds); round++) {
-  for (const side of round % 2 === 1 ? [reference, subject] : [subject, reference]) {
-    process.stderr.write(`round ${round}, kube-apiserver on ${side.title}\n`)
-    side.rounds.push(await measure(side.start))
-  }
-}
-
-for (const [row, { name, unit }] of subject.rounds[0]!.entries()) {
-  const read = ({ rounds }: typeof subject): number[] => rounds.map((round) => round[row]!.value)
-  const [own, other] = [read(subject), read(reference)]
-  const ratios = own.map((value, round) => value / other[round]!)
-  publish({ name, value: percentile(own, 0.5), unit, reference: percentile(other, 0.5) })
-  report({
-    name: `${name}: Tenantry / etcd`,
-    value: percentile(ratios, 0.5),
-    unit: 'ratio',
-    goal: GOALS[unit],
-    comparison: `from ${format(Math.min(...ratios))} to ${format(Math.max(...ratios))}`,
-  })
-}
+const { reference, subject, control } = await interleave({
+  reference: () => measure('etcd', startOnEtcd),
+  subject: () => measure('Tenantry', startOnTenantry),
+  control: () => measure('etcd', startOnEtcd),
+})
+const read = (rounds: readonly Measurement[][], row: number): number[] => rounds.map((round) => round[row]!.value)
+for (const [row, { name, unit }] of subject[0]!.entries())
+  compare({ name, unit, values: read(subject, row), references: read(reference, row), goal: GOALS[unit] })
+compareWithItself('ConfigMap creates on etcd', '/s', read(control, 0), read(reference, 0))

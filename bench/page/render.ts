@@ -1,54 +1,74 @@
-/** Renders docs/reference/benchmarks.md from the figures of one run. */
-import { format, type Figure } from '../report.ts'
+/** Renders docs/reference/benchmarks.md from the recorded figures. */
+import { getCostRatio, getCostRatios, getMedian, isComparison, type Comparison, type Figure } from '../figure.ts'
+import { format } from '../report.ts'
+import { isComplete, joinRuns, TOLERANCE, type Records, type SectionRecord } from './record.ts'
 import { formatCommand, SECTIONS, type Section } from './sections.ts'
 import { renderSizing } from './sizing.ts'
 
-export interface Run {
-  readonly commit: string
-  readonly machine: string
-  /** By the title of their section. */
-  readonly figures: Readonly<Record<string, readonly Figure[]>>
-}
+const TOLERANCE_TEXT = `${TOLERANCE * 100} %`
 
-/** Returns Tenantry's cost as a multiple of the reference's. The cost of a rate is its time per operation. */
-export function getCostRatio({ value, unit, reference }: Figure): number | undefined {
-  if (reference === undefined) return undefined
-  return unit === '/s' ? reference / value : value / reference
-}
-
-export function renderPage({ commit, machine, figures }: Run): string {
+export function renderPage(records: Records): string {
+  const complete = Object.values(records).filter(isComplete)
+  const machines = [...new Set(complete.map(({ machine }) => machine))].join(' or on ')
   const head = `# Benchmarks
 
-\`node bench/all.ts\` wrote this page from one run of commit ${commit} on ${machine}. The servers and the load share those cores.
-The store is SQLite with synced commits, unless a section names another.
+\`node bench/all.ts\` wrote this page on ${machines}. The servers and the load share those cores.
+The store is SQLite with synced commits, unless a section names another. Absolute times can differ by a factor of two between machines.
 
 **Every ratio is Tenantry's cost divided by the reference's, so lower is better.** For a rate, the cost is the time per operation: 0.25 means four times the rate.
-Rely on the ratios. Absolute times can differ by a factor of two between machines, and by a quarter between runs.
+Both sides take turns for at least three rounds, in each of two runs. A table gives the median and the range of the rounds' ratios, and only if the medians of the two runs agree within ${TOLERANCE_TEXT}.
+A run is discarded if a control fails, which is a ratio whose bounds are known in advance.
 `
-  const measured = SECTIONS.filter(({ title }) => title in figures)
-  const sections = measured.map((section) => renderSection(section, figures[section.title]!))
-  return [head, ...sections, renderSizing(Object.values(figures).flat())].join('\n')
+  const sections = SECTIONS.map((section) => renderSection(section, records[section.title]))
+  return [head, ...sections, renderSizing(complete.flatMap((one) => joinRuns(one).published))].join('\n')
 }
 
-function renderSection(section: Section, figures: readonly Figure[]): string {
-  const { title, method, reference, hasPlot } = section
-  const titles = reference === undefined ? ['Result'] : ['Tenantry', reference, 'Ratio']
+function renderSection(section: Section, record: SectionRecord | undefined): string {
+  const { title, method, hasPlot } = section
+  const commands = section.commands.map((command) => `\`${formatCommand(command)}\``).join(' and ')
+  if (record === undefined || !isComplete(record))
+    return `## ${title}\n\n${commands}. ${method}\n\nThis section has no confirmed figures.\n`
+  const { published, withheld } = joinRuns(record)
+  const comparisons = published.filter(isComparison)
+  return [
+    `## ${title}\n\n${commands} on commit ${record.commit}. ${method}\n`,
+    ...(published.length > 0 ? [renderTable(section, published)] : []),
+    ...(withheld.length > 0
+      ? [`Not published, because the runs differ by more than ${TOLERANCE_TEXT}: "${withheld.join('", "')}".\n`]
+      : []),
+    ...(hasPlot && comparisons.length > 0 ? [renderPlot(comparisons)] : []),
+  ].join('\n')
+}
+
+function renderTable({ reference = 'Reference' }: Section, figures: readonly Figure[]): string {
+  const hasGoals = figures.some((figure) => isComparison(figure) && figure.goal !== undefined)
+  const titles = figures.some(isComparison)
+    ? ['Tenantry', reference, 'Ratio', 'Range', ...(hasGoals ? ['Goal'] : [])]
+    : ['Result']
   const rows = figures.map((figure) => {
-    const amounts = [figure.value, figure.reference].map((one) =>
-      one === undefined ? '' : `${format(one)} ${figure.unit}`.trim(),
-    )
-    return [figure.name, ...[...amounts, getCostRatio(figure)?.toFixed(2) ?? ''].slice(0, titles.length)]
+    const cells = formatCells(figure)
+    return [figure.name, ...titles.map((_, column) => cells[column] ?? '')]
   })
   const [header, ...body] = [['Measure', ...titles], ...rows].map((cells) => `| ${cells.join(' | ')} |\n`)
-  const commands = section.commands.map((command) => `\`${formatCommand(command)}\``).join(' and ')
-  const table = `${header!}|---|${'---:|'.repeat(titles.length)}\n${body.join('')}`
-  return `## ${title}\n\n${commands}. ${method}\n\n${table}${hasPlot ? `\n${renderPlot(figures)}` : ''}`
+  return `${header!}|---|${'---:|'.repeat(titles.length)}\n${body.join('')}`
+}
+
+function formatCells(figure: Figure): string[] {
+  const formatAmount = (values: readonly number[]): string => `${format(getMedian(values))} ${figure.unit}`.trim()
+  if (!isComparison(figure)) return [formatAmount(figure.values)]
+  const [ratios, ratio, goal] = [getCostRatios(figure), getCostRatio(figure), figure.goal]
+  return [
+    formatAmount(figure.values),
+    formatAmount(figure.references),
+    ratio.toFixed(2),
+    `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
+    goal === undefined ? '' : `${goal.toFixed(2)}, ${ratio <= goal ? 'met' : 'missed'}`,
+  ]
 }
 
 /** Plots the ratios as bars, with a line at 1. */
-function renderPlot(all: readonly Figure[]): string {
-  const figures = all.filter(({ reference }) => reference !== undefined)
-  const ratios = figures.map((figure) => getCostRatio(figure)!)
+function renderPlot(figures: readonly Comparison[]): string {
+  const ratios = figures.map(getCostRatio)
   return `\`\`\`mermaid
 ---
 config: { xyChart: { width: 900, height: ${80 + 30 * figures.length} }, themeVariables: { xyChart: { plotColorPalette: "#326ce5, #888888" } } }

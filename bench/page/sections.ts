@@ -31,7 +31,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'kube-apiserver in a virtual cluster',
     commands: ['bench/upstream.ts'],
     method:
-      'A cluster with `spec.kubernetes.version` and the same kube-apiserver on etcd take turns, both with kube-controller-manager. A Node client sends\n16 requests at a time. Memory covers the three processes of each cluster, and not the manager. Each figure is the median of three starts.',
+      'A cluster with `spec.kubernetes.version` and the same kube-apiserver on etcd take turns, both with kube-controller-manager. A Node client sends\n16 requests at a time. Memory covers the three processes of each cluster, and not the manager.',
     reference: 'On etcd',
     hasPlot: true,
   },
@@ -66,13 +66,13 @@ export const SECTIONS: readonly Section[] = [
     title: 'Manager',
     commands: ['bench/manager.ts'],
     method:
-      'The manager runs in its own process, with 200 virtual clusters and 4,000 pods. Memory is resident memory, for each item. It includes\nwhat the process allocates once, so larger installations need less for each.',
+      'The manager runs in its own process, with 200 virtual clusters and 4,000 pods. Memory is resident memory, for each item. It includes\nwhat the process allocates once, so larger installations need less for each. Plan with these figures.',
   },
   {
     title: 'PostgreSQL store',
     commands: ['bench/postgres.ts'],
     method:
-      'PostgreSQL 15 is reached over loopback. The stores take turns in one process, with 100 keyspaces and values of 1,500 bytes. Each rate is\nthe median of five rounds.',
+      'PostgreSQL 15 is reached over loopback. The stores take turns in one process, with 100 keyspaces and values of 1,500 bytes.',
     reference: 'SQLite',
   },
   {

@@ -1,5 +1,6 @@
 /** Calculates the memory of managers from the figures of bench/manager.ts. */
-import { format, type Figure } from '../report.ts'
+import { getMedian, type Figure } from '../figure.ts'
+import { format } from '../report.ts'
 
 export const ITEMS = {
   cluster: 'Virtual cluster that was never used',
@@ -27,7 +28,7 @@ const INSTALLATIONS = [
 
 export function renderSizing(figures: readonly Figure[]): string {
   const read = (item: keyof typeof MEMORY_FIGURES): number =>
-    figures.find(({ name }) => name === MEMORY_FIGURES[item])!.value
+    getMedian(figures.find(({ name }) => name === MEMORY_FIGURES[item])!.values)
   const rows = INSTALLATIONS.map(({ clusters, replicas }) => {
     const pods = clusters * PODS_PER_CLUSTER
     const held = clusters / Math.max(1, replicas - 1)

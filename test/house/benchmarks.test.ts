@@ -3,7 +3,10 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { findDifferences } from '../../bench/guard/costs.ts'
-import { getCostRatio, renderPage } from '../../bench/page/render.ts'
+import { getCostRatio } from '../../bench/figure.ts'
+import { findFaults, isComplete, joinRuns } from '../../bench/page/record.ts'
+import { renderPage } from '../../bench/page/render.ts'
+import { interleave } from '../../bench/rounds.ts'
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 
@@ -11,9 +14,64 @@ test('the benchmark page shows the figures of the recorded run', () => {
   assert.equal(read('docs/reference/benchmarks.md'), renderPage(JSON.parse(read('bench/figures.json'))))
 })
 
+const createComparison = (values: number[], fields = {}) => ({
+  name: 'a',
+  unit: 'ms',
+  values,
+  references: values.map(() => 100),
+  ...fields,
+})
+const createRecord = (...runs) => ({ commit: 'abc', sources: 'def', machine: 'a machine', runs, missed: [] })
+
 test('getCostRatio is below 1 for a higher rate and for a shorter time', () => {
-  assert.equal(getCostRatio({ name: '', value: 400, reference: 100, unit: '/s' }), 0.25)
-  assert.equal(getCostRatio({ name: '', value: 100, reference: 400, unit: 'ms' }), 0.25)
+  assert.equal(getCostRatio(createComparison([400], { unit: '/s' })), 0.25)
+  assert.equal(getCostRatio(createComparison([25])), 0.25)
+})
+
+test('getCostRatio compares within each round, so that a machine that slows down does not change it', () => {
+  assert.equal(getCostRatio(createComparison([10, 40, 900], { references: [20, 80, 30] })), 0.5)
+})
+
+test('interleave runs the cases in turn for three rounds, and reverses every other round', async () => {
+  let turn = 0
+  const take = async () => turn++
+  assert.deepEqual(await interleave({ a: take, b: take }), { a: [0, 3, 4], b: [1, 2, 5] })
+})
+
+test('findFaults rejects a failed control, a missing control and fewer than three rounds', () => {
+  const control = { min: 0.9, max: 1.1 }
+  assert.deepEqual(findFaults([createComparison([50, 100, 105], { control }), createComparison([1, 2, 3])]), [])
+  assert.deepEqual(findFaults([{ name: 'a', unit: 'ms', values: [1] }]), [])
+  for (const value of [49, 120, NaN])
+    assert.match(findFaults([createComparison([value, value, 100], { control })]).join(), /the control "a" failed/)
+  assert.deepEqual(findFaults([createComparison([1, 2, 3])]), ['no ratio has a control'])
+  assert.match(findFaults([createComparison([100, 100], { control })]).join(), /at least 3 rounds/)
+})
+
+test('joinRuns withholds a ratio unless a second run confirms it within 15 %', () => {
+  const first = [createComparison([100, 100, 100])]
+  assert.equal(isComplete(createRecord(first)), false)
+  assert.deepEqual(joinRuns(createRecord(first)), { published: [], withheld: ['a'] })
+  assert.deepEqual(joinRuns(createRecord(first, [createComparison([116, 116, 100])])).withheld, ['a'])
+  assert.deepEqual(joinRuns(createRecord(first, [createComparison([114, 114, 300])])), {
+    published: [createComparison([100, 100, 100, 114, 114, 300])],
+    withheld: [],
+  })
+})
+
+test('renderPage gives the median, the range and the verdict of a ratio, and no figure of a withheld one', () => {
+  const createRun = (other: number) => [
+    createComparison([20, 30, 50], { goal: 0.25 }),
+    createComparison([other, other, other], { name: 'b' }),
+  ]
+  const page = renderPage({ ...JSON.parse(read('bench/figures.json')), DNS: createRecord(createRun(1), createRun(2)) })
+  assert.ok(page.includes('| a | 30 ms | 100 ms | 0.30 | 0.20 to 0.50 | 0.25, missed |\n\nNot published'))
+  assert.match(page, /differ by more than 15 %: "b"/)
+})
+
+test('every recorded run passes its controls', () => {
+  for (const [title, { runs }] of Object.entries(JSON.parse(read('bench/figures.json'))))
+    assert.deepEqual(runs.flatMap(findFaults), [], title)
 })
 
 test('report makes a benchmark fail after a missed goal, even if a later goal is met', () => {
