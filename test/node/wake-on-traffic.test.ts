@@ -186,12 +186,14 @@ test('application traffic wakes a virtual cluster on a real node', { skip }, asy
     const firstAt = responses[0].then(() => performance.now())
     let isAwake = false
     void firstAt.then(() => (isAwake = true))
+    // The activator returns after half of the idle time, which can be before the last request.
+    const departure = firstAt.then(() => waitForSlices(name, 0))
     while (responses.length < 200) {
       await (responses.length === 120 ? firstAt : delay(isAwake ? 50 : 20))
       responses.push(send(port, name))
     }
     assert.deepEqual(new Set(await Promise.all(responses)), new Set([`200 ${name}`]))
-    await waitForSlices(name, 0)
+    await departure
     return firstAt
   }
 
