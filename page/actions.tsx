@@ -68,6 +68,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
           <option value="">default</option>
           <option>packed</option>
           <option>dedicated</option>
+          <option>auto</option>
         </select>
       </label>
       <Field

@@ -23,6 +23,7 @@ import { ZONE_SHARE } from '../../src/dns/replication/receiver.ts'
 import { ZONES_MEMORY_SHARE } from '../../src/manager/networking/dns-pod/dns-pod.ts'
 import { DEFAULT_DNS_PORT_RANGE } from '../../src/manager/networking/dns-ports.ts'
 import { KUBELET_LIMITS } from '../../src/manager/pod-proxy/kubelet/kubelets.ts'
+import { AUTO_ENGINE } from '../../src/manager/lifecycle/auto-engine.ts'
 import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
 import { DEFAULT_STORE_LIMIT } from '../../src/manager/api/store-limit.ts'
 import { JOB_MEMORY_BYTES } from '../../src/cluster/jobs/contract.ts'
@@ -94,6 +95,16 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Stored data of a virtual cluster',
     `\`spec.storeLimit\`, by default ${DEFAULT_STORE_LIMIT}`,
     '403 for writes that add data',
+  ],
+  [
+    'Load of a packed virtual cluster with `spec.engine: auto`',
+    `Work that runs or waits for ${AUTO_ENGINE.busyShare * 100} % of the time, or ${mebibytes(AUTO_ENGINE.largeBytes)} of stored data, for ${(AUTO_ENGINE.heavySamples * AUTO_ENGINE.sampleIntervalMs) / 1000} s; time below both is subtracted`,
+    `The control plane becomes dedicated; after a failed start, the next attempt waits ${AUTO_ENGINE.retryMs / 60_000} minutes`,
+  ],
+  [
+    'Quiet time of a dedicated virtual cluster with `spec.engine: auto`',
+    `${AUTO_ENGINE.quietMs / 60_000} minutes with work for at most ${AUTO_ENGINE.quietShare * 100} % of the time`,
+    `The control plane becomes packed, if it stores less than ${mebibytes(AUTO_ENGINE.smallBytes)}`,
   ],
   [
     'Wait of a write for PostgreSQL',

@@ -18,6 +18,7 @@ import { registerBackupMetrics } from '../../src/manager/backup/scheduled/metric
 import {
   budgetMetrics,
   registerAdmissionMetrics,
+  registerEngineMetrics,
   registerOrphanMetric,
   syncerMetrics,
 } from '../../src/manager/metrics.ts'
@@ -51,6 +52,7 @@ export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
   registerOrphanMetric(registry, () => 0)
+  registerEngineMetrics(registry, () => 0)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, () => assert.fail('only names are read'))

@@ -45,7 +45,7 @@ suite('completionOf', () => {
   for (const shell of ['bash', 'zsh', 'fish'] as const) {
     test(shell, { skip: !there(shell) && `${shell} is not there` }, async () => {
       assert.deepEqual(await offers(shell, 'tenantry cre'), ['create'])
-      assert.deepEqual(await offers(shell, 'tenantry create x --engine '), ['dedicated', 'packed'])
+      assert.deepEqual(await offers(shell, 'tenantry create x --engine '), ['auto', 'dedicated', 'packed'])
       assert.deepEqual(await offers(shell, 'tenantry create x --pla'), ['--placement'])
       assert.deepEqual(await offers(shell, 'tenantry delete team-a '), ['team-a', 'team-b'])
       assert.ok((await offers(shell, 'tenantry list --kubeconfig b')).includes('bash'))

@@ -78,8 +78,9 @@ export async function openHandle(
     ])
   // A proxy may start later than its cluster, and passes no certificate of an added user.
   const { text: kubeconfig, direct = kubeconfig } = await readKubeconfigSecret(host.client, object)
-  // Only a request to the endpoint wakes a sleeping cluster.
-  const remote = maySleep(getEffectiveSpec(object).sleep) ? new HttpsClient(parseKubeconfig(direct)) : undefined
+  // Only a request to the endpoint wakes a sleeping cluster, or finds one that has moved to another engine.
+  const { sleep, engine } = getEffectiveSpec(object)
+  const remote = maySleep(sleep) || engine === 'auto' ? new HttpsClient(parseKubeconfig(direct)) : undefined
   clients.defer(() => remote?.close())
   return {
     host,

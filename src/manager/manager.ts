@@ -48,6 +48,7 @@ import { CopyAdmission } from './backup/copy-admission.ts'
 import { measureFreeBytes } from './backup/free-space.ts'
 import { Transfers } from './backup/transfers.ts'
 import { StatusWriter } from './runtime/status-writer.ts'
+import { startLoadSampling } from './controller/load-sampling.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from './api/virtual-cluster.ts'
 import { getUid } from './api/ids.ts'
@@ -374,6 +375,7 @@ export class Manager {
     this.#queue.start(this.#options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
     const usage = { virtualClusters: informer, runtimes: this.#runtimes, statusWriter, syncer: this.syncer }
     this.#unsubscribe.push(startUsageUpdates({ ...usage, clock: this.#options.clock, log }))
+    this.#unsubscribe.push(startLoadSampling({ ...usage, clock: this.#options.clock, transfers: this.#transfers }))
     await coordinator.activate(
       new ShardWorkload({
         virtualClusters: informer,
@@ -454,6 +456,7 @@ export class Manager {
       },
       enqueue: (owner, delayMs) => (delayMs === undefined ? this.enqueue(owner) : this.#queue.addAfter(owner, delayMs)),
       requeue: (object, delayMs) => this.#queue.addAfter(toOwner(object), delayMs),
+      countEngineMove: this.#options.countEngineMove,
       event: (object, type, reason, message) =>
         void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
     })
@@ -508,6 +511,11 @@ export class Manager {
   controlPlane(uid: string): ControlPlane | undefined {
     // A state is named after its first VirtualCluster.
     return (this.#runtimes.findByUid(uid) ?? this.#runtimes.findById(uid))?.plane
+  }
+
+  /** Counts the virtual clusters that `spec.engine: auto` keeps packed because no dedicated control plane runs for them. */
+  countPendingEngineMoves(): number {
+    return this.#runtimes.list().filter((runtime) => runtime.awaitsDedicated).length
   }
 
   /** Reconciles a virtual cluster again. */

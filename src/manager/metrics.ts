@@ -3,6 +3,7 @@ import type { Registry } from '../apiserver/metrics/registry.ts'
 import type { Syncer } from '../syncer/syncer.ts'
 import type { Tenant } from '../syncer/types.ts'
 import type { Direction } from '../syncer/work/queues.ts'
+import type { EngineName } from './api/auto-engine.ts'
 import type { CopyAdmission } from './backup/copy-admission.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
@@ -47,6 +48,19 @@ export function registerAdmissionMetrics(
     { name: 'tenantry_copies_rejected_total', help: 'Attempts to fork or restore whose data did not pass its check.' },
     () => getManager().copies.rejectedCount,
   )
+}
+
+/** Returns the function that counts a move. */
+export function registerEngineMetrics(registry: Registry, countPending: () => number): (to: EngineName) => void {
+  const help =
+    'Virtual clusters with spec.engine auto that stay packed, because their dedicated control plane has not started.'
+  registry.gauge({ name: 'tenantry_auto_engine_pending_moves', help }, countPending)
+  const moves = registry.counter({
+    name: 'tenantry_auto_engine_moves_total',
+    help: 'Moves of virtual clusters with spec.engine auto, by the new engine.',
+    labels: ['engine'],
+  })
+  return (to) => moves.add([to])
 }
 
 export function registerOrphanMetric(registry: Registry, countOrphans: () => number): void {

@@ -13,6 +13,7 @@ import type { MemoryBudget } from './memory/budget.ts'
 import type { Watchdog } from './quarantine/watchdog.ts'
 import type { Coordinator, CoordinatorCallbacks } from './replicas/coordinator.ts'
 import type { InstallationMonitor } from './state/monitor.ts'
+import type { EngineName } from './api/auto-engine.ts'
 import type { Engines } from './engines/engine.ts'
 import type { StoredStates } from './engines/stored-states.ts'
 import type { Unloader } from './memory/unloader.ts'
@@ -31,6 +32,7 @@ export interface ManagerOptions extends EscalationOptions {
   readonly monitor?: InstallationMonitor
   readonly budget: MemoryBudget
   readonly trafficMetrics: TrafficMetrics
+  readonly countEngineMove: (to: EngineName) => void
   /** Bounds the connections and requests of sleeping clusters. */
   readonly fairShare: StandbyOptions['fairShare']
   /** Blames virtual clusters for crashes and stalls of this process. @default none */

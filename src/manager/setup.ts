@@ -33,7 +33,13 @@ import type { ManagerOptions } from './options.ts'
 import { createBudget } from './memory/setup.ts'
 import { Unloader } from './memory/unloader.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
-import { budgetMetrics, registerAdmissionMetrics, registerOrphanMetric, syncerMetrics } from './metrics.ts'
+import {
+  budgetMetrics,
+  registerAdmissionMetrics,
+  registerEngineMetrics,
+  registerOrphanMetric,
+  syncerMetrics,
+} from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
 import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
@@ -264,6 +270,7 @@ export function createManager({
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
     trafficMetrics: registerTrafficMetrics(runtime.registry),
+    countEngineMove: registerEngineMetrics(runtime.registry, () => manager.countPendingEngineMoves()),
     dnsPortRange,
     dnsPodsNamespace,
     egress,

@@ -93,6 +93,7 @@ export class ControlPlaneSession {
       limitMemory: (maxMemoryBytes) => this.#memory.setGrant({ maxMemoryBytes }),
       setGrant: (grant) => this.#memory.setGrant(grant),
       getRevision: async () => this.#cluster!.revision,
+      sampleBusyShare: async () => this.runtime.fairShare.busyTime.sample(getKeyspaceId(this.#request.spec.stateId)),
       drain: async () => this.connections?.drain(),
       redirect: async (ids) => this.connections?.redirect(ids.flatMap((id) => this.#forwarded.get(id) ?? [])),
       stop: () => this.#release(),

@@ -18,6 +18,7 @@ const REASONS_BY_CONDITION: Readonly<Record<string, readonly string[]>> = {
   ],
   ClassApplied: ['ClassNotApplied'],
   ControlPlanePod: ['PodBlocked'],
+  EngineChosen: ['EngineNotChanged'],
   Exposed: ['NotExposed', 'Unverified', 'WrongCertificate'],
   ServicesShared: ['ServiceNotShared'],
 }

@@ -57,7 +57,7 @@ suite('without a host', () => {
       ['status', 'tenantry: usage: tenantry status NAME [OPTIONS]\nSee "tenantry help status".\n'],
       [
         'create a --engine x',
-        'tenantry: --engine is "x", it must be one of packed, dedicated\nSee "tenantry help create".\n',
+        'tenantry: --engine is "x", it must be one of packed, dedicated, auto\nSee "tenantry help create".\n',
       ],
       [
         'up --allow-calls 10.0.0.0',

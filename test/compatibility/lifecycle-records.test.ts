@@ -3,11 +3,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { createCluster } from '../../src/index.ts'
+import { virtualClusterCrd } from '../../src/manager/api/crd.ts'
 import { readIncident, readStop } from '../../src/manager/api/lifecycle.ts'
 import { computeNextWake } from '../../src/manager/lifecycle/sleep-timing.ts'
 import { ActivatorSlices, isSliceOf } from '../../src/manager/networking/activator-slices.ts'
 import { PortClaims } from '../../src/manager/ports/claims.ts'
 import { ValidSpecs } from '../../src/manager/state/valid-specs.ts'
+import { eventually } from '../support/eventually.ts'
 
 const since = '2026-12-27T10:00:00Z'
 const synced = (reason) => [{ type: 'Synced', reason, lastTransitionTime: since }]
@@ -32,6 +34,24 @@ test('status.nextWake is honoured after its time has passed', () => {
   const stored = { time: '2026-12-28T07:00:00Z', schedule: '0 8 * * *', timeZone: 'Europe/Berlin' }
   const sleep = { wakeSchedule: '0 8 * * *', timeZone: 'Europe/Berlin' }
   assert.deepEqual(computeNextWake(sleep, stored, Date.parse('2027-01-05T12:00:00Z')), stored)
+})
+
+test('a cluster with status.engine starts in that engine', async () => {
+  await using host = await createCluster({ nodes: 0, controllers: 'none' })
+  await host.client.create(resources.customresourcedefinitions, virtualClusterCrd)
+  const where = { namespace: 'default' }
+  await eventually('the CRD is served', () =>
+    host.client.create(resources.virtualclusters, { metadata: { name: 'a' }, spec: { engine: 'auto' } }, where),
+  )
+  const engine = { name: 'dedicated', reason: 'Large' }
+  const patch = { type: 'merge', body: { status: { engine } } } as const
+  await host.client.patch(resources.virtualclusters, 'a', patch, { ...where, subresource: 'status' })
+  await host.manager()
+  const { status } = await eventually('the cluster runs', async () => {
+    const object = await host.client.get(resources.virtualclusters, 'a', where)
+    return object.status.phase === 'Running' && object
+  })
+  assert.deepEqual(status.engine, engine)
 })
 
 test('an EndpointSlice of the activator is found by its cluster, its Service and its port', async () => {

@@ -92,6 +92,16 @@ export const EXAMPLES: Examples = {
     ['deleteConfig', 'a'],
     ['recreateConfig', 'a'],
   ],
+  'spec.engine: auto follows the load, and yields to a quarantine and to kube-apiserver': [
+    ['create', 'a'],
+    ['addPod', 'a'],
+    ['followLoad', 'a', { fault: 'handOver' }],
+    ['strike', 'a'],
+    ['liftQuarantine', 'a'],
+    ['moveToBrokenServer', 'a'],
+    ['backUp', 'a'],
+    ['restore', 'a'],
+  ],
   'a failed resume does not bind a cluster to its class as if it were new': [
     ['create', 'a', { traits: ['paused'] }],
     ['invalidate', 'a'],

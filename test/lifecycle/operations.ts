@@ -407,6 +407,24 @@ export const OPERATIONS = {
       await annotate(target, 'manager', null)
     },
   },
+  /** Leaves the cluster quiet and packed with `spec.engine: auto`, for the later operations. */
+  followLoad: {
+    weight: 3,
+    settles: 'around',
+    applies: (one) => isPlain(one) && one.server === undefined && !one.hasBrokenServer && one.move === undefined,
+    async run(target) {
+      const { model, system, name } = target
+      await edit(target, { engine: 'dedicated' }, { engine: 'auto' })
+      await system.setLoad(name, 1)
+      await settle(model, system)
+      // This load neither moves a cluster nor returns it, so the next manager must remember the engine.
+      await system.restart()
+      await system.setLoad(name, 0.1)
+      await settle(model, system)
+      change(target, { engine: 'packed' })
+      await system.setLoad(name, 0)
+    },
+  },
   /** The time to live outlasts every sequence, and `setClockAhead` passes it. */
   setTtl: { run: (target) => edit(target, {}, { ttl: `${1000 + target.model.steps}h` }) },
   expire: {

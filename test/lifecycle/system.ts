@@ -80,4 +80,6 @@ export interface SimulatedSystem extends System {
   /** Like `idle`, but the application of one cluster has a few visitors meanwhile. */
   idleWithTraffic(name: Name): Promise<void>
   waitForDeletion(name: Name): Promise<void>
+  /** Sets the share of the time in which the cluster is busy, and lets 35 minutes pass. */
+  setLoad(name: Name, busyShare: number): Promise<void>
 }

@@ -90,7 +90,8 @@ spec:
                       enum:
                         - packed
                         - dedicated
-                      description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                        - auto
+                      description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant''s pods.'
                     kubernetes:
                       type: object
                       description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
@@ -1124,7 +1125,8 @@ spec:
                               enum:
                                 - packed
                                 - dedicated
-                              description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                                - auto
+                              description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant''s pods.'
                             kubernetes:
                               type: object
                               description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.

@@ -16,7 +16,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
-    tenantry.dev/schema-revision: '2'
+    tenantry.dev/schema-revision: '3'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -114,8 +114,9 @@ spec:
                   enum:
                     - packed
                     - dedicated
+                    - auto
                   default: packed
-                  description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                  description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant''s pods.'
                 kubernetes:
                   type: object
                   description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
@@ -1105,6 +1106,25 @@ spec:
                         - StateOutdated
                         - Restoring
                       description: The problem with the stored data to which the annotation tenantry.dev/lost-state would apply.
+                engine:
+                  type: object
+                  description: 'With spec.engine auto: the engine that has last served. The next manager starts with it.'
+                  properties:
+                    name:
+                      type: string
+                      enum:
+                        - packed
+                        - dedicated
+                      description: The engine.
+                    reason:
+                      type: string
+                      enum:
+                        - Quiet
+                        - Busy
+                        - Large
+                        - Kept
+                        - Required
+                      description: Why it was chosen. See the condition EngineChosen.
                 version:
                   type: string
                   description: The Kubernetes version of the API server.
@@ -1450,7 +1470,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
-    tenantry.dev/schema-revision: '2'
+    tenantry.dev/schema-revision: '3'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -1555,7 +1575,8 @@ spec:
                       enum:
                         - packed
                         - dedicated
-                      description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant''s pods.'
+                        - auto
+                      description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant''s pods.'
                     kubernetes:
                       type: object
                       description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.

@@ -14,6 +14,7 @@
 import { availableParallelism } from 'node:os'
 import { errors, type StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
+import { BusyTime } from './busy-time.ts'
 import { ClientMemory, CONNECTION_BYTES, LONG_RUNNING_BYTES } from './client-memory.ts'
 import { SeatScheduler } from './seat-scheduler.ts'
 import { TimeSlicer } from './time-slicer.ts'
@@ -97,6 +98,7 @@ export class FairShare {
   readonly #clock: () => number
   /** The total number of seats. */
   readonly seats: number
+  readonly busyTime: BusyTime
   /** Only clusters that have some. */
   readonly #long = new Map<string, number>()
   readonly #clientMemory: ClientMemory
@@ -110,8 +112,10 @@ export class FairShare {
     this.seats = seats
     this.#clientMemory = new ClientMemory(options.clientPoolBytes ?? (() => Infinity))
     this.#rounds = new SeatScheduler({ seats, queue, total, quantum, reserve })
+    this.busyTime = new BusyTime(this.#clock)
     this.#timeSlicer = new TimeSlicer({
       onTurn: options.onTurn,
+      onBusy: (cluster, milliseconds) => this.busyTime.add(cluster, milliseconds),
       ...(options.slice !== undefined && { slice: options.slice }),
     })
   }

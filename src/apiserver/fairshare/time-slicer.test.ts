@@ -10,6 +10,7 @@ class Loop {
   readonly #behind: (() => void)[] = []
   readonly timeSlicer: TimeSlicer
   readonly log: string[] = []
+  readonly busyMs: Record<string, number> = {}
 
   constructor(slice = 1, shared = slice, grace = 0) {
     this.timeSlicer = new TimeSlicer({
@@ -17,6 +18,7 @@ class Loop {
       shared,
       grace,
       clock: () => this.now,
+      onBusy: (id, milliseconds) => (this.busyMs[id] = (this.busyMs[id] ?? 0) + milliseconds),
       later: (run) => this.#later.push(run),
       behind: (run) => this.#behind.push(run),
     })
@@ -50,6 +52,21 @@ class Loop {
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('TimeSlicer', () => {
+  test('each of many heavy tenants is busy most of the time, and a light one only while it runs', async () => {
+    const loop = new Loop(1)
+    const light = loop.work('light', 1, 0.25)
+    await loop.poll()
+    const heavy = 'abcdefgh'.split('').map((id) => loop.work(id, 40, 0.5))
+    while (await loop.poll());
+    await Promise.all([light, ...heavy])
+    const { light: lightMs, ...others } = loop.busyMs
+    assert.equal(lightMs, 0.25)
+    assert.deepEqual(
+      Object.values(others).map((ms) => ms > 0.8 * loop.now),
+      Array(8).fill(true),
+    )
+  })
+
   test('a light tenant never waits, and a heavy one waits after its time slice', async () => {
     const loop = new Loop(1)
     const big = loop.work('big', 6, 0.5)

@@ -31,6 +31,8 @@ export interface TimeSlicerOptions {
   readonly behind?: (run: () => void) => void
   /** Called right before a tenant's work starts or continues. @default none */
   readonly onTurn?: ((id: string) => void) | undefined
+  /** Called after each round with the milliseconds in which a tenant's work ran or waited. @default none */
+  readonly onBusy?: (id: string, milliseconds: number) => void
 }
 
 /** Milliseconds for which tenants count as concurrently active after they last alternated. */
@@ -115,6 +117,7 @@ export class TimeSlicer {
   readonly #later: (run: () => void) => void
   readonly #behind: (run: () => void) => void
   readonly #onTurn: TimeSlicerOptions['onTurn']
+  readonly #onBusy: TimeSlicerOptions['onBusy']
   /** Tenants that ran in this round or are waiting. */
   readonly #tenants = new Map<string, Tenant>()
   /** Tenants with waiting work, in round-robin order. */
@@ -151,6 +154,7 @@ export class TimeSlicer {
     this.#slice = this.#alone
     this.#grace = options.grace ?? 20
     this.#onTurn = options.onTurn
+    this.#onBusy = options.onBusy
     this.#clock = options.clock ?? (() => performance.now())
     this.#later = options.later ?? ((run) => void setImmediate(run))
     // A nextTick scheduled from a microtask runs after all microtasks, and the next one after their writes to TLS.
@@ -312,6 +316,9 @@ export class TimeSlicer {
   /** Starts a round after an I/O poll: each tenant gets a slice. */
   readonly #round = (): void => {
     this.#charge(this.#clock())
+    // Waiting counts too, or none of many busy tenants would appear busy.
+    for (const tenant of this.#tenants.values())
+      this.#onBusy?.(tenant.id, this.#row.has(tenant) ? this.#since - this.#checkedAt : tenant.used)
     if (this.#waiting === 0) {
       this.#tenants.clear()
       this.#open = false

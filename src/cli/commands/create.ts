@@ -41,9 +41,9 @@ export const command: Command = {
     engine: {
       type: 'string',
       value: 'ENGINE',
-      description: 'packed (in the manager) or dedicated (own pod or process)',
+      description: 'packed (in the manager), dedicated (own pod or process) or auto (dedicated while busy or large)',
       default: 'packed',
-      choices: ['packed', 'dedicated'],
+      choices: ['packed', 'dedicated', 'auto'],
     },
     ...kubernetesVersionOption,
     ...acceptVersionOption,

@@ -1,5 +1,6 @@
 /** The VirtualCluster CRD, with the schema that the host's API server validates. */
 import type { KubeObject } from '../../machinery/object.ts'
+import { ENGINE_NAMES, ENGINE_STATUS_SCHEMA } from './auto-engine.ts'
 import { REVISION_ANNOTATIONS } from './crd-revision.ts'
 import { CREDENTIALS_VERSION_SCHEMA } from './credentials.ts'
 import { DELETION_BLOCK_SCHEMA, DELETION_PROTECTION_SCHEMA } from './deletion.ts'
@@ -55,8 +56,8 @@ const SPEC_SCHEMAS = {
       'The VirtualClusterClass that supplies the fields and host rules that this spec does not set. A new virtual cluster without it gets the default class, if there is one. An empty string means no class.',
   },
   engine: defaultedEnum(
-    ['packed', 'dedicated'],
-    "Where the control plane runs. packed: in the manager's process. dedicated: in its own pod, or in its own process outside an installation. A change restarts the API server, but none of the tenant's pods.",
+    [...ENGINE_NAMES, 'auto'],
+    "Where the control plane runs. packed: in the manager's process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant's pods.",
   ),
   kubernetes: KUBERNETES_SCHEMA,
   controlPlaneResources: {
@@ -263,6 +264,7 @@ export const virtualClusterCrd: KubeObject = {
                   nextSleep: NEXT_SLEEP_SCHEMA,
                   nextWake: NEXT_WAKE_SCHEMA,
                   lifecycle: LIFECYCLE_SCHEMA,
+                  engine: ENGINE_STATUS_SCHEMA,
                   version: { type: 'string', description: 'The Kubernetes version of the API server.' },
                   kubernetes: KUBERNETES_STATUS_SCHEMA,
                   dataVersion: {

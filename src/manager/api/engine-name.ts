@@ -1,15 +1,10 @@
 import type { UpstreamServer } from './kubernetes.ts'
 import { getQuarantineLevel } from './quarantine.ts'
-import type { VirtualCluster, VirtualClusterSpec } from './virtual-cluster.ts'
+import type { VirtualCluster } from './virtual-cluster.ts'
 
-export type EngineName = VirtualClusterSpec['engine']
-
-/** Returns the engine that must run the control plane. A change of the result moves a running control plane. */
-export function getEngineName(object: VirtualCluster, server: UpstreamServer | undefined): EngineName {
-  return server === undefined && getQuarantineLevel(object.status?.quarantine) === 'none'
-    ? object.spec.engine
-    : 'dedicated'
-}
+/** Whether the control plane runs in the manager's process, or may move there at any time. */
+export const mayRunPacked = (object: VirtualCluster, server: UpstreamServer | undefined): boolean =>
+  object.spec.engine !== 'dedicated' && server === undefined && getQuarantineLevel(object.status?.quarantine) === 'none'
 
 /** Returns the version of kube-apiserver that has last served or, until the first start, the one that is requested. */
 export function getShownVersion({ spec, status }: VirtualCluster): string | undefined {
@@ -17,6 +12,10 @@ export function getShownVersion({ spec, status }: VirtualCluster): string | unde
   return (spec.kubernetes?.version ?? status?.class?.defaults.kubernetes?.version) || undefined
 }
 
-/** Returns the engine to show to a user. A quarantine has a condition of its own. */
-export const getShownEngine = (object: VirtualCluster): EngineName =>
-  getShownVersion(object) === undefined ? object.spec.engine : 'dedicated'
+/** Returns the engine to show to a user, such as `auto/packed`. A quarantine has a condition of its own. */
+export function getShownEngine(object: VirtualCluster): string {
+  const { spec, status } = object
+  if (getShownVersion(object) !== undefined) return 'dedicated'
+  const isChosen = spec.engine === 'auto' && status?.conditions?.some(({ type }) => type === 'EngineChosen') === true
+  return isChosen && status.engine !== undefined ? `auto/${status.engine.name}` : spec.engine
+}

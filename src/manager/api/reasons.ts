@@ -115,6 +115,17 @@ export const REASONS = {
     Blocked: 'The pod cannot be created, scheduled, started or reached. The message gives the cause.',
     NotInstalled: '`spec.controlPlaneResources` has no effect, because the control plane is a child process.',
   },
+  EngineChosen: {
+    Quiet: '`spec.engine: auto` runs the control plane packed, because the virtual cluster is neither busy nor large.',
+    Busy: 'The control plane is dedicated, because the virtual cluster has been persistently busy.',
+    Large: 'The control plane is dedicated because of the size of its data.',
+    Kept: 'The control plane was dedicated before, and stays so until the virtual cluster has been quiet for long enough.',
+    Required: 'The control plane is dedicated because of `spec.kubernetes` or a quarantine.',
+    WaitingForPod: 'The packed control plane serves until the pod is ready. See the condition ControlPlanePod.',
+    InsufficientMemory: 'The packed control plane serves, because a dedicated one does not fit into memory.',
+    StartFailed:
+      'The packed control plane serves, because a dedicated one has not started. The message gives the cause.',
+  },
   ServicesShared: {
     Shared: 'All entries of the rules `hostServices` and `publishedServices` are in effect.',
     Pending: 'The rules have not been applied yet, because the virtual cluster is not in use.',
@@ -164,6 +175,8 @@ export const EVENT_REASONS = {
   DecisionIgnored: 'The annotation `tenantry.dev/lost-state` was removed, because no incident had been reported.',
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
+  EngineChanged: '`spec.engine: auto` has moved the control plane. The message gives the engine and the cause.',
+  EngineNotChanged: '`spec.engine: auto` cannot start a dedicated control plane. See the condition EngineChosen.',
   VersionNotApplied: 'The API server that `spec.kubernetes` selects cannot run. See the condition VersionApplied.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',
   KubeconfigNotWritten:

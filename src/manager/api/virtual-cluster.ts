@@ -3,6 +3,7 @@ import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 import type { WithdrawnRules } from '../../syncer/policy/withdrawn-rules.ts'
+import type { EngineChoice } from './auto-engine.ts'
 import type { BackupSpec, BackupStatus } from './backup.ts'
 import type { DeletionBlock } from './deletion.ts'
 import type { DnsSpec, DnsStatus } from './dns.ts'
@@ -20,8 +21,11 @@ import type { LifecycleStatus } from './lifecycle.ts'
 export interface VirtualClusterSpec {
   /** The VirtualClusterClass that supplies what this spec does not set, or '' for none. @default the default class */
   readonly className?: string
-  /** `packed` runs the control plane in the manager's process, `dedicated` in its own pod or process. */
-  readonly engine: 'packed' | 'dedicated'
+  /**
+   * `packed` runs the control plane in the manager's process, `dedicated` in its own pod or process. `auto` is dedicated
+   * while the virtual cluster is busy or large.
+   */
+  readonly engine: 'packed' | 'dedicated' | 'auto'
   /** Runs unmodified kube-apiserver and kube-controller-manager, always in a dedicated control plane. @default the own API server */
   readonly kubernetes?: KubernetesSpec
   /** The resources of a dedicated control plane's pod. Each amount replaces that of the installation. */
@@ -163,6 +167,7 @@ export interface Condition {
     | 'ControlPlanePod'
     | 'ServicesShared'
     | 'VersionApplied'
+    | 'EngineChosen'
   readonly status: 'True' | 'False' | 'Unknown'
   readonly reason: string
   readonly message: string
@@ -193,6 +198,8 @@ export interface VirtualClusterStatus {
   readonly localEndpoint?: string
   /** The manager replica that serves the cluster: the name of its pod, or else its address. Absent on SQLite. */
   readonly replica?: string
+  /** With `spec.engine: auto`: the engine that has last served, and why. */
+  readonly engine?: EngineChoice
   /** The Kubernetes version, such as `v1.37.1`. */
   readonly version?: string
   /** The kube-apiserver that has last served the cluster. Absent with the own API server. */

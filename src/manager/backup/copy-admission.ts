@@ -222,7 +222,10 @@ export class CopyAdmission {
   }
 
   #getEngine({ engine, kubernetes }: CopyTarget['spec']): Footprint {
-    return this.#options.hasPods ? 'packed' : kubernetes?.version ? 'upstream' : engine
+    if (this.#options.hasPods) return 'packed'
+    if (kubernetes?.version) return 'upstream'
+    // `auto` falls back to the packed engine.
+    return engine === 'dedicated' ? engine : 'packed'
   }
 }
 

@@ -1,11 +1,14 @@
 /** Collects the facts from which lifecycle/plan.ts decides. */
+import type { EngineChoice } from '../api/auto-engine.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel, isQuarantined } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION, type SleepSpec } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { KEPT, PACKED, type EngineFacts } from '../lifecycle/auto-engine.ts'
 import { SCHEDULE_CHECK_MS, type Idleness, type Incident, type Observed } from '../lifecycle/plan.ts'
 import { computeNextWake, getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
 import { isForkPending } from '../runtime/actions/fork.ts'
+import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
 import type { ReconcileContext, Subject } from '../runtime/context.ts'
 import { explainOutdated } from '../state/outdated.ts'
 import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
@@ -58,8 +61,32 @@ export async function observe(
   // A replica of an earlier release leaves the time in the status when it wakes the cluster.
   const recorded = records.stop?.next === 'Asleep' ? records.nextWake : undefined
   const nextWake = spec === undefined ? recorded : computeNextWake(spec.sleep, recorded, records.now)
-  return { ...records, nextWake, orphaned, needsCopy, hasUpload, incident }
+  const engine = spec?.engine === 'auto' ? observeEngine(context, runtime, findPreviousEngine(subject)) : undefined
+  return { ...records, nextWake, orphaned, needsCopy, hasUpload, incident, engine }
 }
+
+export function observeEngine(
+  { clock, transfers }: Pick<ReconcileContext, 'clock' | 'transfers'>,
+  runtime: ClusterRuntime,
+  previous: EngineChoice,
+): EngineFacts {
+  const hasFailed = clock.steady() < (runtime.autoEngine?.failure?.retryAt ?? -Infinity)
+  const facts = { history: runtime.running?.load, hasFailed, isPinned: isPinned(transfers, runtime) }
+  // A move that waits for its pod would happen as soon as that is ready.
+  return { ...facts, previous: facts.isPinned && runtime.running?.engine === 'packed' ? PACKED : previous }
+}
+
+/** A change of `spec.engine` from `dedicated` to `auto` moves nothing. */
+function findPreviousEngine({ object, runtime: { autoEngine, running } }: Subject): EngineChoice {
+  const recorded = object.status?.engine
+  if (autoEngine !== undefined) return autoEngine.wanted
+  if (recorded !== undefined) return recorded.reason === 'Required' ? PACKED : recorded
+  return running?.engine === 'dedicated' ? KEPT : PACKED
+}
+
+/** The requests of Helm may be far apart, and a sleep or a move would interrupt it. */
+const isPinned = (transfers: ReconcileContext['transfers'], runtime: ClusterRuntime): boolean =>
+  runtime.isBusy || transfers.listBusyClusters().includes(runtime.key)
 
 /** For a cluster whose settings this reconciliation has applied, so that no change waits for the next start. */
 export async function observeIdleness(
@@ -82,8 +109,7 @@ export async function observeIdleness(
     untilSleepMs,
     ...(runtime.traffic && { untilSampleMs: limitMs / 2 - idleMs }),
     mayUnload: (await runtime.idleProcess?.confirmUnload()) === true,
-    // The requests of Helm may be far apart, and a sleep would interrupt it.
-    isPinned: runtime.isBusy || transfers.listBusyClusters().includes(runtime.key),
+    isPinned: isPinned(transfers, runtime),
   }
 }
 

@@ -8,7 +8,7 @@ import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
-import { listEvents } from '../lifecycle/events.ts'
+import { hasEngineChanged, listEvents } from '../lifecycle/events.ts'
 import { plan, type Desired, type Plan } from '../lifecycle/plan.ts'
 import { computeStatus, type Outcome } from '../lifecycle/status.ts'
 import { describeQuarantine } from '../quarantine/condition.ts'
@@ -202,6 +202,7 @@ export class Pass {
     runtime.isStatusUncertain = true
     await statusWriter.updateStatus(object, status)
     runtime.isStatusUncertain = false
+    if (hasEngineChanged(latest.status, status)) context.countEngineMove(status.engine!.name)
     const afterIdle = this.choice.settings?.spec.sleep?.afterIdle
     const isUploading = transfers.isRestoreRequested(object)
     for (const event of listEvents(latest.status, status, {

@@ -1,6 +1,6 @@
 /** The VirtualCluster reconciler. It takes a cluster into this manager's hands, and pass.ts brings it into its state. */
 import { isReason } from '../../machinery/status.ts'
-import { getEngineName } from '../api/engine-name.ts'
+import { mayRunPacked } from '../api/engine-name.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
 import { dropExpiredStrikes, getQuarantineLevel } from '../api/quarantine.ts'
 import {
@@ -185,4 +185,4 @@ export class Reconciler {
   }
 }
 
-const isPacked = (object: VirtualCluster): boolean => getEngineName(object, object.status?.kubernetes) === 'packed'
+const isPacked = (object: VirtualCluster): boolean => mayRunPacked(object, object.status?.kubernetes)

@@ -16,7 +16,7 @@ import { Runtime } from '../../cluster/runtime/runtime.ts'
 import { StaleStateError } from '../../cluster/storage/revision-check.ts'
 import { openStore } from '../../cluster/storage/store.ts'
 import { defaultRules } from '../../syncer/policy/host-rules.ts'
-import type { EngineName } from '../api/engine-name.ts'
+import type { EngineName } from '../api/auto-engine.ts'
 import { toStateId } from '../api/ids.ts'
 import { createBudget } from '../memory/setup.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
@@ -118,6 +118,14 @@ export function testEngine(
         const { idleMs } = await plane.activity()
         assert.equal(idleMs < performance.now() - before, isReset, JSON.stringify(ignoredClients))
       }
+    })
+
+    await t.test('sampleLoad reports the stored data, and the busy share since the previous sample', async () => {
+      assert.equal((await plane.sampleLoad()).busyShare, undefined)
+      await read('first')
+      await read('first')
+      const { busyShare, storedBytes } = await plane.sampleLoad()
+      assert.ok(busyShare > 0 && busyShare < 1 && storedBytes > 0, `${busyShare} and ${storedBytes}`)
     })
 
     await t.test('configure applies names, the audit policy and the store limit', async () => {

@@ -11,7 +11,8 @@ import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import type { IgnoredClients, WorkReport } from '../../apiserver/http/activity.ts'
 import type { ObservedRevision } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
-import type { EngineName } from '../api/engine-name.ts'
+import type { Load } from '../lifecycle/auto-engine.ts'
+import type { EngineName } from '../api/auto-engine.ts'
 import type { UpstreamServer } from '../api/kubernetes.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
@@ -120,6 +121,8 @@ export interface ControlPlane extends AsyncDisposable {
   configure(spec: ControlPlaneSpec): Promise<'applied' | 'restart'>
   /** Takes a bounded time, never rejects and loads no data. A control plane that does not respond has 0 in every field. */
   activity(): Promise<Activity>
+  /** Takes a bounded time, never rejects and loads no data. The first call only starts the measurement of `busyShare`. */
+  sampleLoad(): Promise<Load>
   /** Registers a listener that is called when a renewal of the certificates has changed `kubeconfig`. */
   onRenewal(listener: () => void): void
   /**
@@ -188,6 +191,8 @@ export interface Engine {
   place(spec: ControlPlaneSpec, current: ControlPlane | undefined): Promise<PodChoice | undefined> | undefined
   /** Begins to get the programs for `ControlPlaneSpec.kubernetes`, and never waits. Yields undefined if a start needs no more. */
   prepare?(version: string): Promise<MissingPrograms | undefined> | undefined
+  /** Returns why a move of a running cluster to this engine would take memory that other clusters need, if it would. */
+  explainCrowding?(stateId: StateId): string | undefined
   /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory; the reason of `signal` */
   start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane>
   /** Deletes the pods of a state that does not run in this engine. It keeps the data, and accepts an unknown id. */

@@ -18,6 +18,10 @@ export interface EventFacts {
 const find = (status: VirtualClusterStatus | undefined, wanted: Condition['type']): Condition | undefined =>
   status?.conditions?.find(({ type }) => type === wanted)
 
+/** Whether `spec.engine: auto` has moved the control plane. */
+export const hasEngineChanged = (before: VirtualClusterStatus | undefined, { engine }: VirtualClusterStatus): boolean =>
+  before?.engine !== undefined && engine !== undefined && before.engine.name !== engine.name
+
 export function* listEvents(
   before: VirtualClusterStatus | undefined,
   after: VirtualClusterStatus,
@@ -51,6 +55,10 @@ export function* listEvents(
 
   const [pod, applied] = [findChanged('ControlPlanePod'), findChanged('ClassApplied')]
   if (pod?.reason === 'Blocked') yield ['Warning', 'PodBlocked', pod.message]
+  const chosen = findChanged('EngineChosen')
+  if (chosen?.status === 'False' && chosen.reason !== 'WaitingForPod')
+    yield ['Warning', 'EngineNotChanged', chosen.message]
+  else if (chosen !== undefined && hasEngineChanged(before, after)) yield ['Normal', 'EngineChanged', chosen.message]
   const version = findChanged('VersionApplied')
   if (version !== undefined && hasVersionFailed(version)) yield ['Warning', 'VersionNotApplied', version.message]
   if (applied?.status === 'False') yield ['Warning', 'ClassNotApplied', applied.message]

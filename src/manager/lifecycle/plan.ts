@@ -1,9 +1,11 @@
 /** Decides the state of a virtual cluster. Pure. The first row of {@link ROWS} that applies wins. */
 import { timestamp } from '../../machinery/codec/times.ts'
+import type { EngineChoice } from '../api/auto-engine.ts'
 import type { IncidentKind, Stop } from '../api/lifecycle.ts'
 import type { QuarantineLevel } from '../api/quarantine.ts'
 import type { NextSleep } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION } from '../api/virtual-cluster.ts'
+import { chooseEngine, type EngineFacts } from './auto-engine.ts'
 import type { Blocker, State } from './states.ts'
 
 /** What the VirtualCluster asks for. */
@@ -62,6 +64,8 @@ export interface Observed {
   /** Whether the cluster is a suspect whose start is delayed. */
   readonly isDelayed: boolean
   readonly idleness: Idleness | undefined
+  /** Only with `spec.engine: auto`. */
+  readonly engine?: EngineFacts | undefined
 }
 
 export interface Plan {
@@ -78,6 +82,8 @@ export interface Plan {
   readonly incident?: IncidentKind | undefined
   /** `apply`: continue with the data that is present. `reject`: the annotation is not about this incident. */
   readonly decision?: 'apply' | 'reject' | undefined
+  /** The choice for `spec.engine: auto`. `spec.kubernetes` and a quarantine take precedence. */
+  readonly engine?: EngineChoice | undefined
   /** Whether the activator joins the pods of a serving cluster, to find out whether they get traffic. @default false */
   readonly samplesTraffic?: boolean
   /** When the plan may change although nothing else does. */
@@ -119,6 +125,7 @@ export function plan(desired: Desired, observed: Observed): Plan {
     wakeCause,
     decision: verdict,
     incident: observed.incident?.reason,
+    engine: observed.engine && chooseEngine(observed.engine, stop?.drained),
   }
   for (const row of Object.values(ROWS)) {
     const found = row(facts)

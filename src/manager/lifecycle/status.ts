@@ -50,6 +50,7 @@ const LIFETIMES: Readonly<Record<Condition['type'], Lifetime>> = {
   ControlPlanePod: whileRunning,
   ServicesShared: whileRunning,
   VersionApplied: whileRunning,
+  EngineChosen: whileRunning,
   Exposed: whileReachable,
   Limited: untilServing,
   Renewed: untilServing,

@@ -10,7 +10,7 @@ import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import { JobReservations } from '../../cluster/jobs/reservations.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
-import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import type { EngineName } from '../api/auto-engine.ts'
 import {
   BUDGET_SHARE,
   computeJobBytes,
@@ -51,7 +51,7 @@ export interface Applicant {
 }
 
 /** How a cluster uses this manager's memory. `upstream`: a dedicated control plane with kube-apiserver. */
-export type Footprint = VirtualClusterSpec['engine'] | 'upstream'
+export type Footprint = EngineName | 'upstream'
 
 /**
  * The data of a dedicated control plane is in its own process, and again in the caches of the manager's syncer. kube-apiserver
@@ -144,6 +144,14 @@ export class MemoryBudget implements Totals {
     const freeBytes = computeLoadableBytes(usableBytes, othersBytes)
     if (costBytes <= Math.max(freeBytes, account?.costBytes ?? 0)) return undefined
     return `the data of the virtual cluster needs ${formatBytes(costBytes)} of memory, and the manager has ${formatBytes(freeBytes)} left for it. ${remedy}`
+  }
+
+  /** Returns why a child process for a packed cluster would exceed the budget, which rejects the writes of other clusters. */
+  explainCrowding(stateId: string): string | undefined {
+    const account = this.#accounts.get(stateId)
+    const totalBytes = this.totalBytes + (account?.costBytes ?? 0) * (COPIES.dedicated - COPIES.packed)
+    if (!this.isShort && totalBytes <= this.#computeUsableBytes(account, 'dedicated') * BUDGET_SHARE) return undefined
+    return `its process would exceed the memory budget. Raise the manager's memory limit, which is ${formatBytes(this.memoryLimitBytes)}`
   }
 
   /** Returns the cost up to which writes could grow a state, if other clusters held `reservedBytes` more. */

@@ -9,11 +9,13 @@
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { ObjectName } from '../../syncer/from-host/named-objects.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
+import type { EngineChoice } from '../api/auto-engine.ts'
 import type { ProxySpec } from '../api/expose-proxy.ts'
 import type { ObjectUid, StateId } from '../api/ids.ts'
 import type { UpstreamServer } from '../api/kubernetes.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
+import type { LoadHistory } from '../lifecycle/auto-engine.ts'
 import { STATES, type State, type StateTraits } from '../lifecycle/states.ts'
 import type { DnsServers } from '../networking/dns-servers.ts'
 import { ExposureMonitor, type ExposureMonitorOptions } from '../networking/exposure-monitor.ts'
@@ -51,6 +53,8 @@ export interface Running {
   /** Whether its pods were taken off the host. Only a start makes them pending again. */
   hasLostPods: boolean
   syncing: Syncing | undefined
+  /** Only with `spec.engine: auto`. */
+  load?: LoadHistory
   /** The deletion of the Helm Job during a quarantine. It never rejects. */
   helmJobDeletion?: Promise<void> | undefined
 }
@@ -68,6 +72,14 @@ interface FailedMove {
   readonly message: string
   /** The value of RETRY_VERSION_ANNOTATION during the attempt. */
   readonly retry: string | undefined
+}
+
+/** Why `spec.engine: auto` has not got a dedicated control plane. */
+export interface EngineFailure {
+  readonly reason: 'InsufficientMemory' | 'StartFailed'
+  readonly cause: string
+  /** On the steady clock. */
+  readonly retryAt: number
 }
 
 /** The delay before a control plane that has exited is restarted. */
@@ -97,6 +109,8 @@ export class ClusterRuntime {
 
   /** The API server that has not become ready. Each attempt interrupts the previous one, so only a user starts another. */
   failedMove: FailedMove | undefined
+  /** Present while `spec.engine: auto` decides. During the wait for a pod, `wanted` differs from the running engine. */
+  autoEngine: { readonly wanted: EngineChoice; readonly failure: EngineFailure | undefined } | undefined
 
   /** See `Observed`. */
   isWakeRequested = false
@@ -155,6 +169,12 @@ export class ClusterRuntime {
   /** Whether requests that have woken the cluster, or `spec.init`, are in progress. */
   get isBusy(): boolean {
     return this.#relaying !== undefined || this.#initializer?.isBusy === true
+  }
+
+  /** Whether a packed control plane serves in place of the dedicated one that `spec.engine: auto` has chosen. */
+  get awaitsDedicated(): boolean {
+    const { wanted, failure } = this.autoEngine ?? {}
+    return this.running?.engine === 'packed' && (wanted?.name === 'dedicated' || failure !== undefined)
   }
 
   /** Watches what `spec.authenticationFrom` refers to. */

@@ -5,6 +5,7 @@ import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 import type { WithdrawnRules } from '../../syncer/policy/withdrawn-rules.ts'
+import type { EngineName } from '../api/auto-engine.ts'
 import type { UpstreamServer } from '../api/kubernetes.ts'
 import type { Reason } from '../api/reasons.ts'
 import type { AppliedClass, VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
@@ -52,6 +53,8 @@ export interface ReconcileContext extends RuntimeServices {
   readonly volatile: boolean
   readonly now: () => number
   createStandby(keyspace: string, settings: StandbySettings, onWake: (cause: string) => void): Standby
+  /** Counts a move of `spec.engine: auto` for the metrics. */
+  countEngineMove(to: EngineName): void
   /** Records an event on the VirtualCluster. */
   event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
 }

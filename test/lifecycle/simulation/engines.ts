@@ -1,6 +1,7 @@
 /** Control planes and standbys without sockets. A start prepares the keyspace like cluster/prepare-keyspace.ts. */
 import { StaleStateError } from '../../../src/cluster/storage/revision-check.ts'
 import type { Activity, ControlPlaneSpec, StartSpec } from '../../../src/manager/engines/engine.ts'
+import type { Load } from '../../../src/manager/lifecycle/auto-engine.ts'
 import type { StandbySettings } from '../../../src/manager/ports/standby.ts'
 import { RecoveryRequiredError } from '../../../src/manager/state/recovery.ts'
 import type { Owner } from '../../../src/syncer/host/control-plane-services.ts'
@@ -69,6 +70,10 @@ export class FakePlane {
       const workDelayMs = keys.keys().some((key) => key.startsWith('pod-')) ? 0 : Infinity
       return { idleMs: this.#process.clock.steady() - this.#usedAt, requests: this.#requests, revision, workDelayMs }
     })
+  }
+
+  async sampleLoad(): Promise<Load> {
+    return { busyShare: this.#process.world.busyShares.get(this.spec.name) ?? 0, storedBytes: 0 }
   }
 
   onRenewal(): void {}

@@ -4,6 +4,7 @@ import { MANAGER_ANNOTATION, type VirtualCluster } from '../../../src/manager/ap
 import type { ControllerContext } from '../../../src/manager/controller/context.ts'
 import { ExpiryController } from '../../../src/manager/controller/expiry/expiry-controller.ts'
 import { UptimeCounter } from '../../../src/manager/controller/expiry/uptime.ts'
+import { startLoadSampling } from '../../../src/manager/controller/load-sampling.ts'
 import { needsReconcile, ReconcileQueue, toOwner } from '../../../src/manager/controller/queue.ts'
 import { Reconciler } from '../../../src/manager/controller/reconciler.ts'
 import { reopenPort, resumeDeletions } from '../../../src/manager/controller/startup.ts'
@@ -129,6 +130,7 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     enqueue: (owner: Owner, ms?: number) => (ms === undefined ? queue.add(owner) : queue.addAfter(owner, ms)),
     requeue: (object: VirtualCluster, delayMs: number) => queue.addAfter(toOwner(object), delayMs),
     event: ignore,
+    countEngineMove: ignore,
   })
   const reconciler = new Reconciler(context)
   const parts = { ...common, ...context, queue, reconciler }
@@ -142,6 +144,7 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     clock.after(0, () => informer.list().forEach((one) => one.spec.className && queue.add(toOwner(one)))),
   )
   queue.start(3, { ...parts, leaseDurationMs: LEASE_MS })
+  startLoadSampling(context)
   const uptime = new UptimeCounter(registry, clock)
   let expiry: ExpiryController | undefined
   shards.workload = new ShardWorkload({

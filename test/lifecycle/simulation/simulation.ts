@@ -124,6 +124,12 @@ export class Simulation implements SimulatedSystem {
     }
   }
 
+  async setLoad(name: Name, busyShare: number): Promise<void> {
+    this.#world.busyShares.set(name, busyShare)
+    await this.#loop.run(SETTLE_MS)
+    this.#loop.elapsedMs += 35 * 60_000
+  }
+
   async setStuck(name: Name, isStuck: boolean): Promise<void> {
     for (const pod of this.#world.hostPods) if (pod.cluster === name) this.#world.reap(Object.assign(pod, { isStuck }))
   }

@@ -49,6 +49,8 @@ export class World {
   readonly services = new Map<string, number | undefined>()
   /** The states that have a Service with a node port. The first pod brings it. */
   readonly exposed = new Set<string>()
+  /** By cluster name. @default 0 */
+  readonly busyShares = new Map<string, number>()
   readonly configs = new Set<string>()
   class = { metadata: { name: '', uid: 'class', generation: 0 }, spec: {} }
   /** The error of the managers' wall clocks. */

@@ -8,6 +8,7 @@ import type { BackupMetadata } from '../../../cluster/backup/create.ts'
 import { connectToOwnPort, HoldingClient } from '../../../cluster/clients.ts'
 import { startCluster } from '../../../cluster/cluster.ts'
 import type { Cluster, Preparation, ProxiedConnections } from '../../../cluster/contract.ts'
+import type { Load } from '../../lifecycle/auto-engine.ts'
 import type { Account } from '../../memory/budget.ts'
 import type { StoreStatus } from '../../memory/status.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
@@ -138,6 +139,11 @@ export class PackedPlane implements ControlPlane {
     return { idleMs, requests, revision, workDelayMs: this.#cluster.computeWorkDelayMs() }
   }
 
+  async sampleLoad(): Promise<Load> {
+    const busyShare = this.#options.runtime.fairShare.busyTime.sample(getKeyspaceId(this.#spec.stateId))
+    return { busyShare, storedBytes: this.#account.storedBytes }
+  }
+
   onRenewal(listener: () => void): void {
     this.#cluster.onRenewal(listener)
   }
@@ -223,6 +229,7 @@ export class PackedPlane implements ControlPlane {
       await (this.#cluster as Cluster | undefined)?.stop()
       await this.#auditLog?.close()
     } finally {
+      this.#options.runtime.fairShare.busyTime.forget(getKeyspaceId(this.#spec.stateId))
       this.#account.isInUse = false
       await this.#options.states.release(this.#spec.stateId)
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { IDLE_PATH } from '../../../apiserver/http/activity.ts'
-import { ACTIVITY_TIMEOUT_MS, readActivity } from './activity.ts'
+import { ACTIVITY_TIMEOUT_MS, readActivity, readBusyShare } from './activity.ts'
 
 const read = (raw) => readActivity({ client: { raw }, revision: async () => 7 })
 
@@ -17,6 +17,12 @@ test('readActivity keeps the idle time of a pod that reports no work', async () 
     path === IDLE_PATH ? '9' : Promise.reject(new Error('not found')),
   )
   assert.deepEqual(activity, { idleMs: 9, requests: 0, revision: 7, workDelayMs: 0 })
+})
+
+test('readBusyShare reports no share for the pod of an earlier release, or for a value that is none', async () => {
+  const missing = Promise.reject(new Error('this release has no method sampleBusyShare'))
+  const shares = [missing, '0', -1, 2, null, 0.5].map((result) => readBusyShare({ call: async () => result }))
+  assert.deepEqual(await Promise.all(shares), [...Array(5), 0.5])
 })
 
 test('readActivity reports a malformed response as busy', async () => {

@@ -2,6 +2,8 @@
 import { IDLE_PATH, WORK_PATH, type WorkReport } from '../../../apiserver/http/activity.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import type { Activity, ControlPlane } from '../engine.ts'
+import type { Link } from './link.ts'
+import type { PodCalls } from './protocol.ts'
 
 const BUSY: Activity = { idleMs: 0, requests: 0, revision: 0, workDelayMs: 0 }
 /** A control plane that does not respond must not hold up a reconciliation. */
@@ -33,6 +35,12 @@ async function requestActivity(plane: Source): Promise<Activity> {
     revision: toAmount(revision),
     workDelayMs: toAmount(work?.workDelayMs),
   }
+}
+
+/** Resolves with undefined unless the control plane reports a valid share. */
+export async function readBusyShare(link: Pick<Link<PodCalls>, 'call'>): Promise<number | undefined> {
+  const share: unknown = await link.call('sampleBusyShare', undefined).catch(() => undefined)
+  return typeof share === 'number' && share >= 0 && share <= 1 ? share : undefined
 }
 
 const toAmount = (value: unknown): number => (typeof value === 'number' && value > 0 ? value : 0)

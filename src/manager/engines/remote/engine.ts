@@ -40,6 +40,11 @@ export class RemoteEngine implements Engine {
     return this.#launcher.place(spec, current)
   }
 
+  /** A pod has memory of its own. */
+  explainCrowding(stateId: StateId): string | undefined {
+    return this.#launcher.isLocal ? this.#options.budget.explainCrowding(stateId) : undefined
+  }
+
   start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane> {
     const { budget, states } = this.#options
     return this.#starts.take(async () => {

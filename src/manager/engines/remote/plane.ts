@@ -7,12 +7,13 @@ import { HttpsClient, type HttpsClientOptions } from '../../../client/https.ts'
 import type { BackupMetadata } from '../../../cluster/backup/create.ts'
 import { toDialAddress } from '../../../cluster/listener.ts'
 import { formatAdminKubeconfig } from '../../../cluster/pki/kubeconfig.ts'
+import type { Load } from '../../lifecycle/auto-engine.ts'
 import type { MemoryBudget } from '../../memory/budget.ts'
 import type { StoreStatus } from '../../memory/status.ts'
 import { needsRestart } from '../embedded.ts'
 import type { Activity, ControlPlane, ControlPlaneSpec } from '../engine.ts'
 import type { EngineOptions } from '../options.ts'
-import { readActivity } from './activity.ts'
+import { readActivity, readBusyShare } from './activity.ts'
 import { Forwarder } from './forwarder.ts'
 import { encodeSpec, POD_PORTS, type AdminCredentials } from './protocol.ts'
 import { STOP_TIMEOUT_MS, type Session } from './session.ts'
@@ -78,6 +79,11 @@ export class RemotePlane implements ControlPlane {
 
   activity(): Promise<Activity> {
     return readActivity(this)
+  }
+
+  async sampleLoad(): Promise<Load> {
+    const { remote, account } = this.#session
+    return { busyShare: await readBusyShare(remote.link), storedBytes: account.storedBytes }
   }
 
   onRenewal(listener: () => void): void {

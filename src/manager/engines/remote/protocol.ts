@@ -101,6 +101,8 @@ export interface PodCalls {
   /** Replaces `limitMemory` for a child process. */
   setGrant(grant: Grant): void
   getRevision(): Promise<number>
+  /** See `Load.busyShare`. The pod of an earlier release lacks this method. */
+  sampleBusyShare(): Promise<number | undefined>
   /** See ProxiedConnections. A connection has the id that the manager has forwarded it with. */
   drain(): Promise<void>
   redirect(connections: readonly string[]): Promise<void>

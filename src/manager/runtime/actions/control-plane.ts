@@ -2,7 +2,8 @@
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import type { ApiProxy } from '../../../cluster/contract.ts'
 import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
-import { getEngineName } from '../../api/engine-name.ts'
+import type { EngineName } from '../../api/auto-engine.ts'
+import { mayRunPacked } from '../../api/engine-name.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, listFields } from '../../api/fields.ts'
 import type { UpstreamServer } from '../../api/kubernetes.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
@@ -18,6 +19,7 @@ import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { listServerNames } from '../kubeconfigs/formats.ts'
 import { listIssuerNames } from '../settings/issuer.ts'
+import { ensureEngine } from './auto-engine.ts'
 import { findPublishedPort, listHostNames, type ApiAddresses } from './expose.ts'
 import { deleteControlPlanePods } from './release.ts'
 import { ensureServer, type Placed } from './server.ts'
@@ -35,7 +37,11 @@ interface StartInputs {
 export function prewarmControlPlane({ storage, engines }: ReconcileContext, { object, state }: Reconciliation): void {
   const { from, nodes, serviceCIDR, kubernetes } = object.spec
   const isPlain = state.state === 'new' && from === undefined && nodes !== 'own' && serviceCIDR === undefined
-  if (isPlain && !kubernetes?.version && engines[getEngineName(object, undefined)].traits.startsLazily)
+  if (
+    isPlain &&
+    !kubernetes?.version &&
+    engines[mayRunPacked(object, undefined) ? 'packed' : 'dedicated'].traits.startsLazily
+  )
     storage.prewarm(state.id)
 }
 
@@ -60,7 +66,9 @@ export function ensureControlPlane(
   current: Reconciliation,
   inputs: StartInputs,
 ): Promise<Placed> {
-  return ensureServer(context, current, inputs.settings, (server) => runWith(context, current, inputs, server))
+  return ensureServer(context, current, inputs.settings, (server) =>
+    ensureEngine(context, current, server, (engine) => runWith(context, current, inputs, server, engine)),
+  )
 }
 
 /** What runs now keeps running until the pod of a dedicated control plane is ready. */
@@ -69,9 +77,10 @@ async function runWith(
   current: Reconciliation,
   inputs: StartInputs,
   server: UpstreamServer | undefined,
+  engine: EngineName,
 ): Promise<Placed> {
   const { object, runtime } = current
-  let spec = buildSpec(context, current, inputs, server)
+  let spec = buildSpec(context, current, inputs, server, engine)
   const { pod, condition: podCondition } = (await context.engines.dedicated.place(spec, runtime.running?.plane)) ?? {}
   const conditions = podCondition === undefined ? [] : [podCondition]
   // A pod has the containers of one API server.
@@ -108,13 +117,14 @@ function buildSpec(
   { object, owner, runtime }: Reconciliation,
   { settings: { access, isolation, rules, dns }, addresses }: StartInputs,
   server: UpstreamServer | undefined,
+  engine: EngineName,
 ): ControlPlaneSpec {
   const { nodes, storeLimit, credentialsVersion } = object.spec
   const mixed = nodes === 'mixed'
   return {
     stateId: runtime.id,
     ...owner,
-    engine: getEngineName(object, server),
+    engine,
     kubernetes: server,
     names: [
       ...listHostNames(context, addresses),

@@ -27,7 +27,7 @@ const MAX_CAUSE_LENGTH = 1000
 const REJECTED_FLAGS = /kube-(apiserver|controller-manager) exited with code 1\b/
 const RETRY_START_MS = 60_000
 
-const shorten = (cause: string): string => cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')
+export const shortenCause = (cause: string): string => cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')
 
 /** @param retry the value of the annotation during the failed attempt */
 function formatRetryHint({ namespace, name }: Owner, retry = ''): string {
@@ -62,7 +62,7 @@ export async function ensureServer(
     return addCondition(placed, 'False', reason, `${describeServer(previous!.server)} stays in use: ${message}`)
   }
   const rollBack = (cause: string): Promise<Placed> => {
-    const message = `${describeServer(wanted)} has not become ready: ${shorten(cause)}. ${formatRetryHint(runtime.owner, retry)}`
+    const message = `${describeServer(wanted)} has not become ready: ${shortenCause(cause)}. ${formatRetryHint(runtime.owner, retry)}`
     runtime.failedMove = { server: wanted, message, retry }
     return keepPrevious({ reason: 'RolledBack', message }).catch((error: unknown) => {
       // Both have failed, so the cause may lie elsewhere.
@@ -93,7 +93,7 @@ export async function ensureServer(
     if (previous !== undefined) return rollBack(cause)
     if (!isRejected(cause)) throw error
     runtime.enqueue(RETRY_START_MS)
-    const blocker = { reason: 'StartFailed', message: `${shorten(cause)}. Correct spec.kubernetes` } as const
+    const blocker = { reason: 'StartFailed', message: `${shortenCause(cause)}. Correct spec.kubernetes` } as const
     return addCondition({ running: undefined, blocker, conditions: [] }, 'False', blocker.reason, blocker.message)
   }
   const pod = placed.conditions.find(([type]) => type === 'ControlPlanePod')

@@ -38,6 +38,8 @@ export function watchIdleness(
     // The control plane measures the idle time of `spec.sleep`, so a restart would postpone the sleep for ever.
     maySleep(sleep) ||
     isSyncStopped(object.status?.quarantine) ||
+    // The return to the packed engine frees the pod too, and needs samples of the quiet control plane.
+    (runtime.autoEngine !== undefined && runtime.autoEngine.wanted.reason !== 'Large') ||
     initConditions.some(([, value, reason]) => value !== 'True' && reason !== 'Quarantined')
   if (mustRun || running === undefined) runtime.stopWatchingIdleness()
   else runtime.idleProcess ??= followProcess(context, runtime, running)

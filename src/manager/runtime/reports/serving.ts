@@ -12,6 +12,7 @@ import type { ApiAddresses, Publication } from '../actions/expose.ts'
 import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { describeDns } from '../settings/dns.ts'
+import { describeEngine } from './auto-engine.ts'
 import { reportExceededQuota } from './quota-change.ts'
 import { describeRules } from './rules.ts'
 import { observeSharedServices } from './shared-services.ts'
@@ -48,6 +49,7 @@ export async function describeServing(
   const { credentialsVersion } = plane
   const customRules = getNonDefaultRules(rules)
   const scope = describeNamespaceScope(context.host)
+  const engine = describeEngine(current, running)
   const caveat = isSyncStopped(status?.quarantine) ? ', but no pod starts until the quarantine is lifted' : ''
   return {
     fields: {
@@ -61,6 +63,7 @@ export async function describeServing(
       localEndpoint: context.services.reachable || endpoint === internal ? undefined : internal,
       version: running.server?.version ?? KUBERNETES_VERSION,
       kubernetes: running.server,
+      engine: engine?.choice,
       dataVersion: undefined,
       kubeconfigSecret: secret.name,
       ...(credentialsVersion !== undefined && { credentialsVersion }),
@@ -70,6 +73,7 @@ export async function describeServing(
       ['Ready', 'True', 'Serving', `the API server is serving at ${endpoint}${caveat}`],
       hasOwnNodes ? ['Synced', 'True', 'OwnNodes', OWN_NODES_MESSAGE] : describeSync(status),
       ...findings,
+      ...(engine === undefined ? [] : [engine.condition]),
       ...observeSharedServices(context, current, rules),
       ...(await describeRules(context, current, rules, isolation)),
       ...describeDns(context, object, dns),

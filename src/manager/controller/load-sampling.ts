@@ -1,0 +1,32 @@
+/** Samples the load of the virtual clusters with `spec.engine: auto`, and reconciles those whose engine should change. */
+import { every } from '../../client/clock.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import { addSample, AUTO_ENGINE, chooseEngine } from '../lifecycle/auto-engine.ts'
+import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
+import type { ReconcileContext } from '../runtime/context.ts'
+import { observeEngine } from './observe.ts'
+
+type SamplingContext = Pick<ReconcileContext, 'runtimes' | 'clock' | 'transfers'>
+
+/** Starts one timer for all virtual clusters. Returns a function that stops it. */
+export function startLoadSampling(context: SamplingContext): () => void {
+  return every(context.clock, AUTO_ENGINE.sampleIntervalMs, () => {
+    for (const runtime of context.runtimes.list()) if (needsSample(runtime)) void sample(context, runtime)
+  })
+}
+
+/** A control plane that is not in memory disturbs no other, so it matters only while it waits for a move. */
+function needsSample({ autoEngine, state, plane }: ClusterRuntime): boolean {
+  if (autoEngine === undefined || state !== 'Serving' || plane === undefined) return false
+  return plane.isDormant !== true || autoEngine.wanted.name === 'dedicated' || autoEngine.failure !== undefined
+}
+
+async function sample(context: SamplingContext, runtime: ClusterRuntime): Promise<void> {
+  const running = runtime.running!
+  const load = await running.plane.sampleLoad()
+  running.load = addSample(running.load, load, context.clock.steady())
+  if (runtime.running !== running || runtime.autoEngine === undefined) return
+  const { wanted, failure } = runtime.autoEngine
+  const facts = observeEngine(context, runtime, wanted)
+  if (!equalJson(chooseEngine(facts), wanted) || (failure !== undefined && !facts.hasFailed)) runtime.enqueue()
+}
