@@ -31,6 +31,8 @@ const MAX_LINE_BYTES = 2048
 const HANDSHAKE_TIMEOUT_MS = 5000
 /** Tenants' pods can reach the port. At the limit, a new connection closes the oldest unauthenticated one. */
 const MAX_HANDSHAKES = 1024
+/** A connection keeps the small read buffer until one read fills it, so most watches never get the large one. */
+const READ_BUFFER_BYTES = { small: 4 << 10, large: 64 << 10 } as const
 export const TCP_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const
 
 const sign = (key: string, nonce: string, text: string): string =>
@@ -96,13 +98,16 @@ export interface PeerTimeouts {
   readonly responseMs: number
 }
 
-/** Resolves with the paused connection if the peer has accepted the request, and with undefined in every other case. */
+/**
+ * Resolves with the paused connection if the peer has accepted the request, and with undefined in every other case. Only
+ * {@link spliceToPeer} may read from the connection.
+ */
 export async function callPeer(
   { host, port, key }: PeerAddress,
   request: PeerRequest,
   { connectMs, responseMs }: PeerTimeouts,
 ): Promise<Socket | undefined> {
-  const socket = connect({ host, port, ...TCP_OPTIONS }).on('error', () => undefined)
+  const socket = connectWithReusedBuffer(host, port)
   try {
     const nonce = await readLine(socket, connectMs)
     const text = JSON.stringify(request)
@@ -113,6 +118,42 @@ export async function callPeer(
   }
   socket.destroy()
   return undefined
+}
+
+/**
+ * Each read overwrites the previous chunk. With a new buffer for each chunk, the responses of one busy cluster cause several
+ * full garbage collections per second, which stall all packed clusters.
+ */
+function connectWithReusedBuffer(host: string, port: number): Socket {
+  let buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES.small)
+  const callback = (bytes: number): boolean => {
+    socket.emit('data', buffer.subarray(0, bytes))
+    if (bytes === buffer.length && bytes < READ_BUFFER_BYTES.large)
+      buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES.large)
+    return true
+  }
+  const socket = connect({ host, port, ...TCP_OPTIONS, onread: { buffer: () => buffer, callback } })
+  return socket.on('error', () => undefined)
+}
+
+/**
+ * Copies bytes both ways. When one side closes, the other closes after it has sent what it received.
+ * @param peer a connection of {@link callPeer}
+ * @param yieldIfDue is called for each chunk of the peer, and returns a promise if the next one must wait for a time slice
+ */
+export function spliceToPeer(client: Socket, peer: Socket, yieldIfDue?: () => Promise<void> | undefined): void {
+  if (client.destroyed) peer.destroy()
+  if (peer.destroyed) client.destroy()
+  client.once('close', () => peer.destroySoon()).pipe(peer)
+  peer.once('end', () => client.end()).once('close', () => client.destroySoon())
+  peer.on('data', (chunk: Buffer) => {
+    const slice = yieldIfDue?.()
+    const written = new Promise((resolve) => client.write(chunk, resolve))
+    if (slice === undefined && client.writableLength === 0) return
+    peer.pause()
+    void Promise.all([slice, written]).then(() => peer.resume())
+  })
+  peer.resume()
 }
 
 /** Reads a line after which the other side waits, so no further bytes are consumed. Leaves the socket paused. */

@@ -7,7 +7,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
-import { callPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
+import { callPeer, spliceToPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
 
 /** A control plane, or the endpoint of a sleeping one. */
 export interface RouteTarget {
@@ -202,7 +202,7 @@ export class Router {
         const upstream = await callPeer(route.peer, request, PEER_TIMEOUTS)
         if (upstream === undefined || socket.destroyed) this.#forwarded.delete(socket)
         else this.#forwarded.set(socket, route.peer)
-        if (upstream !== undefined) return splice(socket, upstream)
+        if (upstream !== undefined) return spliceToPeer(socket, upstream)
       }
       await this.#waitForChange()
     }
@@ -225,16 +225,5 @@ export class Router {
       const timer = setTimeout(resume, RETRY_INTERVAL_MS)
       this.#waiting.add(resume)
     })
-  }
-}
-
-/** Copies bytes both ways. When one side closes, the other closes after it has sent what it received. */
-export function splice(a: Socket, b: Socket): void {
-  for (const [from, to] of [
-    [a, b],
-    [b, a],
-  ] as const) {
-    if (from.destroyed) to.destroy()
-    from.once('close', () => to.destroySoon()).pipe(to)
   }
 }

@@ -2,7 +2,6 @@
 import { connect, type Socket } from 'node:net'
 import type { Clock } from '../../client/clock.ts'
 import { TCP_OPTIONS } from '../ports/peer-link.ts'
-import { splice } from '../ports/router.ts'
 import { TRAFFIC_LIMITS, type Backend, type Destination } from './contract.ts'
 import type { TrafficMetrics } from './metrics.ts'
 import { formatResponse, isHeadIncomplete, parseRequest, type Request } from './requests.ts'
@@ -154,4 +153,15 @@ function respond(client: Socket, status: 200 | 503, clock: Clock): void {
   if (client.destroyed) return
   const cancel = clock.after(CLOSE_TIMEOUT_MS, () => client.destroy())
   client.once('close', cancel).resume().end(formatResponse(status))
+}
+
+/** Copies bytes both ways. When one side closes, the other closes after it has sent what it received. */
+function splice(a: Socket, b: Socket): void {
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    if (from.destroyed) to.destroy()
+    from.once('close', () => to.destroySoon()).pipe(to)
+  }
 }

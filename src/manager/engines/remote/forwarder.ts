@@ -1,8 +1,7 @@
 /** Passes the connections of a virtual cluster's clients to its pod or child process, without decrypting them. */
 import type { Socket } from 'node:net'
 import type { ApiProxy, ProxiedConnections } from '../../../cluster/contract.ts'
-import { callPeer, type PeerAddress } from '../../ports/peer-link.ts'
-import { splice } from '../../ports/router.ts'
+import { callPeer, spliceToPeer, type PeerAddress } from '../../ports/peer-link.ts'
 import type { Link } from './link.ts'
 import type { PodCalls } from './protocol.ts'
 
@@ -14,10 +13,13 @@ export class Forwarder implements ProxiedConnections {
   readonly #link: Link<PodCalls>
   readonly #pod: PeerAddress
   readonly #proxy: ApiProxy
+  readonly #yieldIfDue: () => Promise<void> | undefined
   readonly #ids = new Map<Socket, string>()
   #lastId = 0
 
-  constructor(link: Link<PodCalls>, pod: PeerAddress, proxy: ApiProxy) {
+  /** @param yieldIfDue shares the event loop with the packed clusters: see FairShare */
+  constructor(link: Link<PodCalls>, pod: PeerAddress, proxy: ApiProxy, yieldIfDue: () => Promise<void> | undefined) {
+    this.#yieldIfDue = yieldIfDue
     this.#link = link
     this.#pod = pod
     this.#proxy = proxy
@@ -37,7 +39,7 @@ export class Forwarder implements ProxiedConnections {
         'data',
         () => (this.#link.connected && this.#proxy.mayServe()) || (socket.destroy(), upstream.destroy()),
       )
-      splice(socket, upstream)
+      spliceToPeer(socket, upstream, this.#yieldIfDue)
     })
   }
 

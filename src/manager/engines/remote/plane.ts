@@ -10,6 +10,7 @@ import { formatAdminKubeconfig } from '../../../cluster/pki/kubeconfig.ts'
 import type { Load } from '../../lifecycle/auto-engine.ts'
 import type { MemoryBudget } from '../../memory/budget.ts'
 import type { StoreStatus } from '../../memory/status.ts'
+import { getKeyspaceId } from '../../state/keyspaces.ts'
 import { needsRestart } from '../embedded.ts'
 import type { Activity, ControlPlane, ControlPlaneSpec } from '../engine.ts'
 import type { EngineOptions } from '../options.ts'
@@ -35,7 +36,7 @@ export class RemotePlane implements ControlPlane {
   #disposal: Promise<void> | undefined
 
   /** @param resources move to the control plane */
-  constructor({ budget, settings }: EngineOptions, session: Session, resources: AsyncDisposableStack) {
+  constructor({ budget, settings, runtime }: EngineOptions, session: Session, resources: AsyncDisposableStack) {
     const { spec, remote, started, isLocal } = session
     const { host, link } = remote
     // A pod must not choose where the manager connects to.
@@ -44,7 +45,9 @@ export class RemotePlane implements ControlPlane {
     this.#session = session
     this.#apiUrl = formatUrl({ host, port: ports.api })
     this.endpoint = { host: toDialAddress(settings.address ?? '127.0.0.1'), port: spec.proxy.port }
-    this.connections = new Forwarder(link, { host, port: ports.clients, key: started.forwardKey }, spec.proxy)
+    const keyspace = getKeyspaceId(spec.stateId)
+    const peer = { host, port: ports.clients, key: started.forwardKey }
+    this.connections = new Forwarder(link, peer, spec.proxy, () => runtime.fairShare.yieldIfDue(keyspace))
     this.adopt = remote.adopt
     this.pod = spec.pod
     this.credentialsVersion = started.credentialsVersion
