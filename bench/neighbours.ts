@@ -1,164 +1,125 @@
 /**
- * Measures noisy-neighbour latency between two packed tenants (durable SQLite): one tenant's GET latency alone, and
- * while the other serves 64 connections of mixed requests with 10 MB lists. The server and the load generator are
- * separate processes, and idle and loaded rounds alternate. Each round also measures two baselines: an echo process
- * that is busy for as long as an unloaded GET, which shows the cost of sharing CPUs, and a tenant on the dedicated
- * engine.
+ * Measures the GET latency of a quiet tenant (durable SQLite) alone, and while another tenant serves 64 connections of mixed
+ * requests with 10 MB lists. The busy tenant is packed, or has `engine: auto` and has been moved by the manager. The server
+ * and the load generator are separate processes. The control is an echo process that spins for as long as an unloaded GET
+ * takes: the load cannot make it faster, and its ratio is what sharing the CPUs costs any program.
  *
- * Usage: node bench/neighbours.ts [ROUNDS] [SECONDS] [CONCURRENCY]
+ * Usage: node bench/neighbours.ts [ROUNDS] [SECONDS] [ENGINE]. The engine `dedicated` saves a probe the wait for the move.
  */
-import { spawn, type ChildProcessByStdio } from 'node:child_process'
-import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import type { Readable, Writable } from 'node:stream'
-import { open, type Connection } from './neighbours/connection.ts'
 import { startBaseline } from './neighbours/baseline.ts'
-import { pause, percentile, publish, report, type Result } from './report.ts'
+import { open } from './neighbours/connection.ts'
+import { Program } from './neighbours/program.ts'
+import { compare, pause, percentile, report } from './report.ts'
+import { interleave } from './rounds.ts'
 
-const ROUNDS = Number(process.argv[2] ?? 4)
-const SECONDS = Number(process.argv[3] ?? 4)
-/** 16 concurrent requests on one connection, as in the other server benchmarks. */
-const AT_ONCE = process.argv[4] === undefined ? [16, 1] : [Number(process.argv[4])]
-const PATH = '/api/v1/namespaces/default/configmaps/small'
+const ROUNDS = Number(process.argv[2] ?? 5)
+const SECONDS = Number(process.argv[3] ?? 1)
+const ENGINE = process.argv[4] ?? 'auto'
+const MAPS = '/api/v1/namespaces/default/configmaps'
+/** The load opens its connections and fills the server's queues in this time. */
+const SETTLE_MS = 500
 
-class Program {
-  readonly process: ChildProcessByStdio<Writable, Readable, null>
-  readonly #lines: AsyncIterator<string>
+await using server = new Program('server.ts', ENGINE)
+await using load = new Program('load.ts')
+await using echo = new Program('echo.ts')
+using baseline = await startBaseline(Number(await echo.readLine()))
+const kubeconfigs = JSON.parse(await server.readLine()) as Record<'packed' | 'auto' | 'quiet' | 'apart', string>
+if ((await load.send(JSON.stringify(kubeconfigs))) !== 'idle')
+  process.stdout.write('chrt failed: the load generator competes with the server for CPU\n')
+for (const kubeconfig of [kubeconfigs.quiet, kubeconfigs.apart]) await createSmallObject(kubeconfig)
+await load.send('fill packed')
+await load.send('fill auto')
+await withLoad('auto', async () => {
+  const started = performance.now()
+  await server.send('await-move')
+  report({ name: 'Wait of a busy tenant for its move', value: (performance.now() - started) / 1000, unit: 's' })
+  // The new process compiles its hot paths.
+  await pause(2 * SECONDS * 1000)
+})
+await timeGets(kubeconfigs.apart)
+await timeGets(kubeconfigs.quiet, 16)
+const getMs = percentile(await timeGets(kubeconfigs.quiet), 0.5)
 
-  constructor(file: string) {
-    const prof = process.env['PROF']
-    const flags = file === 'server.ts' && prof !== undefined ? ['--cpu-prof', `--cpu-prof-dir=${prof}`] : []
-    this.process = spawn(process.execPath, [...flags, join(import.meta.dirname, 'neighbours', file)], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    })
-    this.#lines = createInterface({ input: this.process.stdout })[Symbol.asyncIterator]()
-  }
+const toP99 = async (times: Promise<number[]>): Promise<number> => percentile(await times, 0.99)
+const measureSingle = () => toP99(timeGets(kubeconfigs.quiet, 1, 2 * SECONDS))
+const measureEcho = () => toP99(baseline.trips(SECONDS, getMs))
+const measureAll = async () => ({
+  single: await measureSingle(),
+  echo: await measureEcho(),
+  concurrent: await toP99(timeGets(kubeconfigs.quiet, 16)),
+  apart: await toP99(timeGets(kubeconfigs.apart)),
+})
+type Round = Partial<Awaited<ReturnType<typeof measureAll>>> & { readonly rate: number }
 
-  async line(): Promise<string> {
-    const { value, done } = await this.#lines.next()
-    if (done === true) throw new Error('the program exited')
-    return value as string
-  }
+const { alone, packed, auto, forwarded } = await interleave<string, Round>(
+  {
+    alone: () => withLoad('nobody', measureAll),
+    auto: () => withLoad('auto', async () => ({ single: await measureSingle(), echo: await measureEcho() })),
+    packed: () => withLoad('packed', measureAll),
+    async forwarded() {
+      await server.send('forward')
+      const round = await withLoad('auto', async () => ({ single: await measureSingle() }))
+      await server.send('adopt')
+      return round
+    },
+  },
+  ROUNDS,
+)
 
-  async send(text: string): Promise<string> {
-    this.process.stdin.write(`${text}\n`)
-    return this.line()
-  }
-
-  async end(): Promise<void> {
-    const gone = new Promise((resolve) => this.process.once('exit', resolve))
-    this.process.stdin.end()
-    await gone
-  }
+const control = { min: 0.85 }
+compareP99('single gets, beside a busy tenant on auto', auto!, 'single', { goal: 2 })
+compareP99('single gets, beside a forwarded busy tenant on auto', forwarded!, 'single', { goal: 2 })
+compareP99('single gets, beside a busy packed tenant', packed!, 'single')
+compareP99('16 gets at once, beside a busy packed tenant', packed!, 'concurrent', { goal: 3 })
+compareP99('a dedicated tenant, beside a busy packed tenant', packed!, 'apart')
+compareP99('a bare echo process, beside a busy tenant on auto', auto!, 'echo', { control })
+compareP99('a bare echo process, beside a busy packed tenant', packed!, 'echo', { control })
+for (const [name, rounds] of Object.entries({ packed, auto, forwarded })) {
+  const rates = rounds!.map(({ rate }) => rate)
+  report({ name: `Requests of the busy tenant, ${name}`, value: percentile(rates, 0.5), unit: '/s' })
 }
 
-let loadNote = ''
-const server = new Program('server.ts')
-const load = new Program('load.ts')
-const echo = new Program('echo.ts')
-const baseline = await startBaseline(Number(await echo.line()))
-try {
-  const { loaded, ...others } = JSON.parse(await server.line()) as Record<'loaded' | 'quiet' | 'apart', string>
-  const [connection, apart] = [open(others.quiet, 'h2'), open(others.apart, 'h2')]
-  const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'small' }, data: { a: 'b' } })
-  const path = '/api/v1/namespaces/default/configmaps'
-  for (const one of [connection, apart])
-    await one.send({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body })
-  if ((await load.send(JSON.stringify(loaded))) !== 'idle')
-    loadNote = 'chrt failed: the load generator competes with the server for CPU'
-  apart.close()
-  for (const atOnce of AT_ONCE) {
-    // A server closes a connection that has been idle for as long as one of these rounds may take.
-    const newConnection = open(others.apart, 'h2')
-    await measure(connection, atOnce, newConnection)
-    newConnection.close()
-  }
-  connection.close()
-  await measureLoadAlone()
-} finally {
-  baseline.close()
-  await echo.end()
-  await load.end()
-  await server.end()
+function compareP99(what: string, rounds: readonly Round[], key: keyof Round, bounds: object = {}): void {
+  const select = (all: readonly Round[]): number[] => all.map((round) => round[key]!)
+  compare({ name: `P99 of ${what}`, unit: 'ms', values: select(rounds), references: select(alone!), ...bounds })
 }
 
-async function measure(connection: Connection, atOnce: number, apart: Connection): Promise<void> {
-  const busy = percentile(await gets(connection, atOnce, 2), 0.5)
-  const trips = atOnce === 1 ? { baseline, alone: [] as number[], underLoad: [] as number[] } : undefined
-  const dedicated = { alone: [] as number[], underLoad: [] as number[] }
-  const alone: number[] = []
-  const underLoad: number[] = []
-  let loadRequests = 0
-  for (let round = 0; round < ROUNDS; round++) {
-    alone.push(...(await gets(connection, atOnce, SECONDS)))
-    trips?.alone.push(...(await trips.baseline.trips(SECONDS / 2, busy)))
-    if (trips !== undefined) dedicated.alone.push(...(await gets(apart, 1, SECONDS / 2)))
-    await withLoad(async () => {
-      const before = await countLoadRequests()
-      underLoad.push(...(await gets(connection, atOnce, SECONDS)))
-      loadRequests += (await countLoadRequests()) - before
-      trips?.underLoad.push(...(await trips.baseline.trips(SECONDS / 2, busy)))
-      if (trips !== undefined) dedicated.underLoad.push(...(await gets(apart, 1, SECONDS / 2)))
-    })
-  }
-  const what = trips === undefined ? `${atOnce} gets at once` : 'single gets'
-  reportP99(`${what}, packed neighbour`, { alone, underLoad }, { sign: '<=', value: trips === undefined ? 3 : 2 })
-  report({
-    name: `requests/s of the loaded tenant beside ${what}`,
-    value: loadRequests / (ROUNDS * SECONDS),
-    unit: '/s',
-    ...(loadNote !== '' && { comparison: loadNote }),
-  })
-  if (trips === undefined) return
-  reportP99('single gets, dedicated neighbour', dedicated)
-  reportP99('round trips to a bare echo process', trips)
-}
-
-function reportP99(what: string, times: Record<'alone' | 'underLoad', number[]>, goal?: Result['goal']): void {
-  const [alone, loaded] = [percentile(times.alone, 0.99), percentile(times.underLoad, 0.99)]
-  report({ name: `p99 of ${what}: loaded / alone`, value: loaded / alone, unit: 'ratio', ...(goal && { goal }) })
-  const comparison = `loaded: ${line(times.underLoad)}; alone: ${line(times.alone)}`
-  publish({ name: `P99 of ${what}`, value: loaded, unit: 'ms', reference: alone, comparison })
-}
-
-async function countLoadRequests(): Promise<number> {
-  return Number(await load.send('count'))
-}
-
-async function measureLoadAlone(): Promise<void> {
-  await withLoad(async () => {
-    const before = await countLoadRequests()
-    await pause(2 * SECONDS * 1000)
-    const value = ((await countLoadRequests()) - before) / (2 * SECONDS)
-    report({ name: 'requests/s of the loaded tenant, alone', value, unit: '/s' })
-  })
-}
-
-async function withLoad(meanwhile: () => Promise<void>): Promise<void> {
-  load.process.stdin.write('start\n')
-  await pause(500)
-  await meanwhile()
+/** Adds the rate of the load's requests to the result. */
+async function withLoad<T>(tenant: string, measure: () => Promise<T>): Promise<T & { readonly rate: number }> {
+  await load.send(`start ${tenant}`)
+  await pause(SETTLE_MS)
+  const [before, started] = [Number(await load.send('count')), performance.now()]
+  const result = await measure()
+  const rate = (Number(await load.send('count')) - before) / ((performance.now() - started) / 1000)
   await load.send('stop')
-  await pause(500)
+  if (tenant !== 'nobody' && rate === 0) throw new Error(`the tenant ${tenant} has served no request of the load`)
+  return { ...result, rate }
 }
 
-async function gets(connection: Connection, atOnce: number, seconds: number): Promise<number[]> {
+async function createSmallObject(kubeconfig: string): Promise<void> {
+  const connection = open(kubeconfig, 'h2')
+  const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'small' }, data: { a: 'b' } })
+  await connection.send({ method: 'POST', path: MAPS, headers: { 'content-type': 'application/json' }, body })
+  connection.close()
+}
+
+/** Returns the milliseconds of each GET on one new connection. */
+async function timeGets(kubeconfig: string, atOnce = 1, seconds = SECONDS): Promise<number[]> {
+  const connection = open(kubeconfig, 'h2')
+  const get = async (): Promise<number> => {
+    const started = performance.now()
+    const { status } = await connection.send({ method: 'GET', path: `${MAPS}/small` })
+    if (status !== 200) throw new Error(`get returned ${status}`)
+    return performance.now() - started
+  }
+  await get()
   const times: number[] = []
   const end = performance.now() + seconds * 1000
   await Promise.all(
     Array.from({ length: atOnce }, async () => {
-      while (performance.now() < end) {
-        const started = performance.now()
-        const { status } = await connection.send({ method: 'GET', path: PATH })
-        if (status !== 200) throw new Error(`get returned ${status}`)
-        times.push(performance.now() - started)
-      }
+      while (performance.now() < end) times.push(await get())
     }),
   )
+  connection.close()
   return times
-}
-
-function line(times: readonly number[]): string {
-  const [p50, p99] = [0.5, 0.99].map((share) => percentile(times, share).toFixed(2))
-  return `${times.length} gets, p50 ${p50} p99 ${p99} max ${percentile(times, 1).toFixed(1)} ms`
 }

@@ -5,13 +5,12 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 
-export interface Baseline {
+export interface Baseline extends Disposable {
   /**
    * Measures sequential round trips for the given number of seconds, in milliseconds. The peer spins for `busy` in
    * each.
    */
   trips(seconds: number, busy: number): Promise<number[]>
-  close(): void
 }
 
 /** @param port of `echo.ts` */
@@ -31,6 +30,6 @@ export async function startBaseline(port: number): Promise<Baseline> {
       }
       return times
     },
-    close: () => socket.destroy(),
+    [Symbol.dispose]: () => socket.destroy(),
   }
 }

@@ -31,6 +31,8 @@ type Tls = Readonly<Record<'ca' | 'cert' | 'key', string>>
 
 function overHttp2(server: string, tls: Tls): Connection {
   const session = connect(server, { ...tls, settings: { initialWindowSize: 4 * 1024 * 1024 } })
+  // Each open stream reports the error too.
+  session.on('error', () => undefined)
   session.on('connect', () => session.setLocalWindowSize(16 * 1024 * 1024))
   return {
     send: ({ method, path, headers, body }) =>
@@ -45,6 +47,7 @@ function overHttp2(server: string, tls: Tls): Connection {
         stream.on('data', (piece: Buffer) => (bytes += piece.length))
         stream.on('end', () => resolve({ status, bytes }))
         stream.on('error', reject)
+        stream.on('close', () => reject(new Error('the stream was closed')))
         if (body !== undefined) stream.end(body)
       }),
     close: () => session.close(),

@@ -1,11 +1,13 @@
 /**
- * Sends mixed requests to one cluster over 64 connections. The first line of standard input is the kubeconfig, and the
- * reply (`idle` or `nice`) is the CPU scheduling policy in use. The lines `start` and `stop` control the load, and `stop`
- * and `count` print the number of requests that have been served so far.
+ * Sends mixed requests to one cluster over 64 connections. The first line of standard input has the kubeconfigs by name, and
+ * the reply (`idle` or `nice`) is the CPU scheduling policy in use. The commands are `fill NAME`, `start NAME`, `stop` and
+ * `count`. Each prints the number of requests that have been served so far.
  */
 import { spawnSync } from 'node:child_process'
-import { setPriority } from 'node:os'
+import { once } from 'node:events'
+import { availableParallelism, setPriority } from 'node:os'
 import { createInterface } from 'node:readline'
+import { Worker } from 'node:worker_threads'
 import { open, type BenchRequest } from './connection.ts'
 
 const CONNECTIONS = 64
@@ -19,27 +21,46 @@ const MERGE = { 'content-type': 'application/merge-patch+json' }
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io'
 
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
-const kubeconfig = JSON.parse((await lines.next()).value as string) as string
-const connections = Array.from({ length: CONNECTIONS }, (_, i) => open(kubeconfig, i % 2 === 0 ? 'h2' : 'http/1.1'))
+const kubeconfigs = JSON.parse((await lines.next()).value as string) as Record<string, string>
 let served = 0
-
-await fill()
-process.stdout.write(`${lowerPriority()}\n`)
 let running: Promise<unknown> | undefined
 let stopped = true
+const spinners = new Int32Array(new SharedArrayBuffer(4))
+
+await startSpinners()
+process.stdout.write(`${lowerPriority()}\n`)
 for await (const line of { [Symbol.asyncIterator]: () => lines }) {
-  if (line === 'start') {
+  const [command, name = ''] = line.split(' ')
+  const kubeconfig = kubeconfigs[name]
+  if (command === 'fill') await fill(kubeconfig!)
+  else if (command === 'start') {
     stopped = false
-    running = Promise.all(connections.map((_, i) => work(i)))
-    continue
-  }
-  if (line === 'stop') {
+    if (kubeconfig === undefined) setSpinning(true)
+    else running = Promise.all(Array.from({ length: CONNECTIONS }, (_, i) => work(kubeconfig, i)))
+  } else if (command === 'stop') {
     stopped = true
+    setSpinning(false)
     await running
   }
   process.stdout.write(`${served}\n`)
 }
-for (const connection of connections) connection.close()
+process.exit()
+
+/**
+ * A halted CPU is slow to wake, above all in a virtual machine, so any load would shorten round trips. Without a cluster,
+ * `start` therefore keeps each CPU awake with a thread that yields to all other work.
+ */
+function startSpinners(): Promise<unknown> {
+  const code = `const { workerData: flag } = require('node:worker_threads')
+    for (;;) if (Atomics.load(flag, 0) === 0) Atomics.wait(flag, 0, 0)`
+  const start = () => once(new Worker(code, { eval: true, workerData: spinners }), 'online')
+  return Promise.all(Array.from({ length: availableParallelism() }, start))
+}
+
+function setSpinning(isOn: boolean): void {
+  Atomics.store(spinners, 0, Number(isOn))
+  Atomics.notify(spinners, 0)
+}
 
 /**
  * In production, clients run on other machines and take no CPU from the server. A process that is merely niced keeps
@@ -52,10 +73,11 @@ function lowerPriority(): 'idle' | 'nice' {
   return 'nice'
 }
 
-async function fill(): Promise<void> {
+async function fill(kubeconfig: string): Promise<void> {
+  const connection = open(kubeconfig, 'h2')
   let next = 0
   await Promise.all(
-    connections.map(async (connection) => {
+    Array.from({ length: CONNECTIONS }, async () => {
       while (next < OBJECTS) {
         const name = `large-${next++}`
         const body = configMap(name, 'x'.repeat(3800))
@@ -64,6 +86,7 @@ async function fill(): Promise<void> {
       }
     }),
   )
+  connection.close()
 }
 
 function configMap(name: string, text: string): string {
@@ -71,7 +94,9 @@ function configMap(name: string, text: string): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text } })
 }
 
-async function work(i: number): Promise<void> {
+async function work(kubeconfig: string, i: number): Promise<void> {
+  const connect = () => open(kubeconfig, i % 2 === 0 ? 'h2' : 'http/1.1')
+  let connection = connect()
   // The request sequence is the same in each run and differs per connection.
   let state = i * 7919 + 1
   const random = (below: number): number => {
@@ -81,9 +106,16 @@ async function work(i: number): Promise<void> {
   for (let n = 0; !stopped; n++) {
     const [name, request] = choose(random(100), random(OBJECTS), `own-${i}-${n % 4}`)
     if (ONLY !== undefined && ONLY !== name) continue
-    const { status } = await connections[i]!.send(request)
-    if (status !== 429) served++
+    try {
+      const { status } = await connection.send(request)
+      if (status !== 429 && status !== 503) served++
+    } catch {
+      // A move to another engine closes the connection.
+      connection.close()
+      connection = connect()
+    }
   }
+  connection.close()
 }
 
 function choose(of100: number, which: number, own: string): [string, BenchRequest] {
