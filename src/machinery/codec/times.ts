@@ -84,7 +84,8 @@ function inRange(text: string): boolean {
   const part = (at: number): number => (text.charCodeAt(at) - 48) * 10 + text.charCodeAt(at + 1) - 48
   const month = part(5)
   const day = part(8)
-  return month >= 1 && month <= 12 && day >= 1 && day <= 28 && part(11) < 24 && part(14) < 60 && part(17) < 60
+  const isDate = month >= 1 && month <= 12 && day >= 1 && day <= daysIn(part(0) * 100 + part(2), month)
+  return isDate && part(11) < 24 && part(14) < 60 && part(17) < 60
 }
 
 function daysIn(year: number, month: number): number {
