@@ -318,11 +318,11 @@ export interface Catalog {
 
 /** Returns the decoded object of an entry, and caches it on the entry for a while. Shared: do not mutate. */
 export function objectOf(entry: Entry): KubeObject {
-  if (entry.object === undefined) {
-    entry.object = decodeStored(entry.bytes)
-    keepDecoded(entry)
-  }
-  return entry.object as KubeObject
+  if (entry.object !== undefined) return entry.object as KubeObject
+  const object = (entry.object = decodeStored(entry.bytes))
+  // This can evict the entry itself, if it was cached before.
+  keepDecoded(entry)
+  return object
 }
 
 /** Returns the metadata of an entry. */

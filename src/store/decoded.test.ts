@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Entry } from './contract.ts'
-import { dropDecoded, countHeldEntries, keepDecoded, limitDecoded, shrinkDecoded } from './decoded.ts'
+import {
+  dropDecoded,
+  countHeldEntries,
+  findEncoding,
+  keepDecoded,
+  keepEncoding,
+  limitDecoded,
+  shrinkDecoded,
+} from './decoded.ts'
 
 limitDecoded(24 << 20)
 
@@ -73,4 +81,19 @@ test('the decoded cache releases large replaced entries sooner', () => {
     before = now
   }
   assert.ok(countHeldEntries() <= held + 10, `${countHeldEntries()} entries`)
+})
+
+test('an encoding counts towards the limit of the decoded cache, and is evicted even if a reader holds its object', () => {
+  const [old, recent] = [entry('old', 11), entry('recent', 11)]
+  const { object } = old
+  const encoding = Buffer.alloc(6 << 20)
+  keepDecoded(old)
+  keepDecoded(recent)
+  keepEncoding(old, encoding)
+  // Only lengths are compared, because a failed comparison would print megabytes.
+  assert.equal(findEncoding(old)?.length, encoding.length)
+  keepEncoding(recent, encoding)
+  assert.equal(old.object, undefined)
+  assert.equal(findEncoding({ ...old, object })?.length, undefined)
+  assert.equal(findEncoding(recent)?.length, encoding.length)
 })

@@ -45,9 +45,35 @@ export function keepDecoded(entry: Entry): void {
   cached.set(entry, weight)
   ring[(first + count) % ring.length] = entry
   count++
+  addWeight(weight)
+  memoryPressure.allocated(weight)
+}
+
+function addWeight(weight: number): void {
   bytes += weight
   while (bytes > maxBytes && count > 1) evictOldest()
-  memoryPressure.allocated(weight)
+}
+
+/** The protobuf encodings of decoded forms. A decoded form is immutable, and belongs to one revision in one version. */
+const encodings = new WeakMap<object, Buffer>()
+/** A weight is a quarter of the memory that it stands for. */
+const BYTES_PER_WEIGHT = 4
+
+export function findEncoding({ object }: Entry): Buffer | undefined {
+  return encodings.get(object as object)
+}
+
+/** Caches the encoding of a decoded entry that has none. The encoding adds to the entry's weight and is evicted with it. */
+export function keepEncoding(entry: Entry, encoding: Buffer): void {
+  if (entry.object === undefined) return
+  encodings.set(entry.object as object, encoding)
+  memoryPressure.allocated(encoding.length)
+  const weight = cached.get(entry)
+  // The decoded forms of converted objects have a cache of their own.
+  if (weight === undefined) return
+  const added = Math.ceil(encoding.length / BYTES_PER_WEIGHT)
+  cached.set(entry, weight + added)
+  addWeight(added)
 }
 
 /** The weights of an object or array, and of a member: a quarter of the heap that V8 takes for each. */
@@ -100,6 +126,8 @@ function evict(entry: Entry): boolean {
   const weight = cached.get(entry)
   if (weight === undefined) return false
   cached.delete(entry)
+  // Informers may hold the decoded form for much longer.
+  encodings.delete(entry.object as object)
   entry.object = undefined
   bytes -= weight
   return true

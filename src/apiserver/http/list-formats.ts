@@ -36,8 +36,6 @@ export interface ListForm {
   readonly items: Iterable<Item>
   /** The JSON value of an empty items field. @default '[]' */
   readonly nothing?: 'null'
-  /** Whether the items are the shared, immutable decoded forms of entries. @default false */
-  readonly shared?: boolean
 }
 
 /** metadata of a list. */
@@ -49,12 +47,14 @@ export function listMetadata(listed: Listed): object {
   }
 }
 
-/**
- * A list of whole objects. Items of built-in kinds omit their kind.
- * @param shared whether the decoded forms may be used unchanged, because the output format ignores an item's kind
- */
-export function listForm(resource: ServedResource, listed: Listed, seat: Seat | undefined, shared: boolean): ListForm {
-  const { info, custom } = resource
+/** The fields before the items of a list of whole objects. */
+export function buildListHead({ info }: ServedResource, listed: Listed): object {
+  return { kind: info.listKind, apiVersion: apiVersionOf(info), metadata: listMetadata(listed) }
+}
+
+/** A list of whole objects. Items of built-in kinds omit their kind. */
+export function listForm(resource: ServedResource, listed: Listed, seat: Seat | undefined): ListForm {
+  const { custom } = resource
   function* items(): Generator<Item> {
     for (const entry of listed.entries) {
       if (entryHasManyMembers(entry)) {
@@ -62,14 +62,13 @@ export function listForm(resource: ServedResource, listed: Listed, seat: Seat | 
         continue
       }
       const object = objectOf(entry)
-      if (custom === undefined && !shared) {
+      if (custom === undefined) {
         const { kind: _kind, apiVersion: _apiVersion, ...rest } = object
         yield rest
       } else yield object
     }
   }
-  const head = { kind: info.listKind, apiVersion: apiVersionOf(info), metadata: listMetadata(listed) }
-  return { head, field: 'items', items: { [Symbol.iterator]: items }, shared }
+  return { head: buildListHead(resource, listed), field: 'items', items: { [Symbol.iterator]: items } }
 }
 
 /** Pieces of compact JSON. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeEnvelope, decodeMessage } from '../../machinery/codec/protobuf.ts'
 import { typeTable } from '../../machinery/types/index.ts'
+import { dropDecoded, findEncoding } from '../../store/decoded.ts'
 import { testServer, type TestResponse } from './fixture.ts'
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
@@ -59,5 +60,42 @@ test('clients that prefer protobuf get the stored object in protobuf from a writ
     await check(name, await send('PATCH', `${PODS}/${name}/status`, { status: { podIP: `10.0.0.${i + 1}` } }, patching))
     const spec = { containers: [{ name: 'web', image: `c${i}` }] }
     await check(name, await send('PATCH', `${PODS}/${name}`, { spec }, patching))
+  }
+})
+
+test('a protobuf list reuses the encodings of writes and earlier lists, and equals a list without them', async () => {
+  const { send, range } = await testServer()
+  const readEntries = () => range.list('core/configmaps/default/').entries
+  await send('POST', MAPS, { metadata: { name: 'a' }, data: { n: '1' } }, BOTH)
+  await send('PUT', `${MAPS}/a`, { metadata: { name: 'a' }, data: { n: '2' } }, BOTH)
+  await send('PUT', `${MAPS}/a?dryRun=All`, { metadata: { name: 'a' }, data: { n: '3' } }, BOTH)
+  await send('POST', MAPS, { metadata: { name: 'b' } })
+  const [written, missing] = readEntries().map(findEncoding)
+  assert.notEqual(written, undefined)
+  assert.equal(missing, undefined)
+
+  const { body } = await send('GET', MAPS, undefined, BOTH)
+  const listed = readEntries().map(findEncoding)
+  assert.equal(listed[0], written)
+  assert.notEqual(listed[1], undefined)
+  await send('GET', MAPS, undefined, BOTH)
+  assert.equal(findEncoding(readEntries()[1]!), listed[1])
+
+  for (const entry of readEntries()) dropDecoded(entry)
+  assert.deepEqual(readEntries().map(findEncoding), [undefined, undefined])
+  assert.deepEqual((await send('GET', MAPS, undefined, BOTH)).body, body)
+})
+
+test('a protobuf list has the requested version, whichever version wrote or listed the object before', async () => {
+  const { send } = await testServer()
+  const pathOf = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
+  const spec = { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }, maxReplicas: 3 }
+  for (const name of ['v1', 'v2']) {
+    assert.equal((await send('POST', pathOf(name), { metadata: { name }, spec }, BOTH)).status, 201)
+    for (const version of ['v1', 'v2', 'v1']) {
+      const { raw, kind, apiVersion } = decodeEnvelope((await send('GET', pathOf(version), undefined, BOTH)).body)
+      const list = decodeMessage(raw, typeTable.kind('autoscaling', version, 'HorizontalPodAutoscalerList')!)
+      assert.deepEqual({ kind, apiVersion, ...list }, (await send('GET', pathOf(version))).json)
+    }
   }
 })

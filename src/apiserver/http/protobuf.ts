@@ -2,13 +2,17 @@
  * Protobuf responses (see negotiation.ts for when they are used). Kinds in the type table can be encoded. As upstream,
  * custom resources cannot.
  */
-import { encodeBody, encodeField, encodeMessage } from '../../machinery/codec/protobuf-encode.ts'
+import { encodeBody, encodeField, encodeMessage, wrapInEnvelope } from '../../machinery/codec/protobuf-encode.ts'
 import { WireType, WireWriter } from '../../machinery/codec/wire.ts'
-import { parseApiVersion } from '../../machinery/object.ts'
+import { parseApiVersion, type KubeObject } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { TypeInfo } from '../../machinery/types/table.ts'
-import type { Item, ListForm, Piece } from './list-formats.ts'
-import { ManyItem } from './large-objects.ts'
+import type { Entry } from '../../store/contract.ts'
+import { findEncoding, keepEncoding } from '../../store/decoded.ts'
+import { objectOf, type Listed, type Seat, type ServedResource } from '../contract.ts'
+import { entryHasManyMembers } from '../large/offload.ts'
+import { buildListHead, type ListForm, type Piece } from './list-formats.ts'
+import { ManyItem, renderStored } from './large-objects.ts'
 
 interface Typed {
   readonly kind?: string
@@ -19,47 +23,69 @@ interface Typed {
 const ITEMS = 2
 const NOTHING = Buffer.alloc(0)
 
-/** Undefined for kinds that have no message. */
-function typeOf({ kind = '', apiVersion = '' }: Typed): TypeInfo | undefined {
+/** @throws Error for a kind without a message */
+function typeOf({ kind = '', apiVersion = '' }: Typed): TypeInfo {
   const gv = parseApiVersion(apiVersion === '' ? 'v1' : apiVersion)
-  return gv === undefined ? undefined : typeTable.kind(gv.group, gv.version, kind)
+  const type = gv === undefined ? undefined : typeTable.kind(gv.group, gv.version, kind)
+  if (type === undefined) throw new Error(`${kind} has no protobuf message`)
+  return type
 }
 
 /** An object in its envelope. @throws Error for a kind without a message */
 export function protobufOf(object: Typed): Buffer {
-  const type = typeOf(object)
-  if (type === undefined) throw new Error(`${object.kind} has no protobuf message`)
-  return encodeBody(object as never, type)
+  return encodeBody(object as never, typeOf(object))
 }
 
 /** The message of an object without its envelope. @throws Error for a kind without a message */
 export function messageOf(of: Typed, object: object): Buffer {
-  const type = typeOf(of)
-  if (type === undefined) throw new Error(`${of.kind} has no protobuf message`)
-  return encodeMessage(object as never, type)
+  return encodeMessage(object as never, typeOf(of))
 }
 
-/** Cache of encoded list items, keyed by the decoded form of a stored object and collected together with it. */
-const kept = new WeakMap<object, Buffer>()
+/** Encodes a stored object as an item of a list, and caches the result with the decoded form of the entry. */
+function encodeItem(entry: Entry, type: TypeInfo): Buffer {
+  const field = encodeField(ITEMS, objectOf(entry), type)
+  keepEncoding(entry, field)
+  return field
+}
+
+/** A stored object in its envelope. Later lists reuse its message. @throws Error for a kind without a message */
+export function encodeStored(entry: Entry, object: KubeObject): Buffer {
+  // The entry was deleted or replaced, so no list will contain it.
+  if (entry.object !== object) return protobufOf(object)
+  // An envelope holds its message in the same field as a list holds its items.
+  return wrapInEnvelope(object, findEncoding(entry) ?? encodeItem(entry, typeOf(object)))
+}
+
+/** Encodes a list of whole objects. */
+export function encodeStoredList(resource: ServedResource, listed: Listed, seat: Seat | undefined): Generator<Piece> {
+  const encode = (entry: Entry, type: TypeInfo): Piece =>
+    entryHasManyMembers(entry) ? renderStored(entry, 'protobuf', seat, 'bare').then(fieldOf) : encodeItem(entry, type)
+  return encodeList(buildListHead(resource, listed), listed.entries, encode, findEncoding)
+}
+
+/** Encodes a list of items that are derived from stored objects. */
+export function protobufPieces({ head, items }: ListForm): Generator<Piece> {
+  return encodeList(head, items, (item, type) =>
+    item instanceof ManyItem ? item.render('protobuf').then(fieldOf) : encodeField(ITEMS, item as never, type),
+  )
+}
+
 /** Number of cached items after which the encoder may yield. */
 const BETWEEN = 64
-/** A list holds this many bytes of encoded items until its size is known. Later items are encoded a second time. */
+/** A list holds this many bytes of encoded items until its size is known. Later items are read a second time. */
 const HELD_LIST_BYTES = 4 << 20
 
 /**
  * Encodes a list in its envelope. Yields an empty piece per encoded item, so that the sender can yield to other tenants
  * in between. The bytes follow once the total length is known.
  */
-export function* protobufPieces({ head, items, shared = false }: ListForm): Generator<Piece> {
-  const type = typeOf(head)
-  const itemType = typeOf({ ...head, kind: ((head as Typed).kind ?? '').replace(/List$/, '') })
-  if (type === undefined || itemType === undefined) throw new Error('a list without a protobuf message')
-  const encode = (item: Item): Piece => {
-    if (item instanceof ManyItem) return item.render('protobuf').then(fieldOf)
-    const field = (shared ? kept.get(item) : undefined) ?? encodeField(ITEMS, item as never, itemType)
-    if (shared) kept.set(item, field)
-    return field
-  }
+function* encodeList<T>(
+  head: Typed,
+  items: Iterable<T>,
+  encode: (item: T, type: TypeInfo) => Piece,
+  findCached?: (item: T) => Buffer | undefined,
+): Generator<Piece> {
+  const itemType = typeOf({ ...head, kind: (head.kind ?? '').replace(/List$/, '') })
   const encoded: Buffer[] = []
   let count = 0
   let size = 0
@@ -70,8 +96,8 @@ export function* protobufPieces({ head, items, shared = false }: ListForm): Gene
     return NOTHING
   }
   for (const item of items) {
-    const known = shared ? kept.get(item) : undefined
-    const field = known ?? encode(item)
+    const known = findCached?.(item)
+    const field = known ?? encode(item, itemType)
     if (field instanceof Promise) yield field.then(add)
     else add(field)
     if (known === undefined || count % BETWEEN === 0) yield NOTHING
@@ -81,11 +107,10 @@ export function* protobufPieces({ head, items, shared = false }: ListForm): Gene
     yield* encoded.splice(0)
     if (held === count) return
     let index = 0
-    for (const item of items) if (index++ >= held) yield encode(item)
+    for (const item of items) if (index++ >= held) yield findCached?.(item) ?? encode(item, itemType)
   }
   // The list is encoded without its items, and the envelope is then built around that message and all items.
-  const message = encodeMessage({ ...head, items: [] } as never, type)
-  yield* envelope(head, message, fields(), size)
+  yield* envelope(head, messageOf(head, { ...head, items: [] }), fields(), size)
 }
 
 /** A message as an item of a list. */

@@ -25,7 +25,7 @@ import { jsonPieces, listForm, prettyPieces, yamlPieces } from './list-formats.t
 import { negotiate, negotiateWatch } from './negotiation.ts'
 import type { Negotiated } from './negotiation.ts'
 import { isBuiltinGroup, methodNotAllowed } from './nonresource.ts'
-import { protobufPieces } from './protobuf.ts'
+import { encodeStored, encodeStoredList, protobufPieces } from './protobuf.ts'
 import { deleteOptions, listOptions, managerOf, watchOptions, writeOptions } from './parameters.ts'
 import type { WriteOptions } from './parameters.ts'
 import type { Query } from './query.ts'
@@ -298,8 +298,12 @@ async function respond(
     const bytes = await renderStored(entry, as.encoding === 'json' ? 'pretty' : as.encoding, reply.seat)
     return reply.bytes(code, bytes, undefined, as.encoding)
   }
-  if (as.encoding !== 'json' || reply.pretty || !('entry' in stored) || stored.entry === undefined)
-    return reply.object(code, stored.object, as.encoding)
+  if (!('entry' in stored) || stored.entry === undefined) return reply.object(code, stored.object, as.encoding)
+  if (as.encoding === 'protobuf') {
+    reply.audit?.responseObject(stored.object)
+    return reply.bytes(code, encodeStored(stored.entry, stored.object), undefined, 'protobuf')
+  }
+  if (as.encoding !== 'json' || reply.pretty) return reply.object(code, stored.object, as.encoding)
   return reply.bytes(code, objectBytes(stored.entry))
 }
 
@@ -320,7 +324,7 @@ async function list(request: Request, target: Target): Promise<void> {
   await respondWithList(request, target, as, listed, { version: as.version, include, now: options.now() })
 }
 
-/** Whole objects in compact JSON are spliced from the stored bytes. Other formats are rendered item by item. */
+/** Whole objects in compact JSON and in protobuf are spliced from kept bytes. Other formats are rendered item by item. */
 async function respondWithList(
   request: Request,
   target: Target,
@@ -331,9 +335,11 @@ async function respondWithList(
   const { reply } = request
   if (as.as === undefined && as.encoding === 'json' && !reply.pretty)
     return reply.pieces(200, listPieces(target.resource, listed))
+  if (as.as === undefined && as.encoding === 'protobuf')
+    return reply.pieces(200, encodeStoredList(target.resource, listed, reply.seat), 'protobuf')
   const form =
     as.as === undefined
-      ? listForm(target.resource, listed, reply.seat, as.encoding === 'protobuf')
+      ? listForm(target.resource, listed, reply.seat)
       : transformedForm(target.resource, listed, as, tableOptions, reply.seat)
   if (as.encoding === 'yaml') return reply.pieces(200, yamlPieces(form), 'yaml')
   if (as.encoding === 'protobuf') return reply.pieces(200, protobufPieces(form), 'protobuf')

@@ -19,12 +19,27 @@ const writer = new ReverseWriter()
 
 /** A request body: envelope and message of a normalised object. */
 export function encodeBody(object: JsonObject, type: TypeInfo): Buffer {
-  writer.clear()
-  writeText(writer, 4, '')
-  writeText(writer, 3, '')
+  startEnvelope()
   const message = writer.size
   writeStruct(writer, object, wirePlanOf(type))
   writer.message(2, message)
+  return finishEnvelope(object)
+}
+
+/** Like {@link encodeBody} for an object that {@link encodeField} has already encoded as field 2. */
+export function wrapInEnvelope(object: JsonObject, field: Buffer): Buffer {
+  startEnvelope()
+  writer.bytes(field)
+  return finishEnvelope(object)
+}
+
+function startEnvelope(): void {
+  writer.clear()
+  writeText(writer, 4, '')
+  writeText(writer, 3, '')
+}
+
+function finishEnvelope(object: JsonObject): Buffer {
   const meta = writer.size
   writeText(writer, 2, textOf(object['kind']))
   writeText(writer, 1, textOf(object['apiVersion']))
