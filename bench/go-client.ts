@@ -1,9 +1,10 @@
 /**
  * Compares the embedded API server (durable SQLite) with kube-apiserver and etcd, using a Go client in a separate
  * process on the same cores. Controllers are off on both. Each round starts both servers afresh, creates pods, patches
- * their status and lists them; a result is the median of the rounds. The last round goes on until the server is warm.
+ * their status and lists them. Some rounds repeat that until the server is warm. The control is a second fresh start of
+ * the embedded server in each round.
  *
- * Usage: node bench/go-client.ts [PODS] [ROUNDS]
+ * Usage: node bench/go-client.ts [PODS]
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,19 +12,23 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { goProgram } from '../test/support/programs.ts'
 import { Session } from '../test/support/session.ts'
-import { percentile, publish, report } from './report.ts'
+import { compare, compareWithItself } from './report.ts'
+import { interleave, MIN_ROUNDS } from './rounds.ts'
 import { build, startServer, type ServerKind } from './server/start.ts'
 import { prepare } from './server/work.ts'
 
 const PODS = process.argv[2] ?? '2000'
-const ROUNDS = Number(process.argv[3] ?? 3)
+/** A fresh server varies more than a warm one, and is measured sooner. Only the first `MIN_ROUNDS` go on until it is warm. */
+const ROUNDS = 5
 /** The first is measured on a fresh server, the second only warms it up, and the third is measured warm. */
 const NAMESPACES = ['one', 'two', 'three']
 
 interface Figures {
   readonly creates: number
   readonly patches: number
-  /** Milliseconds for a list, and until the client has received its bytes. Only the latter depends on the server. */
+  /** Milliseconds until the client has received the first list after the writes. */
+  readonly first: number
+  /** Milliseconds for a later list, and until the client has received its bytes. Only the latter depends on the server. */
   readonly list: number
   readonly fetch: number
 }
@@ -52,38 +57,37 @@ async function measure(serverKind: ServerKind, namespaces: readonly string[]): P
 build()
 // The compile cache is filled by the first start of an installation.
 await (await startServer('sqlite'))[Symbol.asyncDispose]()
-const real: (readonly Figures[])[] = []
-const own: (readonly Figures[])[] = []
-for (let round = 1; round <= ROUNDS; round++) {
-  const namespaces = round === ROUNDS ? NAMESPACES : NAMESPACES.slice(0, 1)
-  real.push(await measure('real', namespaces))
-  own.push(await measure('sqlite', namespaces))
-}
+const FRESH = NAMESPACES.slice(0, 1)
+const pickNamespaces = (round: number): readonly string[] => (round < MIN_ROUNDS ? NAMESPACES : FRESH)
+const { own, real, again } = await interleave(
+  {
+    own: (round) => measure('sqlite', pickNamespaces(round)),
+    real: (round) => measure('real', pickNamespaces(round)),
+    again: () => measure('sqlite', FRESH),
+  },
+  ROUNDS,
+)
 
 const ROWS = [
-  { name: 'Pod creates', figure: 'creates', unit: '/s', goal: 4 },
-  { name: 'Status patches', figure: 'patches', unit: '/s', goal: 5 },
-  { name: `List of ${PODS} pods, until received`, figure: 'fetch', unit: 'ms', goal: 4 },
-  { name: `List of ${PODS} pods, until decoded`, figure: 'list', unit: 'ms', goal: undefined },
+  { name: 'Pod creates', figure: 'creates', unit: '/s', goal: 0.25 },
+  { name: 'Status patches', figure: 'patches', unit: '/s', goal: 0.2 },
+  { name: 'First list, until received', figure: 'first', unit: 'ms', goal: undefined },
+  { name: 'Later lists, until received', figure: 'fetch', unit: 'ms', goal: 0.25 },
+  { name: 'Later lists, until decoded', figure: 'list', unit: 'ms', goal: undefined },
 ] as const
 
-for (const { name, figure, unit, goal } of ROWS) {
-  const readFresh = (rounds: typeof own): number =>
-    percentile(
-      rounds.map((round) => round[0]![figure]),
-      0.5,
-    )
-  const readWarm = (rounds: typeof own): number => rounds.at(-1)!.at(-1)![figure]
-  const compare = (read: typeof readFresh) => ({
-    value: unit === 'ms' ? read(real) / read(own) : read(own) / read(real),
-    unit: '×',
-    comparison: `${read(own).toFixed(1)} ${unit} against ${read(real).toFixed(1)} ${unit}`,
-  })
-  publish({ name, value: readFresh(own), reference: readFresh(real), unit })
-  report({
-    name: `${name}, fresh: times as fast as kube-apiserver`,
-    ...compare(readFresh),
-    ...(goal !== undefined && { goal: { sign: '>=', value: goal } }),
-  })
-  report({ name: `${name}, warm: times as fast as kube-apiserver`, ...compare(readWarm) })
+const read = (rounds: typeof own, pass: number, figure: keyof Figures): number[] =>
+  rounds.flatMap((passes) => passes[pass]?.[figure] ?? [])
+
+for (const [state, pass] of Object.entries({ fresh: 0, warm: NAMESPACES.length - 1 })) {
+  for (const { name, figure, unit, goal } of ROWS) {
+    compare({
+      name: `${name}, ${state}`,
+      unit,
+      values: read(own, pass, figure),
+      references: read(real, pass, figure),
+      ...(state === 'fresh' && goal !== undefined && { goal }),
+    })
+  }
 }
+compareWithItself('Pod creates on a fresh server', '/s', read(again, 0, 'creates'), read(own, 0, 'creates'))

@@ -1,6 +1,7 @@
 // Command client creates pods, patches their status and lists them as fast as a server responds, like a controller
-// written in Go. It prints one JSON line per namespace: creates and status patches per second, and the median
-// milliseconds of a list, in total and until its bytes have arrived (decoding is the client's cost).
+// written in Go. It prints one JSON line per namespace: creates and status patches per second, and milliseconds of
+// lists: until the bytes of the first have arrived, and the medians of the later ones until they have arrived and
+// until they are decoded, which is the client's cost.
 //
 //	client -kubeconfig FILE [-pods N] [-workers N] NAMESPACE …
 package main
@@ -25,11 +26,12 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-const lists = 9
+const lists = 16
 
 type figures struct {
 	Creates float64 `json:"creates"`
 	Patches float64 `json:"patches"`
+	First   float64 `json:"first"`
 	List    float64 `json:"list"`
 	Fetch   float64 `json:"fetch"`
 }
@@ -84,7 +86,7 @@ func measure(ctx context.Context, core typed.CoreV1Interface, namespace string, 
 			return figures{}, fmt.Errorf("a list has %d pods, not %d", len(found.Items), count)
 		}
 	}
-	return figures{Creates: creates, Patches: patches, List: median(all), Fetch: median(fetches)}, nil
+	return figures{Creates: creates, Patches: patches, First: fetches[0], List: median(all[1:]), Fetch: median(fetches[1:])}, nil
 }
 
 // since returns milliseconds.

@@ -1,10 +1,15 @@
 /** The benchmark's workload, which is the same for every server. */
-import { mean, pause, percentile } from '../report.ts'
+import { getMedian } from '../figure.ts'
+import { pause, percentile } from '../report.ts'
 import type { Send } from '../../test/support/session.ts'
 import { Client } from './client.ts'
 
 /** Concurrent requests. */
 const CONCURRENCY = 16
+export const PODS = 3000
+/** Gets are repeated for this long, because a fixed number would be over in a second on the faster server. */
+const GETS_MS = 5000
+const WATCH_SECONDS = 5
 const WATCHERS = 50
 /** Writes per second during the watch measurement. */
 const RATE = 100
@@ -43,36 +48,6 @@ export function pod(i: number): string {
   })
 }
 
-/** The status that a kubelet reports when a pod runs; no two are the same. */
-function status(pod: number, i: number): string {
-  const time = new Date(Date.UTC(2026, 0, 1) + i * 1000).toISOString().replace('.000', '')
-  const condition = (type: string) => ({ type, status: 'True', lastTransitionTime: time })
-  return JSON.stringify({
-    status: {
-      phase: 'Running',
-      hostIP: '10.0.0.1',
-      podIP: `10.1.${(pod >> 8) & 255}.${pod & 255}`,
-      podIPs: [{ ip: `10.1.${(pod >> 8) & 255}.${pod & 255}` }],
-      startTime: time,
-      conditions: ['Initialized', 'Ready', 'ContainersReady', 'PodScheduled'].map(condition),
-      containerStatuses: [
-        {
-          name: 'web',
-          image: 'registry.example.com/web:1.27.3',
-          imageID: 'registry.example.com/web@sha256:0123456789abcdef',
-          containerID: `containerd://${'0'.repeat(56)}${i.toString(16).padStart(8, '0')}`,
-          ready: true,
-          started: true,
-          restartCount: 0,
-          state: { running: { startedAt: time } },
-        },
-      ],
-    },
-  })
-}
-
-const STRATEGIC = 'application/strategic-merge-patch+json'
-
 type Requests = (i: number) => readonly [string, Send]
 
 /** Sends `count` requests, 16 at a time, and returns the requests per second. */
@@ -102,36 +77,13 @@ export async function prepare(session: Pick<Client, 'must'>, namespaces: readonl
 
 export interface Figures {
   /** Requests per second. */
-  readonly creates: number
   readonly gets: number
-  readonly patches: number
   readonly deletes: number
-  /** Milliseconds of a full list, the median of several. */
-  readonly list2000: number
-  readonly list10000: number
-  /** Bytes of the list of 2,000. */
-  readonly listBytes: number
   /** Milliseconds from the sending of a write until a watcher has its event. */
   readonly watchP50: number
   readonly watchP99: number
-  /** The server's CPU time per request of each kind, in microseconds. */
-  readonly cost: Readonly<Record<string, number>>
-}
-
-/** Lists all pods of a namespace `rounds` times. */
-async function list(
-  session: Pick<Client, 'must'>,
-  namespace: string,
-  rounds: number,
-): Promise<{ ms: number; bytes: number }> {
-  const times: number[] = []
-  let bytes = 0
-  for (let i = 0; i < rounds; i++) {
-    const started = performance.now()
-    bytes = (await session.must(podsOf(namespace))).size
-    times.push(performance.now() - started)
-  }
-  return { ms: percentile(times, 0.5), bytes }
+  /** Resident MiB before the pods are deleted. */
+  readonly memory: number
 }
 
 /** Measures 50 watchers of one namespace at 100 writes per second. */
@@ -181,48 +133,19 @@ async function watch(
 const NOTHING = Buffer.alloc(0)
 const MARK = Buffer.from('"bench/sent":"')
 
-/**
- * Runs the whole workload against one server.
- * @param cpu returns the CPU time of the server's processes in seconds
- */
-export async function measure(kubeconfig: string, scale: number, cpu: () => number): Promise<Figures> {
+/** Runs the whole workload against one server. */
+export async function measure(kubeconfig: string, readMemory: () => number): Promise<Figures> {
   const session = new Client(kubeconfig)
-  const cost: Record<string, number> = {}
-  const rate = async (count: number, request: Requests, name?: string): Promise<number> => {
-    const before = cpu()
-    const result = await rateOf(session, count, request)
-    if (name !== undefined) cost[name] = Math.round(((cpu() - before) / count) * 1e6)
-    return result
-  }
-  const some = Math.round(2000 * scale)
-  const many = Math.round(10_000 * scale)
-  await prepare(session, ['warm', 'some', 'many'])
-  const json = (method: string, body: string): Send => ({ method, body })
-  // Warm up the client and the server first.
-  await rate(Math.min(500, some), (i) => [podsOf('warm'), json('POST', pod(i))])
-  await rate(500, (i) => [podOf('warm', i % Math.min(500, some)), {}])
-  const patch = (i: number): Send => ({ method: 'PATCH', body: status(i % some, i), type: STRATEGIC })
-  await rate(500, (i) => [`${podOf('warm', i % Math.min(500, some))}/status`, patch(i)])
-
-  const creates = [await rate(some, (i) => [podsOf('some'), json('POST', pod(i))], 'create')]
-  const first = await list(session, 'some', 7)
-  const gets = await rate(many, (i) => [podOf('some', i % some), {}], 'get')
-  const patches = await rate(some * 2, (i) => [`${podOf('some', i % some)}/status`, patch(i)], 'patch')
-  const latencies = await watch(kubeconfig, session, 'some', 10)
-  creates.push(await rate(many, (i) => [podsOf('many'), json('POST', pod(i))], 'create, later'))
-  const second = await list(session, 'many', 5)
-  const deletes = await rate(some, (i) => [podOf('some', i), { method: 'DELETE' }], 'delete')
+  const namespace = 'web'
+  await prepare(session, [namespace])
+  await rateOf(session, PODS, (i) => [podsOf(namespace), { method: 'POST', body: pod(i) }])
+  const getRates: number[] = []
+  for (const until = performance.now() + GETS_MS; performance.now() < until;)
+    getRates.push(await rateOf(session, PODS, (i) => [podOf(namespace, i), {}]))
+  const gets = getMedian(getRates)
+  const latencies = await watch(kubeconfig, session, namespace, WATCH_SECONDS)
+  const memory = readMemory()
+  const deletes = await rateOf(session, PODS, (i) => [podOf(namespace, i), { method: 'DELETE' }])
   session.close()
-  return {
-    creates: mean(creates),
-    gets,
-    patches,
-    deletes,
-    list2000: first.ms,
-    list10000: second.ms,
-    listBytes: first.bytes,
-    watchP50: percentile(latencies, 0.5),
-    watchP99: percentile(latencies, 0.99),
-    cost,
-  }
+  return { gets, deletes, watchP50: percentile(latencies, 0.5), watchP99: percentile(latencies, 0.99), memory }
 }
