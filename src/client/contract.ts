@@ -8,6 +8,7 @@
  *  3. Unknown fields are preserved in both directions.
  */
 import type { GroupVersionResource, KubeList, KubeObject } from '../machinery/object.ts'
+import type { Partitions } from './informer/partitions.ts'
 
 /** An API resource. `resources` lists the built-in ones. */
 export interface Resource extends GroupVersionResource {
@@ -147,6 +148,11 @@ export interface InformerOptions {
    * @default objects are cached as they are
    */
   readonly transform?: (object: KubeObject) => KubeObject
+  /**
+   * Creates an unshared informer that caches only the selected partitions, and reports the objects of a deselected one as
+   * deleted. A client that keeps no copies of its own ignores it. @default all objects are cached
+   */
+  readonly partitions?: Partitions | undefined
   /**
    * Creates an unshared informer that stops when the signal is aborted. @default a shared informer that stops with the
    * client

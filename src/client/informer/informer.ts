@@ -2,45 +2,62 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { Cache } from './cache.ts'
 import type { Client, Informer, InformerEvent, InformerOptions, Resource } from '../contract.ts'
+import { PartitionedReflector } from './partitioned-reflector.ts'
 import { Reflector, warn } from './reflector.ts'
-import type { ReflectorOptions } from './reflector.ts'
+import type { ReflectorOptions, Sink } from './reflector.ts'
 
 export class SharedInformer<T extends KubeObject> implements Informer<T> {
   readonly #cache: Cache<T>
-  readonly #ready = Promise.withResolvers<void>()
-  #synced = false
+  readonly #signal: AbortSignal
+  readonly #partitioned: PartitionedReflector<T> | undefined
+  /** Exists while a caller of `ready` waits. */
+  #waiting: PromiseWithResolvers<void> | undefined
+  #isListed = false
 
   constructor(
     client: Pick<Client, 'list' | 'watch'>,
     resource: Resource,
-    selection: InformerOptions,
+    { partitions, ...selection }: InformerOptions,
     options: ReflectorOptions,
     signal: AbortSignal,
   ) {
     this.#cache = new Cache<T>(options.onError ?? warn)
     const cache = this.#cache
+    this.#signal = signal
+    const wake = (): void => {
+      this.#waiting?.resolve()
+      this.#waiting = undefined
+    }
+    signal.addEventListener('abort', wake, { once: true })
+    const createReflector = (selected: InformerOptions, to: Sink<T>): Reflector<T> =>
+      new Reflector(client, resource, selected, to, options)
+    if (partitions !== undefined) {
+      this.#partitioned = new PartitionedReflector({ cache, partitions, selection, createReflector, onListed: wake })
+      void this.#partitioned.run(signal)
+      return
+    }
     const sink = {
       put: (object: T) => cache.put(object),
       delete: (object: T) => cache.delete(object),
       replace: (objects: readonly T[]) => {
         // Handlers see `synced` as true when they receive the initial state.
-        this.#synced = true
-        this.#ready.resolve()
+        this.#isListed = true
+        wake()
         cache.replace(objects)
       },
     }
-    // Avoids an unhandled rejection if the client is closed and `ready` was never called.
-    this.#ready.promise.catch(() => {})
-    signal.addEventListener('abort', () => this.#ready.reject(new Error('the client is closed')), { once: true })
-    void new Reflector(client, resource, selection, sink, options).run(signal)
+    void createReflector(selection, sink).run(signal)
   }
 
   get synced(): boolean {
-    return this.#synced
+    return this.#partitioned?.synced ?? this.#isListed
   }
 
-  ready(): Promise<void> {
-    return this.#ready.promise
+  async ready(): Promise<void> {
+    while (!this.synced) {
+      if (this.#signal.aborted) throw new Error('the client is closed')
+      await (this.#waiting ??= Promise.withResolvers()).promise
+    }
   }
 
   get(namespace: string, name: string): T | undefined {
@@ -84,6 +101,7 @@ export class SharedInformers {
     const closed = this.#closed.signal
     const open = (until: AbortSignal) => new SharedInformer<T>(this.#client, resource, selection, this.#options, until)
     if (signal !== undefined) return open(AbortSignal.any([closed, signal]))
+    if (selection.partitions !== undefined) return open(closed)
     const { namespace = '', labelSelector = '', fieldSelector = '', unmanaged = false, transform } = selection
     const key = JSON.stringify([
       group,

@@ -115,8 +115,14 @@ export class Reflector<T extends KubeObject> {
     this.#seconds = this.#options.watchSeconds
   }
 
-  /** Runs until the signal is aborted. Never rejects. */
-  async run(signal: AbortSignal): Promise<void> {
+  /** The resourceVersion up to which the sink has received the changes, or '' if it needs a list. */
+  get version(): string {
+    return this.#version
+  }
+
+  /** Runs until the signal is aborted. Never rejects. @param version resumes the watch of an earlier reflector */
+  async run(signal: AbortSignal, version = ''): Promise<void> {
+    this.#version = version
     while (!signal.aborted) {
       const startedAt = this.#options.now()
       try {
@@ -213,6 +219,7 @@ export class Reflector<T extends KubeObject> {
       const items = this.#transform === undefined ? page.items : page.items.map(this.#transform)
       objects = objects.length === 0 ? items : objects.concat(items)
     } while (page === undefined || (page.metadata.continue ?? '') !== '')
+    signal.throwIfAborted()
     this.#sink.replace?.(objects)
     this.#version = page.metadata.resourceVersion
     this.#failures = 0
