@@ -6,7 +6,7 @@
  * time until that write is in the cache. Before the syncer removes a holder that the tenant still has, it stores the reservation
  * on the host (ingress-hosts-record.ts).
  */
-import type { InformerEvent } from '../../client/contract.ts'
+import type { Informer, InformerEvent } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -26,8 +26,10 @@ import {
   type HostPattern,
   type Published,
 } from '../resources/publishing/host-names.ts'
+import type { SyncedKind } from '../resources/registry.ts'
 
 const BY_NAME = 'name'
+const NAMED_KINDS = [ingresses, httpRoutes, grpcRoutes, tlsRoutes]
 
 /** The index keys of an Ingress or route. */
 export function getHostNameKeys(object: KubeObject): readonly string[] {
@@ -99,8 +101,9 @@ export class IngressHostOwnership {
   constructor(options: IngressHostOwnershipOptions) {
     this.#options = options
     // Routes are watched even if the manager's rules allow none, because the rules of any tenant may.
-    const kinds = [ingresses, httpRoutes, grpcRoutes, tlsRoutes]
-    this.#all = kinds.map(({ resource, versions }) => new OptionalInformer(options.host.client, resource, '', versions))
+    this.#all = NAMED_KINDS.map(
+      ({ resource, versions }) => new OptionalInformer(options.host.client, resource, '', versions),
+    )
     for (const informer of this.#all) informer.addIndex(BY_NAME, getHostNameKeys)
     options.host.informers.ConfigMap.onEvent((event) => this.#onConfigMap(event))
   }
@@ -211,7 +214,9 @@ export class IngressHostOwnership {
     const entitles = (own: KubeObject): boolean =>
       hasName(own, wanted.name) && (!wanted.deep || own.kind !== 'Ingress' || !wanted.name.startsWith('*'))
     const key = indexKeys(wanted.name)[0]!
-    const held = this.#hostObjectsAt(key).filter(
+    // The syncer's own cache has another watch, which may be ahead.
+    const unseen = hostObject === undefined || this.#isCached(hostObject) ? [] : [hostObject]
+    const held = [...this.#hostObjectsAt(key), ...unseen].filter(
       (own) => identityOf(own)?.tenant === tenant && isHolder(own) && entitles(own),
     )
     // Two holders exist only when two managers granted the name at the same moment.
@@ -223,6 +228,10 @@ export class IngressHostOwnership {
     // Objects from before the rule was switched on have no record, so their age decides, once.
     const isPublished = hostObject !== undefined && entitles(hostObject) && this.#options.isShared(hostObject)
     return isPublished && rivals.every((rival) => isOlder(hostObject, rival))
+  }
+
+  #isCached({ metadata: { namespace = '', name = '', uid } }: KubeObject): boolean {
+    return this.#all.some((informer) => informer.get(namespace, name)?.metadata.uid === uid)
   }
 
   #hostObjectsAt(key: string): KubeObject[] {
@@ -265,7 +274,9 @@ export class IngressHostOwnership {
   /** Calls back with the index keys of objects that may have gained or lost a name. Returns a function that stops it. */
   onChange(handler: (keys: readonly string[]) => void): () => void {
     this.#handlers.add(handler)
-    const stops = this.#all.map((informer) =>
+    // Only a sync that finds its host object in the syncer's own cache can withdraw it, and that cache may be behind.
+    const own = NAMED_KINDS.map(({ resource }): Informer => this.#options.host.informers[resource.kind as SyncedKind])
+    const stops = [...this.#all, ...own].map((informer) =>
       informer.onEvent((event) =>
         this.#notify([...hostsOf(event.object), ...(event.type === 'update' ? hostsOf(event.old) : [])]),
       ),
