@@ -16,7 +16,8 @@ import { eventually } from '../test/support/eventually.ts'
 import { PostgresServer } from '../test/support/postgres.ts'
 import { haveEqualShares, readHolders } from '../test/support/replicas.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
-import { format, publish, readRss, report } from './report.ts'
+import { compare, format, readCpuMs, readRss } from './report.ts'
+import { interleave } from './rounds.ts'
 
 const CLUSTERS = Number(process.argv[2] ?? 300)
 const PODS = Number(process.argv[3] ?? 20)
@@ -25,10 +26,9 @@ const TIMEOUT_MS = 1_800_000
 const at = { namespace: 'tenantry' }
 const inDefault = { namespace: 'default' }
 
-/** Linux counts in hundredths of a second. */
-function readCpuSeconds(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
-  return (Number(fields[11]) + Number(fields[12])) / 100
+interface Usage {
+  readonly cpuSeconds: number
+  readonly residentMiB: number
 }
 
 async function runTenant(host: HttpsClient, name: string): Promise<void> {
@@ -48,8 +48,8 @@ async function runTenant(host: HttpsClient, name: string): Promise<void> {
   await tenant.close()
 }
 
-/** Returns the usage of each manager, the busiest first. */
-async function measure(server: PostgresServer, count: number): Promise<{ cpuSeconds: number; residentMiB: number }[]> {
+/** Returns the usage of each manager. */
+async function measure(server: PostgresServer, count: number): Promise<Usage[]> {
   await using cleanup = new AsyncDisposableStack()
   const cli = cleanup.use(new Tenantry())
   const start = async (words: string): Promise<number> => {
@@ -71,32 +71,36 @@ async function measure(server: PostgresServer, count: number): Promise<{ cpuSeco
     )
   await eventually('the shares are equal', async () => haveEqualShares(await readHolders(url), count))
 
-  const before = pids.map(readCpuSeconds)
+  const before = pids.map(readCpuMs)
   const turns = new Semaphore(CONCURRENT_TENANTS)
   await Promise.all(Array.from({ length: CLUSTERS }, (_, i) => turns.take(() => runTenant(host, `t-${i}`))))
-  return pids
-    .map((pid, i) => ({ cpuSeconds: readCpuSeconds(pid) - before[i]!, residentMiB: readRss(pid) }))
-    .sort((a, b) => b.cpuSeconds - a.cpuSeconds)
+  return pids.map((pid, i) => ({ cpuSeconds: (readCpuMs(pid) - before[i]!) / 1000, residentMiB: readRss(pid) }))
 }
 
+const getMost = (usages: readonly Usage[], key: keyof Usage): number => Math.max(...usages.map((usage) => usage[key]))
+
 await using server = await PostgresServer.start()
-const [single] = await measure(server, 1)
-const replicas = await measure(server, 3)
-publish({
-  name: `CPU time of the busiest replica, ${CLUSTERS} virtual clusters with ${format(CLUSTERS * PODS)} pods`,
-  value: replicas[0]!.cpuSeconds,
+const { single, replicas } = await interleave({ single: () => measure(server, 1), replicas: () => measure(server, 3) })
+const size = `${CLUSTERS} virtual clusters with ${format(CLUSTERS * PODS)} pods`
+compare({
+  name: `CPU time of the busiest replica, ${size}`,
   unit: 's',
-  reference: single!.cpuSeconds,
+  values: replicas.map((usages) => getMost(usages, 'cpuSeconds')),
+  references: single.map((usages) => getMost(usages, 'cpuSeconds')),
+  goal: 0.42,
 })
-report({
-  name: 'the same, relative to one manager',
-  value: replicas[0]!.cpuSeconds / single!.cpuSeconds,
-  unit: 'ratio',
-  goal: { sign: '<=', value: 0.55 },
-})
-publish({
+compare({
   name: 'Resident memory of the largest replica',
-  value: Math.max(...replicas.map(({ residentMiB }) => residentMiB)),
   unit: 'MiB',
-  reference: single!.residentMiB,
+  values: replicas.map((usages) => getMost(usages, 'residentMiB')),
+  references: single.map((usages) => getMost(usages, 'residentMiB')),
+  goal: 0.5,
+})
+compare({
+  name: 'CPU time of all three replicas',
+  unit: 's',
+  values: replicas.map((usages) => usages.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0)),
+  references: single.map((usages) => getMost(usages, 'cpuSeconds')),
+  // Replicas only add work.
+  control: { min: 1 },
 })
