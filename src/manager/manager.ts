@@ -8,6 +8,7 @@ import { createEventRecorder } from '../client/events.ts'
 import { resources } from '../client/resources.ts'
 import { retryTransient } from '../client/retry.ts'
 import type { Owner } from '../syncer/host/control-plane-services.ts'
+import { listClusters } from '../syncer/host/inventory.ts'
 import { Syncer } from '../syncer/syncer.ts'
 import { startAuditLogCleanup } from './controller/audit-logs.ts'
 import { ClassCatalog } from './controller/classes/catalog.ts'
@@ -39,6 +40,8 @@ import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
 import { ReferencedObjects } from './runtime/settings/referenced-objects.ts'
 import type { Leadership } from './leader-election/elector.ts'
 import type { Coordinator } from './replicas/coordinator.ts'
+import { findStrayShards } from './replicas/host-caches.ts'
+import { getShard, SHARD_COUNT } from './replicas/shards.ts'
 import { RestoreMarkers } from './replicas/restore-markers.ts'
 import { ShardWorkload } from './controller/workload.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
@@ -51,7 +54,7 @@ import { StatusWriter } from './runtime/status-writer.ts'
 import { startLoadSampling } from './controller/load-sampling.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from './api/virtual-cluster.ts'
-import { getUid } from './api/ids.ts'
+import { getUid, toStateId } from './api/ids.ts'
 import { readHostId } from './state/host-id.ts'
 import { serveOrphanRequests } from './state/orphan-requests.ts'
 import { explainOutdated } from './state/outdated.ts'
@@ -113,6 +116,7 @@ export class Manager {
     this.trials = new Trials({ watchdog, delayMs: this.#leadership.leaseDurationMs, now, steady })
     this.syncer = new Syncer({
       host: this.#host,
+      ...(options.installation !== undefined && { shards: { count: SHARD_COUNT, find: (id) => this.#findShard(id) } }),
       onTurn: watchdog?.beginTurn,
       newQueue: () => options.newQueue(),
       clock: options.clock,
@@ -213,6 +217,11 @@ export class Manager {
     return this.#coordinator
   }
 
+  #findShard(stateId: string): number | undefined {
+    const owner = this.states?.getOwner(toStateId(stateId))
+    return owner === undefined ? undefined : getShard(owner)
+  }
+
   #startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter, history?: HostHistory): void {
     if (this.#stopping.signal.aborted) return
     const parts = { host: this.#host, leadership: this.#leadership, classes: this.#classes, virtualClusters }
@@ -274,7 +283,8 @@ export class Manager {
     const informer = this.#host.informer<VirtualCluster>(resources.virtualclusters)
     this.#informer = informer
     await Promise.all([informer.ready(), this.#services.ready(), this.#activator.slices.ready()])
-    const onHost = this.syncer.clustersOnHost()
+    const hostObjects = await this.syncer.listAllHostObjects()
+    const onHost = listClusters(hostObjects)
     const entries = coordinator.registry
     const uptime = new UptimeCounter(entries, this.#options.clock)
     const history =
@@ -293,6 +303,8 @@ export class Manager {
       arrived: (id) => this.#transfers.hasUpload(id),
     })
     this.states = states
+    this.syncer.shards?.pin(findStrayShards(hostObjects, states))
+    await this.syncer.holdShards([])
     const ownership = new ClusterOwnership(this.#options.host, this.#leadership)
     const statusWriter = new StatusWriter({
       host: this.#host,
@@ -384,6 +396,7 @@ export class Manager {
         states,
         services: this.#services,
         transfers: this.#transfers,
+        syncer: this.syncer,
         reopenPort: (object) => reopenPort(object, this.#services, coordinator),
         resume,
         startSingletons: () => this.#startSingletons(informer, uptime, history),

@@ -12,6 +12,8 @@ export const labels = {
   managedBy: `${DOMAIN}/managed-by`,
   /** The id of the virtual cluster's state: see manager/state/identify.ts. */
   cluster: `${DOMAIN}/cluster-uid`,
+  /** The shard of the virtual cluster, which only replicas write: see host/shards.ts. */
+  shard: `${DOMAIN}/shard`,
   /** Marks a ConfigMap that reserves host names: see lifecycle/ingress-hosts-record.ts. */
   reservesHostNames: `${DOMAIN}/reserves-host-names`,
 } as const

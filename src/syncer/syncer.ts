@@ -4,7 +4,16 @@ import { systemClock, type Clock } from '../client/clock.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import { Engine, type EngineOptions } from './engine/engine.ts'
 import { listNodeRanges } from './host/addresses.ts'
-import { findNewestRevision, hasLiveObjects, listClusters } from './host/inventory.ts'
+import type { PodInformer } from './host/all-pods.ts'
+import {
+  findNewestRevision,
+  hasLiveObjects,
+  listAllObjects,
+  listCachedObjects,
+  listClusters,
+  readNewestRevision,
+} from './host/inventory.ts'
+import type { HostShards } from './host/shards.ts'
 import { hasOwnRules, type RulesOwner } from './lifecycle/host-context.ts'
 import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress } from './lifecycle/host-lookups.ts'
 import { listHostPods, withdrawPods } from './lifecycle/pod/shutdown.ts'
@@ -102,7 +111,31 @@ export class Syncer {
 
   /** See {@link listClusters}. */
   clustersOnHost(): Map<string, Set<string>> {
-    return listClusters(this.#engine.host)
+    return listClusters(listCachedObjects(this.#engine.host))
+  }
+
+  /** See {@link listAllObjects}. */
+  listAllHostObjects(): Promise<KubeObject[]> {
+    return listAllObjects(this.#engine.host)
+  }
+
+  /** Undefined unless the option `shards` is set. */
+  get shards(): HostShards | undefined {
+    return this.#engine.host.shards
+  }
+
+  /** Resolves when the caches have the host objects of these shards too. Their clusters must not be added earlier. */
+  holdShards(shards: readonly number[]): Promise<void> {
+    return this.#engine.holdShards(shards)
+  }
+
+  /** Resolves when {@link allHostPods} and {@link hostAddresses} reflect the pods of all shards. */
+  watchAllPods(): Promise<void> {
+    return this.#engine.hostContext.watchAllPods()
+  }
+
+  get allHostPods(): PodInformer {
+    return this.#engine.host.allPods
   }
 
   /** Whether a virtual cluster has a host object that is not being deleted. */
@@ -121,6 +154,11 @@ export class Syncer {
   /** Returns the highest revision of a virtual cluster that its host objects were synced from, or 0 if there are none. */
   newestOnHost(uid: string): number {
     return findNewestRevision(this.#engine.host, uid)
+  }
+
+  /** Like {@link newestOnHost}, also for a cluster of another replica. */
+  readNewestOnHost(uid: string): Promise<number> {
+    return readNewestRevision(this.#engine.host, uid)
   }
 
   /** Deletes everything of a cluster from the host and waits until it is gone. The cluster must have been removed. */

@@ -42,9 +42,14 @@ const SYNC_ENGINE =
   /^syncer\/(engine\/|work\/|host\/|tenant\/|translate\/|syncer\.ts|resources\/(translation|host-additions)|lifecycle\/(hooks|dependencies))/
 /** Files in those folders that read objects of one kind as data for others. They may name a kind, but not test for one. */
 const SYNCER_LOOKUPS = new Set(
-  ['tenant/view', 'host/addresses', 'host/control-plane-services', 'host/namespaces', 'host/nodes-of-pods'].map(
-    (name) => `syncer/${name}.ts`,
-  ),
+  [
+    'tenant/view',
+    'host/addresses',
+    'host/all-pods',
+    'host/control-plane-services',
+    'host/namespaces',
+    'host/nodes-of-pods',
+  ].map((name) => `syncer/${name}.ts`),
 )
 /** The modules of Node that the lowest layer may use. None of them does I/O. */
 const PURE = new Set(['node:crypto', 'node:buffer'])

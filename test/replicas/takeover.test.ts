@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
+import { getShard } from '../../src/manager/replicas/shards.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, running } from '../support/managers.ts'
 import { PostgresServer, query, skipWithoutPostgres } from '../support/postgres.ts'
@@ -66,6 +67,11 @@ describe('two replicas', { skip: skipWithoutPostgres() }, () => {
       assert.equal(await readMode(viaSecond), 'fast')
     }
     synced = await set.host.listSyncedObjects()
+    const { items } = await set.host.client.list(resources.pods)
+    assert.deepEqual(
+      new Set(items.map(({ metadata }) => metadata.labels!['tenantry.dev/shard'])),
+      new Set(tenants.map(({ name }) => String(getShard(`${at.namespace}/${name}`)))),
+    )
   })
 
   it('take over from a frozen one, which serves no stale read when it resumes', async () => {

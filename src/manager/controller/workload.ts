@@ -1,6 +1,7 @@
 /** Starts and stops the virtual clusters of a manager's shards. */
 import type { Informer } from '../../client/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import type { Syncer } from '../../syncer/syncer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Transfers } from '../backup/transfers.ts'
 import type { ReconcileQueue } from './queue.ts'
@@ -23,6 +24,7 @@ export interface ShardWorkloadOptions {
   readonly states: StateRegistry
   readonly services: ControlPlaneServices
   readonly transfers: Transfers
+  readonly syncer: Pick<Syncer, 'holdShards' | 'shards'>
   /** Finishes what earlier holders of the selected clusters left behind. */
   resume(selects: (cluster: string) => boolean): Promise<void>
   reopenPort(object: VirtualCluster): Promise<void>
@@ -43,8 +45,8 @@ export class ShardWorkload implements Workload {
   }
 
   async load(shards: readonly number[]): Promise<void> {
-    const { states, virtualClusters, reopenPort } = this.#options
-    await states.loadStoredIds()
+    const { states, syncer, virtualClusters, reopenPort } = this.#options
+    await Promise.all([states.loadStoredIds(), syncer.holdShards(shards)])
     await Promise.all(shards.flatMap((shard) => virtualClusters.byIndex(SHARD_INDEX, String(shard))).map(reopenPort))
   }
 
@@ -68,13 +70,14 @@ export class ShardWorkload implements Workload {
   }
 
   async stop(shard: number): Promise<void> {
-    const { runtimes, transfers } = this.#options
+    const { runtimes, transfers, syncer } = this.#options
     const leaving = runtimes.list().filter(({ key }) => getShard(key) === shard)
     for (const { key } of leaving) transfers.cancel(key)
     await Promise.all([
       ...leaving.map((runtime) => runtimes.handOver(runtime)),
       shard === FIRST_SHARD ? this.#options.stopSingletons() : undefined,
     ])
+    syncer.shards?.release(shard)
   }
 
   route(cluster: string): Route {

@@ -8,18 +8,22 @@ import { getKeyspaceId } from './keyspaces.ts'
 
 export interface RevisionSources {
   readonly store: Pick<Store, 'describe'>
-  readonly syncer: Pick<Syncer, 'newestOnHost'>
+  readonly syncer: Pick<Syncer, 'readNewestOnHost'>
   /** An in-memory state starts empty in every process, which is not a data loss. */
   readonly volatile: boolean
 }
 
-/** Returns the newest revision of a state that the status or the host objects record, or 0. */
-export function findSeenRevision(syncer: RevisionSources['syncer'], { status }: VirtualCluster, id: StateId): number {
+/** Returns the newest revision of a held state that the status or the host objects record, or 0. */
+export function findSeenRevision(
+  syncer: Pick<Syncer, 'newestOnHost'>,
+  { status }: VirtualCluster,
+  id: StateId,
+): number {
   return Math.max(status?.state?.revision ?? 0, syncer.newestOnHost(id))
 }
 
 /**
- * Returns why the stored state is outdated, or undefined if it is current or not stored. It costs one read of the store,
+ * Returns why the stored state is outdated, or undefined if it is current or not stored. It costs the holder one read of the store,
  * and any replica may call it in any state of the cluster. It considers neither a decision to discard nor an upload.
  */
 export async function explainOutdated(
@@ -28,7 +32,7 @@ export async function explainOutdated(
   id: StateId,
 ): Promise<string | undefined> {
   // The host is read first, because a running cluster advances both revisions.
-  const seen = volatile ? 0 : findSeenRevision(syncer, object, id)
+  const seen = volatile ? 0 : Math.max(object.status?.state?.revision ?? 0, await syncer.readNewestOnHost(id))
   const stored = seen === 0 ? undefined : await store.describe(getKeyspaceId(id))
   return stored !== undefined && stored.revision < seen ? new StaleStateError(seen).message : undefined
 }

@@ -41,21 +41,25 @@ export class CachedHostView implements HostView, Disposable {
     this.#options = options
     this.#sources = new SourceCheck({
       ...options,
-      pods: syncer.hostInformers.Pod,
+      pods: syncer.allHostPods,
       getHostAddresses: () => syncer.hostAddresses,
       getServiceRange: () => syncer.serviceRange,
     })
   }
 
-  start(): Promise<void> {
-    return (this.#slices ??= this.#watch()).ready()
+  async start(): Promise<void> {
+    await Promise.all([(this.#slices ??= this.#watch()).ready(), this.#options.syncer.watchAllPods()])
   }
 
   #watch(): Informer<EndpointSlice> {
     const { host, syncer } = this.#options
     // The host's slices inherit the labels of their Service.
     const labelSelector = `${MANAGED_SELECTOR},${MANAGED_BY}=${HOST_CONTROLLER}`
-    const slices = host.informer<EndpointSlice>(resources.endpointslices, { labelSelector, unmanaged: true })
+    const slices = host.informer<EndpointSlice>(resources.endpointslices, {
+      labelSelector,
+      unmanaged: true,
+      partitions: syncer.shards?.partitions,
+    })
     slices.addIndex(SERVICE_INDEX, ({ metadata }) => [`${metadata.namespace!}/${metadata.labels?.[SERVICE_NAME]}`])
     const follow = (informer: Informer, what: 'coverage' | 'readiness'): void =>
       this.#subscriptions.defer(informer.onEvent(({ object }) => this.#options.onChange(getTenant(object) ?? '', what)))
@@ -86,7 +90,7 @@ export class CachedHostView implements HostView, Disposable {
 
   listBackends(id: StateId, service: CoveredService, portName: string): Backend[] {
     const isOwnPod = (address: string): boolean => {
-      const pods = this.#options.syncer.hostInformers.Pod.byIndex(POD_ADDRESS_INDEX, address)
+      const pods = this.#options.syncer.allHostPods.byIndex(POD_ADDRESS_INDEX, address)
       return pods.every((pod) => getTenant(pod) === id) && pods.some((pod) => !pod.metadata.deletionTimestamp)
     }
     return this.#listSlices(id, service).flatMap(({ endpoints, ports }) => {

@@ -9,6 +9,8 @@ import { ServiceRanges } from '../from-host/service-ranges.ts'
 import type { ObjectName } from '../from-host/named-objects.ts'
 import { Host } from '../host/host.ts'
 import { HostNamespaces } from '../host/namespaces.ts'
+import { ShardLabeller } from '../host/shard-labeller.ts'
+import { HostShards, type ShardOptions } from '../host/shards.ts'
 import { labels } from '../identity.ts'
 import type { HookContext } from '../lifecycle/hooks.ts'
 import { hasOwnRules, HostContext } from '../lifecycle/host-context.ts'
@@ -37,6 +39,8 @@ import { Workers, type WorkerOptions } from './workers.ts'
 export interface EngineOptions extends WorkerOptions {
   readonly host: Client
   newQueue(): FairQueue<Work>
+  /** Set for a replica, which caches only the host objects of its shards. @default all objects are cached */
+  readonly shards?: ShardOptions
   /** Called when the pod overheads of the host's RuntimeClasses may have changed. */
   onOverheads?(): void
   /** Called when a host object that a rule may name is created or deleted: see `Syncer.findMissingObjects`. */
@@ -72,6 +76,7 @@ export class Engine {
   readonly #toTenant: ToTenantReconciler
   readonly #watch: HostWatch
   readonly #workers: Workers
+  readonly #labeller: ShardLabeller | undefined
 
   constructor(options: EngineOptions, rules: HostRules, clock: Clock) {
     const { host: client } = options
@@ -82,7 +87,12 @@ export class Engine {
     this.#rules = rules
     this.#clock = clock
     const limiter = (this.#limiter = new ConcurrencyLimiter({ steady }))
-    const host = (this.host = new Host({ client, limiter, clock, rules }))
+    const shards = options.shards && new HostShards(options.shards)
+    const host = (this.host = new Host({ client, limiter, clock, rules, shards }))
+    const onLabelError = logError(
+      `cannot add the label ${labels.shard} to a host object, so all replicas cache it; check that the host allows the label`,
+    )
+    this.#labeller = shards && new ShardLabeller(host, shards, onLabelError)
     const namespaces = (this.#namespaces = new HostNamespaces(host, steady))
     const pending = (this.#pending = new PendingTracker({ clock, report: (...blocked) => this.#report(...blocked) }))
     const queues = (this.queues = new Queues(
@@ -133,7 +143,7 @@ export class Engine {
     }))
     this.purger = new Purger(host, hooksOf)
     const onChange = (object: KubeObject, gone: boolean): void => this.#onHostChange(object, gone)
-    const watch = (this.#watch = new HostWatch({ client, host, queues, quota, sessions, hooksOf, onChange }))
+    const watch = (this.#watch = new HostWatch({ client, host, queues, quota, sessions, hooksOf, onChange, steady }))
     const onError = logError('periodic resync failed')
     this.resync = new PeriodicResync({
       host,
@@ -143,6 +153,7 @@ export class Engine {
       watch,
       queues,
       sessions,
+      labeller: this.#labeller,
       onError,
     })
     this.#toHost = new ToHostReconciler({
@@ -152,6 +163,7 @@ export class Engine {
       hooksOf,
       recordWarning,
       resolveAddresses: ({ tenant }, addresses) => hostContext.resolveAddresses(tenant, addresses),
+      watchAllPods: () => hostContext.watchAllPods(),
       beforeWithdraw: ({ tenant }, object, current) => hostContext.keepHostNames(tenant, object, current),
     })
     this.#toTenant = new ToTenantReconciler(host, hooksOf, recordWarning)
@@ -180,6 +192,7 @@ export class Engine {
 
   async stop(): Promise<void> {
     this.resync.stop()
+    this.#labeller?.stop()
     this.#watch.stop()
     this.lifecycle.stop()
     this.hostContext.stop()
@@ -189,6 +202,11 @@ export class Engine {
     this.#pending.stop()
     this.#limiter.close()
     await this.#workers.waitForExit()
+  }
+
+  async holdShards(shards: readonly number[]): Promise<void> {
+    await this.host.shards?.hold(shards, () => this.host.waitForShards())
+    void this.#labeller?.run()
   }
 
   countHeldBack(uid: string, minAgeMs: number): number {

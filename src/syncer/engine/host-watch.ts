@@ -27,18 +27,24 @@ export interface HostWatchOptions {
   readonly hooksOf: HooksOf
   /** Called when a managed host object is added or deleted, and when a terminating Namespace or ServiceAccount changes. */
   readonly onChange: (object: KubeObject, gone: boolean) => void
+  /** Monotonic milliseconds. */
+  steady(): number
 }
 
 /** Limit on unknown objects whose Events are buffered. Most host Events are about foreign objects, which never appear. */
 const MAX_BUFFERED_OBJECTS = 200
+/** A replica also buffers the Events of other shards, which it copies if it takes such a shard over. */
+const MAX_BUFFERED_OBJECTS_OF_REPLICA = 1000
+/** Older buffered Events are not copied. */
+const MAX_BUFFERED_AGE_MS = 300_000
 /** Limit on buffered Events per object. */
 const MAX_BUFFERED_EVENTS_PER_OBJECT = 10
 
 export class HostWatch {
   readonly #options: HostWatchOptions
   readonly #stops: (() => void)[] = []
-  /** Events that arrived before their involved object was in the cache, by its uid, the newest last. */
-  readonly #bufferedEvents = new Map<string, KubeObject[]>()
+  /** Events that arrived before their involved object was cached and synced, by its uid, the newest last. */
+  readonly #bufferedEvents = new Map<string, { readonly events: KubeObject[]; readonly at: number }>()
 
   constructor(options: HostWatchOptions) {
     this.#options = options
@@ -68,7 +74,10 @@ export class HostWatch {
     const { host } = this.#options
     const { uid } = session.tenant
     for (const kind of session.kinds.all)
-      for (const object of host.listByTenant(kind, uid)) this.handleChange(kind, object, true)
+      for (const object of host.listByTenant(kind, uid)) {
+        this.handleChange(kind, object, true)
+        this.#flushEvents(object)
+      }
     this.enqueueNamespaces(session)
     if (session.seesAllNodes)
       for (const node of host.nodes.list()) this.#options.queues.addNode(session, node.metadata.name!)
@@ -167,30 +176,42 @@ export class HostWatch {
   }
 
   #forwardEvent(event: PartialObject<Event>): void {
-    const { host, queues, sessions } = this.#options
+    const { host, queues } = this.#options
     const involved = event.involvedObject ?? {}
     const kind = host.kinds.fromReference(involved)
     if (kind === undefined) return
     const about = host.informers[kind].get(involved.namespace ?? '', involved.name ?? '')
-    if (about === undefined || about.metadata.uid !== involved.uid) return this.#bufferEvent(event, involved.uid)
-    const session = sessions.get(identityOf(about)?.tenant ?? '')
-    if (session?.caches.has(kind) === true) queues.addEvent(session, kind, event, about)
+    const session = about !== undefined && about.metadata.uid === involved.uid ? this.#findStarted(about) : undefined
+    if (session === undefined) this.#bufferEvent(event, involved.uid)
+    else if (session.caches.has(kind)) queues.addEvent(session, kind, event, about!)
+  }
+
+  /** Returns the session of a host object, unless its caches are still filling. */
+  #findStarted(object: KubeObject): Session | undefined {
+    const session = this.#options.sessions.get(identityOf(object)?.tenant ?? '')
+    return session?.events === undefined ? undefined : session
   }
 
   /** Buffers an Event. Events have their own watch, which may be ahead of the informer of the involved object. */
   #bufferEvent(event: KubeObject, uid: string | undefined): void {
     if (uid === undefined) return
-    const all = this.#bufferedEvents.get(uid) ?? []
+    const { host, steady } = this.#options
+    const events = [...this.#readBuffered(uid), event].slice(-MAX_BUFFERED_EVENTS_PER_OBJECT)
     this.#bufferedEvents.delete(uid)
-    this.#bufferedEvents.set(uid, [...all, event].slice(-MAX_BUFFERED_EVENTS_PER_OBJECT))
-    if (this.#bufferedEvents.size > MAX_BUFFERED_OBJECTS)
-      this.#bufferedEvents.delete(this.#bufferedEvents.keys().next().value!)
+    this.#bufferedEvents.set(uid, { events, at: steady() })
+    const limit = host.shards === undefined ? MAX_BUFFERED_OBJECTS : MAX_BUFFERED_OBJECTS_OF_REPLICA
+    if (this.#bufferedEvents.size > limit) this.#bufferedEvents.delete(this.#bufferedEvents.keys().next().value!)
   }
 
-  #flushEvents({ metadata }: KubeObject): void {
-    const all = this.#bufferedEvents.get(metadata.uid!)
-    if (all === undefined) return
-    this.#bufferedEvents.delete(metadata.uid!)
+  #readBuffered(uid: string): readonly KubeObject[] {
+    const buffered = this.#bufferedEvents.get(uid)
+    return buffered !== undefined && this.#options.steady() - buffered.at < MAX_BUFFERED_AGE_MS ? buffered.events : []
+  }
+
+  #flushEvents(object: KubeObject): void {
+    const all = this.#readBuffered(object.metadata.uid!)
+    if (all.length === 0 || this.#findStarted(object) === undefined) return
+    this.#bufferedEvents.delete(object.metadata.uid!)
     for (const event of all) this.#forwardEvent(event)
   }
 }

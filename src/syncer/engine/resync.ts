@@ -5,6 +5,7 @@ import { TimeBudget } from '../../client/time-budget.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { HostWatch } from './host-watch.ts'
 import type { Host } from '../host/host.ts'
+import type { ShardLabeller } from '../host/shard-labeller.ts'
 import { revisionOf, statesOf, type Revisions } from '../host/synced-revisions.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
@@ -27,6 +28,7 @@ export interface ResyncOptions {
   readonly hostContext: HostContext
   readonly lifecycle: Lifecycle
   readonly watch: HostWatch
+  readonly labeller: ShardLabeller | undefined
   readonly queues: Queues
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
@@ -71,6 +73,7 @@ export class PeriodicResync {
   async run(): Promise<void> {
     const { host, hooksOf, hostContext, watch, queues, sessions } = this.#options
     await Promise.all([host.refresh(), hostContext.refresh(), this.#options.lifecycle.sharedServices.refresh()])
+    void this.#options.labeller?.run()
     let visited = 0
     for (const session of sessions.values()) {
       if (this.#stopped) return

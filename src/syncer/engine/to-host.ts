@@ -31,6 +31,8 @@ export interface ToHostOptions {
   readonly recordWarning: RecordWarning
   /** Resolves who owns the addresses to which an object routes traffic. */
   resolveAddresses(session: Session, addresses: readonly string[]): Promise<void>
+  /** Resolves when the host's addresses reflect the pods of all shards. */
+  watchAllPods(): Promise<void>
   /** Called before the host object of a tenant object that still exists is removed. */
   beforeWithdraw(session: Session, object: KubeObject, host: KubeObject): Promise<void>
 }
@@ -112,6 +114,7 @@ export class ToHostReconciler {
       return REPLACING
     }
     const addresses = listAddresses(session, kind, object)
+    if (addresses.length > 0 || traitsOf(kind).needsAllPods === true) await this.#options.watchAllPods()
     if (addresses.length > 0) await this.#options.resolveAddresses(session, addresses)
     const hooks = this.#options.hooksOf(kind)
     if (object.metadata.deletionTimestamp !== undefined) {

@@ -149,10 +149,16 @@ export class HostAddressBook {
   /** The addresses in `nodes` of {@link current}. */
   #opened: ReadonlySet<string> = new Set()
   #hasWarned = false
+  #ready: Promise<void> | undefined
   readonly #stops: (() => void)[] = []
 
   constructor(options: HostAddressBookOptions) {
     this.#options = options
+  }
+
+  /** Resolves when {@link current} reflects all pods. */
+  ready(): Promise<void> {
+    return (this.#ready ??= this.#options.pods.ready().then(() => this.#refresh()))
   }
 
   get current(): HostAddresses {

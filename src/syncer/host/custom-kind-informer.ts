@@ -2,7 +2,7 @@
  * The host cache of one custom resource. The rules of tenants may name different API versions of it, so there is one
  * watch per version, and each object is read in the version of its tenant.
  */
-import type { Client, Informer, InformerEvent, Resource } from '../../client/contract.ts'
+import type { Client, Informer, InformerEvent, InformerOptions, Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { labels } from '../identity.ts'
 import { OptionalInformer } from './optional-informer.ts'
@@ -11,15 +11,15 @@ type Handler = (event: InformerEvent) => void
 
 export class CustomKindInformer implements Informer {
   readonly #client: Client
-  readonly #labelSelector: string
+  readonly #selection: InformerOptions
   readonly #versions = new Map<string, OptionalInformer>()
   readonly #byTenant = new Map<string, OptionalInformer>()
   readonly #indexes = new Map<string, (object: KubeObject) => readonly string[]>()
   readonly #handlers = new Set<Handler>()
 
-  constructor(client: Client, labelSelector: string) {
+  constructor(client: Client, selection: InformerOptions) {
     this.#client = client
-    this.#labelSelector = labelSelector
+    this.#selection = selection
   }
 
   /** Returns the watch of a version, and uses it for the objects of `tenant`. The caller starts it. */
@@ -31,7 +31,7 @@ export class CustomKindInformer implements Informer {
   }
 
   #addVersion(key: string, resource: Resource): OptionalInformer {
-    const informer = new OptionalInformer(this.#client, resource, this.#labelSelector)
+    const informer = new OptionalInformer(this.#client, resource, this.#selection)
     this.#versions.set(key, informer)
     for (const [index, of] of this.#indexes) informer.addIndex(index, of)
     informer.onEvent((event) => {

@@ -18,9 +18,11 @@ import {
   type Kinds,
   type SyncedKind,
 } from '../resources/registry.ts'
+import { createAllPods, type PodInformer } from './all-pods.ts'
 import { watchHostNodes } from './nodes-of-pods.ts'
 import { CustomKindInformer } from './custom-kind-informer.ts'
 import { OptionalInformer } from './optional-informer.ts'
+import type { HostShards } from './shards.ts'
 import { statesOf } from './synced-revisions.ts'
 import type { CustomRule, CustomRules } from '../policy/custom-resource-rules.ts'
 import type { HostRules } from '../policy/host-rules.ts'
@@ -47,12 +49,17 @@ export interface HostOptions {
   readonly rules: HostRules
   /** Restricts the caches to the virtual cluster with this state id. @default all clusters */
   readonly cluster?: string
+  /** Restricts the caches to the shards of a replica. @default all shards */
+  readonly shards?: HostShards | undefined
 }
 
 export class Host {
   readonly client: Client
   readonly informers: Informers & Readonly<Record<SupportKind, Informer>>
+  /** The pods of all shards, with at least their identity and addresses. A caller first waits for `ready`. */
+  readonly allPods: PodInformer
   readonly nodes: Informer
+  readonly shards: HostShards | undefined
   readonly #limiter: ConcurrencyLimiter
   /** Clusters for which this process has created objects, until they are purged. */
   readonly #wrote = new Set<string>()
@@ -68,7 +75,9 @@ export class Host {
   /** The optional informers that the rules of some tenant need. The others are never started. */
   readonly #needed = new Set<OptionalInformer>()
   readonly #kindHandlers = new Set<(kind: SyncedKind) => void>()
-  readonly #selector: string
+  readonly #selection: InformerOptions
+  /** The built-in optional informers that the syncer's own rules need. */
+  readonly #usual: readonly OptionalInformer[]
   #customRules: CustomRules = {}
   #kinds: Kinds
   readonly #locators = new Map<SyncedKind, HostLocator>()
@@ -79,25 +88,30 @@ export class Host {
   /** Cached until a node's extended resources change. */
   #resources: ReadonlySet<string> | undefined
 
-  constructor({ client, limiter, clock, rules, cluster }: HostOptions) {
+  constructor({ client, limiter, clock, rules, cluster, shards }: HostOptions) {
     const kinds = kindsOf({ customResources: this.#customRules })
     this.client = client
+    this.shards = shards
     this.#kinds = kinds
     this.#limiter = limiter
     const scope = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
-    this.#selector = scope(MANAGED_SELECTOR)
+    const partitions = shards?.partitions
+    this.#selection = { labelSelector: scope(MANAGED_SELECTOR), partitions }
+    const isConfined = client.namespaces !== undefined
     const watchRequired = (resource: Resource, options: InformerOptions = {}): Informer =>
-      client.informer(resource, { labelSelector: this.#selector, ...options })
+      client.informer(resource, { ...this.#selection, ...options })
     const watch = (kind: SyncedKind): Informer => {
       const { resource, versions } = kinds.of(kind)
-      const { isRequiredOnHost, omitsManagedFields, shrinkCached } = traitsOf(kind)
+      const { isRequiredOnHost, omitsManagedFields, revealsNodes, shrinkCached } = traitsOf(kind)
       if (omitsManagedFields === true) this.#unmanaged.add(resource)
       if (isRequiredOnHost === true)
         return watchRequired(resource, {
           unmanaged: omitsManagedFields === true,
           ...(shrinkCached && { transform: shrinkCached }),
+          ...(isConfined && revealsNodes && { partitions: undefined }),
         })
-      const informer = new OptionalInformer(client, resource, scope(selectorOf(resource)), versions)
+      const selection = { labelSelector: scope(selectorOf(resource)), partitions }
+      const informer = new OptionalInformer(client, resource, selection, versions)
       this.#optional.set(kind, informer)
       return informer
     }
@@ -112,7 +126,8 @@ export class Host {
       addIndexes(this.informers[kind], { ...traits.hostIndexes, ...(addresses && { [BY_ADDRESS]: addresses }) })
       if (traits.createLocator !== undefined) this.#locators.set(kind, traits.createLocator(this.informers))
     }
-    this.require(rules)
+    this.#usual = this.require(rules).flatMap(([kind]) => this.#optional.get(kind) ?? [])
+    this.allPods = createAllPods(client, this.informers, shards !== undefined && !isConfined)
     this.nodes = watchHostNodes(client, this.informers, clock)
     this.nodes.onEvent((event) => {
       this.#taints = undefined
@@ -126,6 +141,19 @@ export class Host {
     return this.#kinds
   }
 
+  /** The synced kinds and those that hold them. */
+  get allKinds(): HostKind[] {
+    return [...SUPPORT_KINDS, ...this.#kinds.all]
+  }
+
+  /** The kinds that the rules of some tenant need, and that the host serves and permits. */
+  get watchedKinds(): HostKind[] {
+    return this.allKinds.filter((kind) => {
+      const informer = isSupportKind(kind) ? undefined : this.#findOptional(kind)
+      return informer === undefined || (this.#needed.has(informer) && informer.missing === undefined)
+    })
+  }
+
   /**
    * Adds the kinds that these rules enable, and returns their optional informers, which the caller starts.
    *
@@ -136,7 +164,7 @@ export class Host {
     const needed = [...this.#optional].filter(([kind]) => isKindEnabled(kind, rules))
     for (const kind of kinds.custom) {
       const known = this.#custom.get(kind)
-      const informer = known ?? new CustomKindInformer(this.client, this.#selector)
+      const informer = known ?? new CustomKindInformer(this.client, this.#selection)
       needed.push([kind, informer.use(kinds.of(kind).resource, tenant)])
       if (known === undefined) this.#addCustomKind(kind, rules.customResources[kind]!, informer)
     }
@@ -177,8 +205,16 @@ export class Host {
   }
 
   async ready(): Promise<void> {
+    await Promise.all([this.waitForShards(), ...[...this.#needed, this.nodes].map((one) => one.ready())])
+  }
+
+  /**
+   * Resolves when the caches have the selected shards. The kinds of single tenants and custom resources do not count, because
+   * one that the host fails to list must not stop a takeover. The start of a tenant waits for those.
+   */
+  async waitForShards(): Promise<void> {
     const required = Object.entries(this.informers).filter(([kind]) => !this.#findOptional(kind as SyncedKind))
-    await Promise.all([...required.map(([, one]) => one), ...this.#needed, this.nodes].map((one) => one.ready()))
+    await Promise.all([...required.map(([, one]) => one), ...this.#usual].map((one) => one.ready()))
   }
 
   /** Checks again which optional kinds the host serves and permits. */
@@ -267,9 +303,10 @@ export class Host {
 
   async create(resource: Resource, object: KubeObject): Promise<KubeObject> {
     const cluster = object.metadata.labels![labels.cluster]!
+    const labelled = this.shards?.addLabel(object) ?? object
     this.#wrote.add(cluster)
     const creation = this.#limited(`create ${resource.resource}`, object, () =>
-      this.client.create(resource, object, { ...namespaceQuery(object), unmanaged: this.#unmanaged.has(resource) }),
+      this.client.create(resource, labelled, { ...namespaceQuery(object), unmanaged: this.#unmanaged.has(resource) }),
     )
     let all = this.#creating.get(cluster)
     if (all === undefined) this.#creating.set(cluster, (all = new Set()))
@@ -317,8 +354,9 @@ export class Host {
     subresource?: string,
   ): Promise<KubeObject> {
     const query = { ...namespaceQuery(object), ...(subresource !== undefined && { subresource }) }
+    const patch = { type, body: this.shards?.addLabel(body) ?? body }
     return this.#limited(`patch ${resource.resource}`, object, () =>
-      this.client.patch(resource, object.metadata.name!, { type, body }, query),
+      this.client.patch(resource, object.metadata.name!, patch, query),
     )
   }
 
@@ -385,7 +423,7 @@ const indexByCluster = ({ metadata }: KubeObject): string[] => [metadata.labels?
 const isSupportKind = (kind: HostKind): kind is SupportKind => Object.hasOwn(SUPPORT_RESOURCES, kind)
 
 /** Returns the label selector for the syncer's own objects of a resource. */
-function selectorOf(resource: Resource): string {
+export function selectorOf(resource: Resource): string {
   const own = KINDS.map((kind): Descriptor => descriptors[kind]).find(
     (one) => one.resource.resource === resource.resource && one.resource.group === resource.group,
   )?.selector

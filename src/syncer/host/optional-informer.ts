@@ -25,7 +25,7 @@ export const EMPTY_INFORMER: Informer = {
 /** Initial delay before a failed availability check is retried. */
 const INITIAL_RETRY_DELAY_MS = 1000
 
-type Selection = Pick<InformerOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'transform'>
+type Selection = Omit<InformerOptions, 'signal'>
 type Handler = (event: InformerEvent) => void
 
 /** A watch of the host that a host rule needs. */

@@ -87,7 +87,7 @@ export class HostContext {
     this.#addresses = new EndpointAddressPolicy({
       client,
       nodes: host.nodes,
-      pods: host.informers.Pod,
+      pods: host.allPods,
       ranges,
       outside: isConfined ? [] : rules.endpoints,
       steady,
@@ -95,7 +95,7 @@ export class HostContext {
     this.#addressBook = new HostAddressBook({
       client,
       nodes: host.nodes,
-      pods: host.informers.Pod,
+      pods: host.allPods,
       ranges,
       onChange: () => this.#updateIsolation(),
       warn: (message) => options.warn?.(message),
@@ -181,6 +181,11 @@ export class HostContext {
     await this.#hostnames?.refresh()
     await this.#fromHost.rediscover()
     await this.namedObjects.rediscover()
+  }
+
+  /** Resolves when the checks of addresses reflect the pods of all shards. */
+  watchAllPods(): Promise<void> {
+    return this.#addressBook.ready()
   }
 
   get addresses(): HostAddresses {

@@ -19,6 +19,7 @@ import { NodeWriter } from './node-writer.ts'
 import { createPodHooks } from './pod/hooks.ts'
 import { LegacyPods } from './pod/legacy-pods.ts'
 import { findVolumeUsers } from './pod/volume-users.ts'
+import { requeueEndpointSlices } from './pod/watch.ts'
 import { Certificates } from './projected/certificates.ts'
 import { createAuxiliaryHooks, type Projected } from './projected/projected.ts'
 import { Tokens } from './projected/tokens.ts'
@@ -43,6 +44,7 @@ export class Lifecycle {
   readonly #nodes: NodeWriter
   readonly #retention: Retention
   readonly #projected: Projected
+  #stopPodWatch: (() => void) | undefined
 
   constructor(context: HookContext, ranges: ServiceRanges, clock: Clock) {
     const { host, namespaces, queues, sessions, now, steady } = context
@@ -107,10 +109,12 @@ export class Lifecycle {
   /** The host caches must be filled. */
   start(): void {
     this.#retention.start()
+    this.#stopPodWatch = this.#context.host.allPods.onEvent((event) => requeueEndpointSlices(this.#context, event))
   }
 
   stop(): void {
     this.#retention.stop()
+    this.#stopPodWatch?.()
     this.sharedServices.stop()
   }
 

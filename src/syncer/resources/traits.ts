@@ -42,6 +42,8 @@ export interface KindTraits<T extends KubeObject = KubeObject> {
   readonly growsOnHost?: true
   /** Whether host objects are read without managed fields, which saves CPU. */
   readonly omitsManagedFields?: true
+  /** Whether a syncer that is confined to namespaces derives the host's nodes from the kind, and so caches all shards of it. */
+  readonly revealsNodes?: true
   /** Returns a smaller object for the cache of the host. */
   readonly shrinkCached?: (object: KubeObject) => KubeObject
   /** Undoes `shrinkCached` for the parts of a host object that equal the desired ones. */
@@ -57,6 +59,8 @@ export interface KindTraits<T extends KubeObject = KubeObject> {
   /** Whether a change outside the metadata needs a sync to the host. @default any change but that of the status */
   hasRelevantChange?(old: T, now: T): boolean
   readonly generated?: GeneratedObjects
+  /** Whether the translation depends on the addresses of other tenants' pods. */
+  readonly needsAllPods?: true
 
   /** Whether the usual host name is the sealed one, because pods or claims refer to the object by name. */
   readonly hasSealedName?: true
@@ -132,6 +136,7 @@ const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
       isRequiredOnHost: true,
       growsOnHost: true,
       omitsManagedFields: true,
+      revealsNodes: true,
       hostIndexes: LEGACY_POD_INDEXES,
       filterTenantInformer: hidePodsOnPrivateNodes,
       hasRelevantChange: hasPodChange,
@@ -150,7 +155,7 @@ const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
     PersistentVolumeClaim: createStorageTraits('PersistentVolumeClaim'),
     PodDisruptionBudget: { shouldSync: isInForce, hasRelevantChange: hasBudgetChange },
     EndpointSlice: {},
-    NetworkPolicy: { generated: isolationPolicies },
+    NetworkPolicy: { generated: isolationPolicies, needsAllPods: true },
     Ingress: {},
     ServiceAccount: {
       isEnabled: ({ workloadIdentity }) => workloadIdentity !== undefined,

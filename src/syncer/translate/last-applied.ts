@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Descriptor, TenantView, IsPartChanged } from '../types.ts'
-import { annotations, DOMAIN, buildIdentityMetadata } from '../identity.ts'
+import { annotations, DOMAIN, buildIdentityMetadata, labels as labelKeys } from '../identity.ts'
 import { filterAnnotations, buildHostLabels, getPatchedLabels } from './metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
@@ -137,6 +137,8 @@ function getLegacyKeys(
   for (const key of host.metadata.annotations?.[list]?.split(',') ?? [])
     if (own !== undefined && Object.hasOwn(own, key) && (hostLabels === 'original' || !isOwnershipKey(key)))
       out[key] = own[key]!
+  // The label decides which replica sees the object.
+  delete out[labelKeys.shard]
   return out
 }
 

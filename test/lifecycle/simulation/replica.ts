@@ -149,6 +149,7 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   let expiry: ExpiryController | undefined
   shards.workload = new ShardWorkload({
     ...parts,
+    syncer: context.syncer,
     reopenPort: (object) => reopenPort(object, context.services, context.coordinator),
     resume: (selects) =>
       void resumeDeletions(parts, reconciler, context.services, (cluster, work) =>

@@ -45,6 +45,7 @@ export function createSyncer(process: Process) {
     })
   }
 
+  const newestOnHost = (id: string) => Math.max(0, ...world.listPods(id).map(({ revision }) => revision))
   world.changes.on('pods', (id) => sessions.has(id) && void process.call('local', () => sync(id)))
   return {
     rules: defaultRules,
@@ -52,7 +53,10 @@ export function createSyncer(process: Process) {
     isIdle: () => true,
     watchFor: () => undefined,
     withdrawEndpoints: () => undefined,
-    newestOnHost: (id: string) => Math.max(0, ...world.listPods(id).map(({ revision }) => revision)),
+    holdShards: () => undefined,
+    watchAllPods: () => undefined,
+    newestOnHost,
+    readNewestOnHost: newestOnHost,
     listHostPods: (id: string) => world.listPods(id).map(({ name }) => ({ metadata: { namespace: 'default', name } })),
     fence: (id: string) => fenced.add(id),
     unfence: (id: string) => fenced.delete(id),

@@ -50,6 +50,8 @@ export async function resolveSettings(
   const text = await readAuthenticationText(context, subject, references)
   const rules = resolveRules(context, spec)
   const isolation = resolveClusterIsolation(context, object)
+  // The check of upstream servers needs the pod ranges of the host.
+  if (spec.dns !== undefined) await context.syncer.watchAllPods()
   const dns = resolveClusterDns(context, object, isolation)
   if (spec.serviceCIDR !== undefined)
     validateServiceRange(

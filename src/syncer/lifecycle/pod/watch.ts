@@ -33,8 +33,6 @@ export function createWatchHooks(
       if (lost && isLegacyFormat(hostPod)) requeueLegacyReferences(context, session, hostPod)
     },
 
-    afterHostEvent: (event) => requeueEndpointSlices(context, event),
-
     // A host pod lists each taint that it tolerates, so a pod that tolerates all taints needs an update for a new one.
     onHostNodeEvent(event) {
       const taints = (event.object as Node).spec?.taints ?? []
@@ -57,7 +55,7 @@ export function createWatchHooks(
 }
 
 /** The owner of a pod address decides which EndpointSlices may list it, so these are synced when the owner changes. */
-function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: InformerEvent<Pod>): void {
+export function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: InformerEvent<Pod>): void {
   const now = event.type === 'delete' ? [] : getPodAddresses(event.object)
   const before = event.type === 'add' ? [] : getPodAddresses(event.type === 'update' ? event.old : event.object)
   if (equalJson(now, before)) return

@@ -39,7 +39,7 @@ export class ServicePublisher {
 
   constructor(host: Host) {
     this.#host = host
-    host.informers.Pod.addIndex(POD_ADDRESS_INDEX, getPodAddresses)
+    host.allPods.addIndex(POD_ADDRESS_INDEX, getPodAddresses)
     for (const informer of [host.informers.Service, host.informers.EndpointSlice] as Informer[])
       informer.addIndex(BY_RULE_OWNER, (object) => {
         const owner = getRuleOwner(object)
@@ -51,8 +51,9 @@ export class ServicePublisher {
     return this.#listOwn(uid, resources.services).length + this.#listOwn(uid, resources.endpointslices).length > 0
   }
 
-  sync(session: Session, hostServices: ResolvedHostServices, report: SyncReport): Promise<void> {
+  async sync(session: Session, hostServices: ResolvedHostServices, report: SyncReport): Promise<void> {
     const { tenant, rules, isolation } = session
+    if (rules.publishedServices.length > 0) await this.#host.allPods.ready()
     const mappings = expandMappings('publishedServices', rules.publishedServices, tenant, report.problems)
     const desired = mappings.flatMap((mapping) => this.#buildPublished(session, mapping, report.problems) ?? [])
     const routed = isolation.services === ROUTED_BY_NODE_AGENT ? hostServices.services : []
@@ -97,7 +98,7 @@ export class ServicePublisher {
     const informer = informers.EndpointSlice
     informer.addIndex(BY_SERVICE, (slice) => [serviceOf(slice) ?? ''])
     const isOwnPod = (address: string): boolean => {
-      const pods = this.#host.informers.Pod.byIndex(POD_ADDRESS_INDEX, address)
+      const pods = this.#host.allPods.byIndex(POD_ADDRESS_INDEX, address)
       return pods.length > 0 && pods.every((pod) => identityOf(pod)?.tenant === tenant.uid)
     }
     const built = buildPublishedSlices(tenant, mapping, informer.byIndex(BY_SERVICE, name) as EndpointSlice[], isOwnPod)

@@ -151,13 +151,13 @@ export class SharedServices {
   }
 
   #watchHost(): () => void {
-    const { informers } = this.#context.host
+    const { informers, allPods } = this.#context.host
     const queueOwner = ({ object }: InformerEvent): void => this.#queue(getRuleOwner(object))
     const stops = [
       informers.Service.onEvent(queueOwner),
       informers.EndpointSlice.onEvent(queueOwner),
       // An address is published only while a pod of the tenant has it.
-      informers.Pod.onEvent((event) => {
+      allPods.onEvent((event) => {
         const uid = event.object.metadata.labels?.[labels.cluster] ?? ''
         if ((this.#tenants.get(uid)?.session.rules.publishedServices.length ?? 0) === 0) return
         if (event.type !== 'update' || !equalJson(getPodAddresses(event.old), getPodAddresses(event.object)))

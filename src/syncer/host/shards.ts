@@ -1,0 +1,70 @@
+/**
+ * Restricts the host caches of a replica to the objects of its shards, by a label. An object without the label is in the caches
+ * of all replicas. So the label only saves work, and a single manager or an earlier release need not write it.
+ */
+import { Partitions } from '../../client/informer/partitions.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { labels } from '../identity.ts'
+
+export interface ShardOptions {
+  readonly count: number
+  /** Returns the shard of a virtual cluster by its state id, or undefined if the state has no known owner. */
+  find(cluster: string): number | undefined
+}
+
+export class HostShards {
+  readonly partitions: Partitions
+  readonly #options: ShardOptions
+  /** The held shards, and those that the caches are still listing. */
+  readonly #wanted = new Set<string>()
+  readonly #held = new Set<string>()
+  /** Cached whichever replica holds them. */
+  readonly #pinned = new Set<string>()
+
+  constructor(options: ShardOptions) {
+    this.#options = options
+    const values = Array.from({ length: options.count }, (_, shard) => String(shard))
+    this.partitions = new Partitions(labels.shard, values)
+  }
+
+  /** The shards count as held once the caches have them. */
+  async hold(shards: readonly number[], waitForCaches: () => Promise<void>): Promise<void> {
+    for (const shard of shards) this.#wanted.add(String(shard))
+    this.#select()
+    await waitForCaches()
+    for (const shard of shards) this.#held.add(String(shard))
+  }
+
+  /** The caches report the shard's objects as deleted, so its clusters must no longer be synced. */
+  release(shard: number): void {
+    this.#held.delete(String(shard))
+    this.#wanted.delete(String(shard))
+    this.#select()
+  }
+
+  /** Keeps the objects with these values of the label in the caches. */
+  pin(values: Iterable<string>): void {
+    for (const value of values) this.#pinned.add(value)
+    this.#select()
+  }
+
+  /** Returns the value of the label for the objects of a cluster, or undefined unless this replica holds the cluster. */
+  findHeld(cluster: string): string | undefined {
+    const value = String(this.#options.find(cluster))
+    return this.#held.has(value) ? value : undefined
+  }
+
+  /** Adds the label to an object or a patch that has the label of a cluster. */
+  addLabel<T extends Partial<KubeObject>>(body: T): T {
+    const own: StringMap = body.metadata?.labels ?? {}
+    const cluster = own[labels.cluster]
+    // Every replica needs the reserved host names of all clusters.
+    const value = cluster === undefined || labels.reservesHostNames in own ? undefined : this.findHeld(cluster)
+    if (value === undefined) return body
+    return { ...body, metadata: { ...body.metadata, labels: { ...own, [labels.shard]: value } } }
+  }
+
+  #select(): void {
+    this.partitions.select(this.#wanted.union(this.#pinned))
+  }
+}
