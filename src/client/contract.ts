@@ -138,7 +138,7 @@ export interface InformerOptions {
   /**
    * Allows objects to omit managed fields and fields that this release does not know, which saves CPU in the client and
    * the server. Use it only for built-in kinds that have `managedFields` nowhere but in their metadata. Such objects
-   * may share their `spec`, so callers must not change it.
+   * may share their parts, so callers must not change them.
    * @default false
    */
   readonly unmanaged?: boolean

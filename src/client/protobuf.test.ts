@@ -129,3 +129,21 @@ test('decodeObject shares an unchanged spec between versions of an object, and d
   assert.deepEqual(running, pod('a'))
   assert.deepEqual([pending.status.phase, pending.spec.nodeName, bound.spec.nodeName], ['Pending', undefined, 'n'])
 })
+
+test('decodeObject decodes labels and a status once for all versions that have them, and keeps the rest apart', () => {
+  const version = (changes: object, labels = pod('a').metadata.labels): KubeObject => {
+    const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'ns', uid: 'u' }
+    const metadata = { ...pod('a').metadata, labels, ownerReferences: [owner], finalizers: ['a/b'], ...changes }
+    return { ...pod('a'), metadata } as KubeObject
+  }
+  const sent = [
+    version({ resourceVersion: '1' }),
+    version({ resourceVersion: '2', deletionTimestamp: '2030-01-02T00:00:00Z', deletionGracePeriodSeconds: 0 }),
+    version({ resourceVersion: '3' }, { é: 'ö' }),
+    { ...pod('a'), metadata: { name: 'bare' } },
+  ]
+  const decoded = sent.map((one) => decodeObject(message(managed(one))))
+  assert.deepEqual(decoded, sent)
+  assert.equal(decoded[1]!.metadata.labels, decoded[0]!.metadata.labels)
+  assert.equal(decoded[1]!.status, decoded[0]!.status)
+})

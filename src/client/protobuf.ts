@@ -4,7 +4,7 @@
  */
 import { BoundedCache } from '../machinery/bounded-cache.ts'
 import { DecodeError } from '../machinery/codec/error.ts'
-import { decodeEnvelope, decodeMessage, specOf, withoutSpec } from '../machinery/codec/protobuf.ts'
+import { decodeEnvelope, decodeMessage } from '../machinery/codec/protobuf.ts'
 import type { JsonObject } from '../machinery/codec/normalize.ts'
 import { encodeBody } from '../machinery/codec/protobuf-encode.ts'
 import { WireReader } from '../machinery/codec/wire.ts'
@@ -14,13 +14,16 @@ import type { TypeInfo } from '../machinery/types/table.ts'
 import type { WatchEvent } from './contract.ts'
 
 const META = typeTable.type('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
-/** Wire tags in objects, their metadata and watch events: field number × 8 + 2. */
-const [FIRST, SECOND, MANAGED_FIELDS] = [0x0a, 0x12, 0x8a]
+/** Wire tags in watch events and in metadata: field number × 8 + 2. */
+const [FIRST, SECOND, LABELS, MANAGED_FIELDS] = [0x0a, 0x12, 0x5a, 0x8a]
 
-/** The total encoded size of the specs in `recentSpecs`. */
-const MAX_RECENT_SPEC_BYTES = 256 * 1024
-/** Decoded specs by type and encoding. A response and the watch events that follow it mostly have the same spec. */
-const recentSpecs = new BoundedCache<string, unknown>(MAX_RECENT_SPEC_BYTES)
+/** The total encoded size of the parts in `recentParts`. */
+const MAX_RECENT_PART_BYTES = 512 * 1024
+/**
+ * Decoded parts of objects by type and encoding. A pod arrives seven times in its life, in responses and watch events,
+ * and each version changes few of its parts.
+ */
+const recentParts = new BoundedCache<string, JsonObject>(MAX_RECENT_PART_BYTES)
 
 /** Decodes an object with its envelope. @throws DecodeError */
 export function decodeObject(bytes: Buffer): KubeObject {
@@ -31,36 +34,47 @@ export function decodeObject(bytes: Buffer): KubeObject {
   return { kind, apiVersion, ...decodeParts(raw, type) } as KubeObject
 }
 
-/**
- * Skips managed fields. Metadata is the first field of a message, and `managedFields` the last field of the metadata.
- */
-function decodeParts(raw: Buffer, type: TypeInfo): object {
+function decodeParts(raw: Buffer, type: TypeInfo): JsonObject {
   const reader = new WireReader(raw)
-  if (type.fields.find(({ number }) => number === 1)?.type !== META.name || reader.done || reader.tag() !== FIRST)
-    return decodeMessage(raw, type)
-  const outer = reader.enter()
-  const start = reader.at
-  let end = start
+  const parts: JsonObject = {}
+  const others: Buffer[] = []
   while (!reader.done) {
+    const start = reader.at
     const tag = reader.tag()
-    if (tag === MANAGED_FIELDS) break
-    reader.skip(tag)
-    end = reader.at
+    const field = type.fields.find(({ number }) => number === tag >>> 3)
+    if (field?.type === META.name) parts['metadata'] = decodeMetadata(reader.data())
+    else if (field?.type !== undefined && (field.name === 'spec' || field.name === 'status'))
+      parts[field.name] = decodeOnce(reader.data(), typeTable.type(field.type))
+    else {
+      reader.skip(tag)
+      others.push(raw.subarray(start, reader.at))
+    }
   }
-  reader.leave(outer)
-  const object = decodeWithSharedSpec(raw.subarray(reader.at), type)
-  object['metadata'] = decodeMessage(raw.subarray(start, end), META)
-  return object
+  return Object.assign(decodeMessage(Buffer.concat(others), type), parts)
 }
 
-function decodeWithSharedSpec(raw: Buffer, type: TypeInfo): JsonObject {
-  const range = specOf(raw, type)
-  if (range === undefined) return decodeMessage(raw, type)
-  const key = `${type.name} ${raw.toString('latin1', range.from, range.to)}`
-  const spec = recentSpecs.get(key)
-  const object = decodeMessage(spec === undefined ? raw : withoutSpec(raw, range), type)
-  object['spec'] = spec ?? recentSpecs.set(key, object['spec'], key.length)
-  return object
+/** Fields are encoded in order: the identity and the version, then labels, annotations and owners, then managed fields. */
+function decodeMetadata(raw: Buffer): JsonObject {
+  const reader = new WireReader(raw)
+  const versionEnd = skipUntil(reader, LABELS)
+  const shared = decodeOnce(raw.subarray(versionEnd, skipUntil(reader, MANAGED_FIELDS)), META)
+  return Object.assign(decodeMessage(raw.subarray(0, versionEnd), META), shared)
+}
+
+/** Moves to the first field that has this tag or a higher one, and returns its offset. */
+function skipUntil(reader: WireReader, wanted: number): number {
+  while (!reader.done) {
+    const start = reader.at
+    const tag = reader.tag()
+    if (tag >= wanted) return (reader.at = start)
+    reader.skip(tag)
+  }
+  return reader.at
+}
+
+function decodeOnce(raw: Buffer, type: TypeInfo): JsonObject {
+  const key = `${type.name} ${raw.toString('latin1')}`
+  return recentParts.get(key) ?? recentParts.set(key, decodeMessage(raw, type), key.length)
 }
 
 /** @returns undefined for kinds that have no protobuf schema */
