@@ -4,6 +4,8 @@ import { resources } from '../src/client/resources.ts'
 import type { KubeObject } from '../src/machinery/object.ts'
 import { pause } from './report.ts'
 
+const at = { namespace: 'default' }
+
 const POD: KubeObject = {
   apiVersion: 'v1',
   kind: 'Pod',
@@ -21,32 +23,17 @@ export async function deploy(client: Client, replicas: number): Promise<void> {
   await client.create(resources.deployments, { metadata: { name: 'many', namespace: 'default' }, spec })
 }
 
-export interface PodTargetOptions {
-  /** Templates for the pods, apart from their names, which are used in turn. @default a small, typical pod */
-  readonly like?: readonly KubeObject[]
-  /** Distinguishes these pods from others in the namespace. @default the namespace has no other pods */
-  readonly labelSelector?: string
-  /** See WriteQuery. @default false */
-  readonly unmanaged?: boolean
-}
-
 /** Creates pods in a cluster and records when each is observed Running. */
 export class PodTarget {
   readonly #client: Client
-  readonly #like: readonly KubeObject[]
-  readonly #where: Omit<PodTargetOptions, 'like'> & { readonly namespace?: string }
-  /** By pod name. */
-  readonly #namespaces = new Map<string, string>()
   readonly #started = new Map<string, number>()
   readonly #stop: () => void
   #waiting: { count: number; resolve: () => void } | undefined
   readonly latencies: number[] = []
 
-  constructor(client: Client, { like = [POD], ...how }: PodTargetOptions = {}) {
+  constructor(client: Client) {
     this.#client = client
-    this.#like = like
-    this.#where = like.length === 1 ? { ...how, namespace: like[0]!.metadata.namespace! } : how
-    this.#stop = client.informer(resources.pods, this.#where).onEvent((event) => {
+    this.#stop = client.informer(resources.pods, at).onEvent((event) => {
       if (event.type === 'delete' || event.object['status']?.phase !== 'Running') return
       const started = this.#started.get(event.object.metadata.name!)
       if (started === undefined) return
@@ -59,13 +46,11 @@ export class PodTarget {
   /** @param since the time at which the pod was requested */
   async create(name: string, since = performance.now()): Promise<void> {
     this.#started.set(name, since)
-    const like = this.#like[this.#namespaces.size % this.#like.length]!
-    this.#namespaces.set(name, like.metadata.namespace!)
-    await this.#client.create(resources.pods, { ...like, metadata: { ...like.metadata, name } }, this.#where)
+    await this.#client.create(resources.pods, { ...POD, metadata: { ...POD.metadata, name } }, at)
   }
 
   async delete(name: string): Promise<void> {
-    await this.#client.delete(resources.pods, name, { ...this.#where, namespace: this.#namespaces.get(name)! })
+    await this.#client.delete(resources.pods, name, at)
   }
 
   async seen(count: number): Promise<void> {
@@ -75,12 +60,10 @@ export class PodTarget {
 
   async clear(): Promise<void> {
     this.#stop()
-    const informer = this.#client.informer(resources.pods, this.#where)
-    const all = { ...this.#where, gracePeriodSeconds: 0 }
+    const informer = this.#client.informer(resources.pods, at)
     // kube-apiserver times out after a minute, so the request is repeated for the rest.
     while (informer.list().length > 0) {
-      for (const namespace of new Set(this.#like.map(({ metadata }) => metadata.namespace!)))
-        await this.#client.deleteCollection(resources.pods, { ...all, namespace }).catch(() => undefined)
+      await this.#client.deleteCollection(resources.pods, { ...at, gracePeriodSeconds: 0 }).catch(() => undefined)
       await pause(20)
     }
   }

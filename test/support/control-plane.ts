@@ -37,6 +37,8 @@ export interface ControlPlaneOptions {
   readonly adapter?: string
   /** More arguments for kube-apiserver. */
   readonly apiserver?: readonly string[]
+  /** More arguments for kube-controller-manager. */
+  readonly controllerManager?: readonly string[]
   /** More arguments for kube-scheduler, or false to run without it. */
   readonly scheduler?: readonly string[] | false
   /** The settings for real nodes. @default none: the control plane serves only this machine */
@@ -201,6 +203,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
         `--cluster-signing-key-file=${caKey}`,
         '--use-service-account-credentials=true',
         ...(site === undefined ? [] : ['--allocate-node-cidrs=true', `--cluster-cidr=${site.pods}`]),
+        ...(options.controllerManager ?? []),
       ])
       if (options.scheduler !== false) control('kube-scheduler', [...common, ...(options.scheduler ?? [])])
     }
