@@ -32,6 +32,8 @@ const DELETED_PODS = 2500
 const SEQUENTIAL_PODS = 40
 /** By default, the scheduler sends 50 requests a second and each controller 20. A burst would measure only these limits. */
 const UNLIMITED = ['--kube-api-qps=10000', '--kube-api-burst=10000']
+/** The cost ratio of 0.85 times the direct rate. */
+const RATE_GOAL = 1.176
 /** A syncer only adds work. */
 const control = { min: 1 }
 const at = { namespace: 'tenantry' }
@@ -70,7 +72,7 @@ async function compareBursts(pods: number, tenants: number): Promise<void> {
     values: synced.map((burst) => burst[own]),
     references: direct.map((burst) => burst[reference]),
   })
-  compare({ name: `${size}: pods started`, unit: '/s', ...select('rate'), goal: 1 / 0.85, control })
+  compare({ name: `${size}: pods started`, unit: '/s', ...select('rate'), goal: RATE_GOAL, control })
   compare({ name: `${size}: host CPU per pod`, unit: 'ms', ...select('hostMs'), control })
   compare({
     name: `${size}: manager CPU per pod, against the host's`,
