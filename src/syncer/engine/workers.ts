@@ -24,7 +24,7 @@ export interface WorkerOptions {
   waitForSeat?(tenant: Tenant, inFlight: number): Promise<void> | undefined
   /** Called right before a work item of a tenant runs. */
   readonly onTurn?: ((uid: string) => void) | undefined
-  /** Workers per queue. The concurrency limiter restricts `down` further. @default 256, 256, 8 and 32 */
+  /** Workers per queue. The concurrency limiter restricts `down` further. @default 256, 256, 64 and 32 */
   readonly workers?: Partial<Record<Direction, number>>
 }
 
@@ -38,7 +38,8 @@ export interface WorkerContext {
   describeFailure(work: TrackedWork, error: unknown): Blocker
 }
 
-const DEFAULT_WORKERS: Record<Direction, number> = { down: 256, up: 256, events: 8, requests: 32 }
+/** A worker waits for the commit of its write, so the workers of a queue bound the writes that share one commit. */
+const DEFAULT_WORKERS: Record<Direction, number> = { down: 256, up: 256, events: 64, requests: 32 }
 
 /** Time budget for starting work in one event-loop tick. */
 const WORK_BUDGET_MS = 4
