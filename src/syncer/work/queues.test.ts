@@ -84,3 +84,27 @@ test('Queues batches the host changes and Events of a tenant in a burst, and of 
   clock.jump(252)
   assert.deepEqual(countDue(tenant.uid), [1, 1])
 })
+
+test('Queues lengthens the batches of a long burst, and starts the next burst with short ones', (t) => {
+  let now = 0
+  const queues = new Queues(
+    () => createFairQueue(),
+    undefined,
+    () => now,
+  )
+  t.after(() => queues.close())
+  const addAfter = t.mock.method(queues.of('events'), 'addAfter')
+  const event = { metadata: { namespace: 'n', name: 'e' } }
+  const busy = session(16)
+  for (let i = 0; i < 16; i++) busy.pendingPods.enter(`n/pending-${i}`)
+  const getDelayAt = (time: number): number => {
+    now = time
+    queues.addEvent(busy, 'Pod', event, event)
+    return addAfter.mock.calls.at(-1)!.arguments[3]
+  }
+  assert.deepEqual([10_000, 13_100, 14_000, 14_300].map(getDelayAt), [250, 150, 1000, 700])
+  busy.pendingPods.leave('n/pending-0')
+  assert.equal(getDelayAt(15_000), 0)
+  busy.pendingPods.enter('n/pending-0')
+  assert.equal(getDelayAt(16_000), 250)
+})

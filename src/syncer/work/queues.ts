@@ -54,11 +54,17 @@ const MAX_QUEUED_EVENTS = 1000
 const BURST_BACKLOG = 16
 /** During a burst, the host's changes are copied to the tenant at this interval. */
 const BATCH_INTERVAL_MS = 250
+/** Larger batches cost less CPU per pod, and after this long a burst is slow enough that their delay matters little. */
+const LONG_BURST_MS = 4000
+/** A multiple of `BATCH_INTERVAL_MS`, so that the batches of all tenants share commits. */
+const LONG_BATCH_INTERVAL_MS = 1000
 
 export class Queues {
   readonly #queues: Readonly<Record<Direction, FairQueue<Work>>>
   readonly #onQueued: ((key: string, work: Work) => void) | undefined
   readonly #steady: () => number
+  /** When each tenant that is in a burst had its first batched change. */
+  readonly #burstStarts = new WeakMap<Session, number>()
   #requests = 0
   #isLowPriority = false
 
@@ -113,10 +119,17 @@ export class Queues {
    * Returns the time until the next batch for a tenant in a burst, and 0 for any other. Such a tenant waits for the host
    * anyway. The writes of a batch share commits and packets, and consecutive changes of one object become one.
    */
-  #getBatchDelayMs({ tenant, pendingPods }: Session): number {
+  #getBatchDelayMs(session: Session): number {
     if (this.#isLowPriority) return 0
-    const backlog = this.#queues.down.countDue(tenant.uid) + pendingPods.size
-    return backlog < BURST_BACKLOG ? 0 : BATCH_INTERVAL_MS - (this.#steady() % BATCH_INTERVAL_MS)
+    if (this.#queues.down.countDue(session.tenant.uid) + session.pendingPods.size < BURST_BACKLOG) {
+      this.#burstStarts.delete(session)
+      return 0
+    }
+    const now = this.#steady()
+    const start = this.#burstStarts.get(session) ?? now
+    this.#burstStarts.set(session, start)
+    const intervalMs = now - start >= LONG_BURST_MS ? LONG_BATCH_INTERVAL_MS : BATCH_INTERVAL_MS
+    return intervalMs - (now % intervalMs)
   }
 
   /** Queues an object after `delay` milliseconds. */
