@@ -6,7 +6,7 @@
  * Each burst gets a new host, because the Events and the heap that one burst leaves change the cost of the next. The
  * host of a direct burst has no manager. Each pod is created and deleted by a request of its own.
  *
- * Usage: node bench/real.ts [PODS/TENANTS …], for example 1000/10. The default, 10000/100, takes about 18 minutes.
+ * Usage: node bench/real.ts [PODS/TENANTS …], for example 1000/10. The default, 10000/100, takes about 20 minutes.
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -30,6 +30,7 @@ const CONCURRENT_REQUESTS = 64
 /** The cost of a deletion is measured on this many pods of a burst. The others end with their host. */
 const DELETED_PODS = 2500
 const SEQUENTIAL_PODS = 40
+const WARM_UP_RUNS = 4
 /** By default, the scheduler sends 50 requests a second and each controller 20. A burst would measure only these limits. */
 const UNLIMITED = ['--kube-api-qps=10000', '--kube-api-burst=10000']
 /** The cost ratio of 0.85 times the direct rate. */
@@ -82,9 +83,9 @@ async function compareBursts(pods: number, tenants: number): Promise<void> {
   })
 }
 
-/** Starts one pod after another on an otherwise idle host. */
+/** Starts one pod after another on an idle host. It has one node, so that no pod waits until its node is mirrored. */
 async function compareSinglePods(): Promise<void> {
-  await using installation = await install(1)
+  await using installation = await install(1, 1)
   const measure = async (client: Client): Promise<number> => {
     await waitUntilIdle(installation)
     const target = new PodTarget(client)
@@ -96,14 +97,13 @@ async function compareSinglePods(): Promise<void> {
     return percentile(target.latencies, 0.5)
   }
   const cases = { references: () => measure(installation.host), values: () => measure(installation.tenants[0]!) }
-  // The first pods warm up the manager and the host.
-  await cases.values()
+  for (let i = 0; i < WARM_UP_RUNS; i++) await cases.values()
   compare({ name: 'One pod until Running, median', unit: 'ms', ...(await interleave(cases)), control })
 }
 
 /** @param tenants 0 creates the pods directly on the host */
 async function measureBurst(count: number, tenants: number): Promise<Burst> {
-  await using installation = await install(tenants)
+  await using installation = await install(tenants, NODES)
   const { host } = installation
   const targets = (tenants === 0 ? [host] : installation.tenants).map((client) => new PodTarget(client))
   const pods = Array.from({ length: count }, (_, i) => ({ owner: i % targets.length, name: `b-${i}` }))
@@ -130,7 +130,7 @@ async function measureBurst(count: number, tenants: number): Promise<Burst> {
 }
 
 /** Starts a host with its nodes, and a manager if there are tenants. */
-async function install(tenantCount: number): Promise<Installation> {
+async function install(tenantCount: number, nodeCount: number): Promise<Installation> {
   await using stack = new AsyncDisposableStack()
   const cli = stack.use(new Tenantry())
   const plane = stack.use(
@@ -146,7 +146,7 @@ async function install(tenantCount: number): Promise<Installation> {
   }
   const host = connect(plane.kubeconfig)
   const [nodes, ...managers] = await Promise.all([
-    start(`nodes --nodes ${NODES}`),
+    start(`nodes --nodes ${nodeCount}`),
     ...(tenantCount === 0 ? [] : [start(`manager --data-dir ${join(cli.home, 'data')}`)]),
   ])
   await host.create(resources.namespaces, { metadata: { name: at.namespace } })
@@ -154,7 +154,7 @@ async function install(tenantCount: number): Promise<Installation> {
   const kubeconfigs = await Promise.all(Array.from({ length: tenantCount }, (_, i) => createTenant(host, `t-${i}`)))
   const tenants = kubeconfigs.map(connect)
   await Promise.all(tenants.map(waitForServiceAccount))
-  await until(async () => (await host.list<Node>(resources.nodes)).items.filter(isSchedulable).length === NODES)
+  await until(async () => (await host.list<Node>(resources.nodes)).items.filter(isSchedulable).length === nodeCount)
   const planePids = Object.values(plane.pids)
   stack.defer(separateCpus(planePids, [process.pid, nodes, ...managers]))
   const owned = stack.move()
