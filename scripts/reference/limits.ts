@@ -21,7 +21,8 @@ import { MAX_LENGTH } from '../../src/machinery/schema/pattern.ts'
 import { MAX_SLICE_ADDRESSES } from '../../src/dns/replication/cluster-content.ts'
 import { ZONE_SHARE } from '../../src/dns/replication/receiver.ts'
 import { ZONES_MEMORY_SHARE } from '../../src/manager/networking/dns-pod/dns-pod.ts'
-import { DEFAULT_DNS_PORT_RANGE } from '../../src/manager/networking/dns-ports.ts'
+import { API_PORT_RANGES, countPorts } from '../../src/cluster/startup/ports.ts'
+import { DEFAULT_DNS_PORT_RANGES } from '../../src/manager/networking/dns-ports.ts'
 import { KUBELET_LIMITS } from '../../src/manager/pod-proxy/kubelet/kubelets.ts'
 import { AUTO_ENGINE } from '../../src/manager/lifecycle/auto-engine.ts'
 import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
@@ -62,8 +63,13 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Rejected as invalid',
   ],
   [
-    'Virtual clusters with pods, per manager',
-    `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,
+    'API servers and ports of the activator, per installation',
+    number(countPorts(...API_PORT_RANGES)),
+    'Further API servers get ephemeral ports, which may change at a restart; the activator reports that no port is free',
+  ],
+  [
+    'Virtual clusters with pods, per installation',
+    `${number(countPorts(...DEFAULT_DNS_PORT_RANGES))}, the size of \`--dns-port-range\``,
     'Pods of further clusters stay Pending, and an event names the flag',
   ],
   [

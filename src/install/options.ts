@@ -169,7 +169,7 @@ export const OPTIONS = {
     type: 'text',
     default: '',
     about:
-      'UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.',
+      'UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999 and 61000-62999.',
     pattern: '^([0-9]{4,5}-[0-9]{4,5})?$',
     like: 'a range of ports, such as 11000-19999',
   },

@@ -1,10 +1,6 @@
 /** The flags of a manager's DNS servers. */
-import {
-  DEFAULT_DNS_PORT_RANGE,
-  formatPortRange,
-  parsePortRange,
-  type PortRange,
-} from '../../manager/networking/dns-ports.ts'
+import type { PortRange } from '../../cluster/startup/ports.ts'
+import { DEFAULT_DNS_PORT_RANGES, formatPortRanges, parsePortRange } from '../../manager/networking/dns-ports.ts'
 import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 
@@ -13,7 +9,7 @@ export const dnsOptions: Command['options'] = {
     type: 'string',
     value: 'FIRST-LAST',
     description: 'UDP and TCP ports for the DNS servers of virtual clusters, one for each cluster that runs pods',
-    default: formatPortRange(DEFAULT_DNS_PORT_RANGE),
+    default: formatPortRanges(DEFAULT_DNS_PORT_RANGES),
   },
   'dns-pods-namespace': {
     type: 'string',
@@ -24,9 +20,10 @@ export const dnsOptions: Command['options'] = {
 }
 
 /** @throws CliError if the flag is not a range of ports */
-export function readDnsPortRange(input: Input): PortRange {
+export function readDnsPortRange(input: Input): PortRange | undefined {
   const value = readString(input, 'dns-port-range')
-  const range = value === undefined ? DEFAULT_DNS_PORT_RANGE : parsePortRange(value)
+  if (value === undefined) return undefined
+  const range = parsePortRange(value)
   if (range !== undefined) return range
   throw new CliError(
     `--dns-port-range must be two ascending ports from 1024 to 65535, such as 11000-19999, not ${JSON.stringify(value)}`,

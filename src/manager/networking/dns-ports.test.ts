@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DnsPorts, DnsPortsExhaustedError, parsePortRange, type PortRange } from './dns-ports.ts'
+import { DnsPorts, DnsPortsExhaustedError, parsePortRange } from './dns-ports.ts'
 
 /** A manager process that starts with these EndpointSlices on the host and rewrites them as it binds ports. */
-function startProcess(range: PortRange, slices: Map<string, number>, busy: readonly number[] = []) {
-  const ports = new DnsPorts(range, {
+function startProcess(range, slices: Map<string, number>, busy: readonly number[] = []) {
+  const ports = new DnsPorts([range], {
     portOf: (cluster) => slices.get(cluster),
     clustersAt: (port) => [...slices].filter(([, each]) => each === port).map(([cluster]) => cluster),
   })

@@ -1,25 +1,25 @@
 /**
- * Assigns each virtual cluster's DNS server a port from a fixed range.
+ * Assigns each virtual cluster's DNS server a port from fixed ranges.
  *
  * The EndpointSlices on the host are the record of assignments, because they decide where queries go. A port that another
  * cluster's slice names is never assigned, even if that cluster is paused, has not started yet, or got the port from a version
  * that chose ports at random.
  */
 import { hash } from 'node:crypto'
+import { countPorts, hasPort, type PortRange } from '../../cluster/startup/ports.ts'
 
-export interface PortRange {
-  readonly first: number
-  readonly last: number
-}
-
-/** Below the ports of API servers (20000-29999), node ports and ephemeral ports. */
-export const DEFAULT_DNS_PORT_RANGE: PortRange = { first: 11_000, last: 19_999 }
+/** Outside the ports of API servers, the node ports and Linux's ephemeral ports. The second range is used once the first is full. */
+export const DEFAULT_DNS_PORT_RANGES: readonly PortRange[] = [
+  { first: 11_000, last: 19_999 },
+  { first: 61_000, last: 62_999 },
+]
 
 /** The manager runs without the capability to bind lower ports. */
 const LOWEST_PORT = 1024
 const HIGHEST_PORT = 65_535
 
-export const formatPortRange = ({ first, last }: PortRange): string => `${first}-${last}`
+export const formatPortRanges = (ranges: readonly PortRange[]): string =>
+  ranges.map(({ first, last }) => `${first}-${last}`).join(' and ')
 
 /** Parses `11000-19999`. Returns undefined unless the text is an ascending range of unprivileged ports. */
 export function parsePortRange(text: string): PortRange | undefined {
@@ -43,15 +43,15 @@ export class DnsPortsExhaustedError extends Error {}
 const IN_USE_CODES: ReadonlySet<string | undefined> = new Set(['EADDRINUSE', 'EACCES'])
 
 export class DnsPorts {
-  readonly #range: PortRange
+  readonly #ranges: readonly PortRange[]
   readonly #published: PublishedPorts
   /** Ports that this process has bound or is binding; their slices may not exist yet. */
   readonly #bound = new Set<number>()
   /** Oldest first. Nodes may still forward queries to these ports, so they are reused last. */
   readonly #released = new Set<number>()
 
-  constructor(range: PortRange, published: PublishedPorts) {
-    this.#range = range
+  constructor(ranges: readonly PortRange[], published: PublishedPorts) {
+    this.#ranges = ranges
     this.#published = published
   }
 
@@ -77,7 +77,7 @@ export class DnsPorts {
       }
     }
     throw new DnsPortsExhaustedError(
-      `the DNS server of virtual cluster ${cluster} cannot start: all ports of the range ${formatPortRange(this.#range)} are in use; ` +
+      `the DNS server of virtual cluster ${cluster} cannot start: all ports of ${formatPortRanges(this.#ranges)} are in use; ` +
         'the host administrator must widen --dns-port-range of the manager (install option dnsPortRange)',
     )
   }
@@ -88,15 +88,16 @@ export class DnsPorts {
   }
 
   *#listCandidates(cluster: string): Generator<number, void> {
-    const { first, last } = this.#range
     const previous = this.#published.portOf(cluster)
-    if (previous !== undefined && previous >= first && previous <= last) yield previous
+    if (previous !== undefined && hasPort(this.#ranges, previous)) yield previous
     // Starting at a hash of the name gives a cluster whose slice was deleted its old port in most cases.
-    const size = last - first + 1
-    const start = hash('sha256', cluster, 'buffer').readUInt32BE(0) % size
-    for (let offset = 0; offset < size; offset++) {
-      const port = first + ((start + offset) % size)
-      if (!this.#released.has(port)) yield port
+    const start = hash('sha256', cluster, 'buffer').readUInt32BE(0)
+    for (const range of this.#ranges) {
+      const count = countPorts(range)
+      for (let offset = 0; offset < count; offset++) {
+        const port = range.first + ((start + offset) % count)
+        if (!this.#released.has(port)) yield port
+      }
     }
     yield* Array.from(this.#released)
   }

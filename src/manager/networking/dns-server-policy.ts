@@ -6,6 +6,7 @@
  * know the names of other tenants.
  */
 import { createEgressPolicy, extractEmbeddedIPv4, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
+import { hasPort, type PortRange } from '../../cluster/startup/ports.ts'
 import type { Resolver } from '../../dns/contract.ts'
 import { formatAddress, isInRange, parseAddress } from '../../machinery/ip.ts'
 import {
@@ -16,7 +17,7 @@ import {
   type Peer,
   type Port,
 } from '../../syncer/policy/network-isolation.ts'
-import { formatPortRange, type PortRange } from './dns-ports.ts'
+import { formatPortRanges } from './dns-ports.ts'
 
 export interface DnsServerPolicy {
   readonly egress: EgressOptions
@@ -24,14 +25,14 @@ export interface DnsServerPolicy {
   /** The addresses of the manager and of the host's cluster DNS, which `host` may lack. */
   readonly reserved: readonly string[]
   /** The ports on which the zones of all virtual clusters are served. */
-  readonly portRange: PortRange
+  readonly portRanges: readonly PortRange[]
   /** Undefined without network isolation. */
   readonly isolation: NetworkIsolation | undefined
 }
 
 /** Returns why a name server may not be used and what to do, or undefined if it may. */
 export function checkDnsServer(server: Required<Resolver>, policy: DnsServerPolicy): string | undefined {
-  const { egress, host, reserved, portRange, isolation } = policy
+  const { egress, host, reserved, portRanges, isolation } = policy
   const { port } = server
   const address = formatAddress(extractEmbeddedIPv4(parseAddress(server.address)!.bytes))
   const isIn = (ranges: readonly string[]): boolean => ranges.some((range) => isInRange(address, range))
@@ -40,8 +41,8 @@ export function checkDnsServer(server: Required<Resolver>, policy: DnsServerPoli
 
   if (isIn(host.own) || reserved.includes(address) || (isPodNetworkKnown && isIn(host.pods)))
     return 'it is an address of the host cluster; name a server outside it'
-  if (port >= portRange.first && port <= portRange.last)
-    return `the ports ${formatPortRange(portRange)} serve the zones of virtual clusters; use another port`
+  if (hasPort(portRanges, port))
+    return `the ports ${formatPortRanges(portRanges)} serve the zones of virtual clusters; use another port`
   if (createEgressPolicy(egress).classify(address) !== 'any')
     return "the manager's egress policy denies it; ask the host administrator to list it in --allow-calls"
   if (isIn(host.pods) && !isIn(egress.allowed ?? []))

@@ -10,6 +10,7 @@
  */
 import type { Client } from '../../client/contract.ts'
 import { exemptWrites } from '../../client/middleware/acting.ts'
+import type { PortRange } from '../../cluster/startup/ports.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { DnsSettings, ZoneService, ZoneSource } from '../../dns/contract.ts'
 import type { NameServer } from '../../dns/name-server.ts'
@@ -17,7 +18,7 @@ import { NameServers } from '../../dns/name-servers.ts'
 import { ClusterContent } from '../../dns/replication/cluster-content.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
-import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange, type PublishedPorts } from './dns-ports.ts'
+import { DEFAULT_DNS_PORT_RANGES, DnsPorts, type PublishedPorts } from './dns-ports.ts'
 import type { DnsReplication } from './dns-replication.ts'
 import type { DnsServerPolicy } from './dns-server-policy.ts'
 import type { ControlPlaneServices } from './host-services.ts'
@@ -30,7 +31,7 @@ export interface DnsServersOptions {
   readonly services: ControlPlaneServices
   /** Where DNS servers listen. @default '127.0.0.1' */
   readonly address?: string
-  /** @default DEFAULT_DNS_PORT_RANGE */
+  /** @default DEFAULT_DNS_PORT_RANGES */
   readonly portRange?: PortRange | undefined
   /** @default there are no DNS pods */
   readonly replication?: DnsReplication | undefined
@@ -69,6 +70,7 @@ export class DnsServers {
   readonly #open = new Map<StateId, RunningServer>()
   /** Only clusters with settings have an entry, whether or not their server runs. */
   readonly #configured = new Map<StateId, { readonly owner: Owner; readonly settings: DnsSettings }>()
+  readonly #portRanges: readonly PortRange[]
   readonly #ports: DnsPorts
   #hostDnsAddresses: readonly string[] | undefined
   #hostDomains: HostDomains | undefined
@@ -77,7 +79,8 @@ export class DnsServers {
 
   constructor(options: DnsServersOptions) {
     this.#options = options
-    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, {
+    this.#portRanges = options.portRange === undefined ? DEFAULT_DNS_PORT_RANGES : [options.portRange]
+    this.#ports = new DnsPorts(this.#portRanges, {
       ...options.services.dnsPorts,
       claim: options.claimPort,
     })
@@ -93,10 +96,10 @@ export class DnsServers {
   }
 
   /** Where the names of other tenants can be resolved. */
-  get ownServers(): Pick<DnsServerPolicy, 'reserved' | 'portRange'> {
-    const { services, portRange = DEFAULT_DNS_PORT_RANGE } = this.#options
+  get ownServers(): Pick<DnsServerPolicy, 'reserved' | 'portRanges'> {
+    const { services } = this.#options
     this.#hostDnsAddresses ??= parseClusterDnsAddresses(readResolvConf())
-    return { reserved: [...services.endpoints, ...this.#hostDnsAddresses], portRange }
+    return { reserved: [...services.endpoints, ...this.#hostDnsAddresses], portRanges: this.#portRanges }
   }
 
   /** Sets the cluster's settings until {@link close}. A running server keeps its sockets and drops its cache. */

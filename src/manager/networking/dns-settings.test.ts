@@ -10,7 +10,7 @@ const POLICY: DnsServerPolicy = {
   egress: {},
   host: { pods: ['10.244.0.0/16'], nodes: [], own: ['10.96.0.0/16', '203.0.113.9/32'] },
   reserved: ['198.51.100.10'],
-  portRange: { first: 11_000, last: 19_999 },
+  portRanges: [{ first: 11_000, last: 19_999 }],
   isolation: undefined,
 }
 

@@ -1,19 +1,18 @@
 /**
  * The only owner of the API server ports. A cluster has its port from its first start until its deletion, whatever runs
  * behind it, so no connection is refused while a control plane starts, stops or moves. The activator's ports come from the
- * same range, and last as long.
+ * same ranges, and last as long.
  */
 import type { ApiProxy } from '../../cluster/contract.ts'
-import { candidatePorts } from '../../cluster/startup/ports.ts'
+import { API_PORT_RANGES, shufflePorts, type PortRange } from '../../cluster/startup/ports.ts'
 import type { RegistryEntries } from '../state/registry-entries.ts'
 import { PortClaims, TRAFFIC_ROLES } from './claims.ts'
 import { Router, type RouterOptions } from './router.ts'
 
-/** A claimed candidate costs only a lookup, so the range can fill up almost completely. */
-const MAX_CANDIDATES = 10_000
+/** Per range, because the last unclaimed ports of a range may all belong to other programs. */
 const MAX_FAILED_BINDS = 20
-/** Moves a candidate into the ephemeral range, where an outgoing connection may take it while no manager runs. */
-const OVERFLOW_OFFSET = 20_000
+/** The last resort of API servers. These ports are ephemeral, so an outgoing connection may take one while no manager runs. */
+const OVERFLOW_RANGE: PortRange = { first: 40_000, last: 49_999 }
 
 export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe'> {
   readonly registry: RegistryEntries
@@ -49,12 +48,17 @@ export class ApiPorts {
    * @param findPrevious returns the port that the clients of a cluster without a claim know, or 0
    */
   async open(cluster: string, findPrevious: () => Promise<number>): Promise<ApiProxy> {
-    let failures = 0
+    const { mayServe } = this.#options
     const previous = this.claims.getPort('api', cluster) ?? (await findPrevious())
-    for (const port of this.#deferReleased(listCandidates(previous), previous)) {
-      if (this.#isForeign(port, cluster)) continue
-      if (await this.#take(port, cluster)) return { port, mayServe: this.#options.mayServe }
-      if (++failures === MAX_FAILED_BINDS) break
+    if (previous > 0 && !this.#isForeign(previous, cluster) && (await this.#take(previous, cluster)))
+      return { port: previous, mayServe }
+    for (const candidates of this.#listCandidates([...API_PORT_RANGES, OVERFLOW_RANGE])) {
+      let failures = 0
+      for (const port of candidates) {
+        if (this.#isForeign(port, cluster)) continue
+        if (await this.#take(port, cluster)) return { port, mayServe }
+        if (++failures === MAX_FAILED_BINDS) break
+      }
     }
     throw new Error(
       `the API server of virtual cluster ${cluster} cannot listen on ${this.#options.address}: no free port was found; check --address and the limit of open files`,
@@ -69,12 +73,13 @@ export class ApiPorts {
       .filter((slot) => slot.claimed === undefined || !request.used.has(slot.claimed))
       .toSorted((a, b) => getRank(a.claimed) - getRank(b.claimed))[0]!
     if (claimed !== undefined && (await request.listen(claimed))) return claimed
-    let failures = 0
-    for (const port of this.#deferReleased(candidatePorts(0, Math.random, MAX_CANDIDATES))) {
-      if (claims.isClaimed(port) || this.router.getCluster(port) !== undefined) continue
-      if (!(await claims.claim(role, cluster, port))) continue
-      if (await request.listen(port)) return port
-      if (++failures === MAX_FAILED_BINDS) break
+    for (const candidates of this.#listCandidates(API_PORT_RANGES)) {
+      let failures = 0
+      for (const port of candidates) {
+        if (this.router.getCluster(port) !== undefined || !(await claims.claim(role, cluster, port))) continue
+        if (await request.listen(port)) return port
+        if (++failures === MAX_FAILED_BINDS) break
+      }
     }
     throw new Error(
       `the activator cannot listen on ${this.#options.address}: no free port was found; check --address and the limit of open files`,
@@ -95,13 +100,12 @@ export class ApiPorts {
     this.router.wake()
   }
 
-  /** Moves the ports that the activator has released to the end. */
-  *#deferReleased(candidates: Iterable<number>, previous?: number): Generator<number> {
-    const released: number[] = []
-    for (const port of candidates)
-      if (port !== previous && this.claims.wasReleased(port)) released.push(port)
-      else yield port
-    yield* released
+  /** Yields the unclaimed ports of each range, and last those that the activator has released. */
+  *#listCandidates(ranges: readonly PortRange[]): Generator<Iterable<number>> {
+    const { claims } = this
+    for (const range of ranges)
+      yield shufflePorts(range, Math.random).filter((port) => !claims.isClaimed(port) && !claims.released.has(port))
+    yield claims.released.values().filter((port) => !claims.isClaimed(port))
   }
 
   #isForeign(port: number, cluster: string): boolean {
@@ -122,9 +126,4 @@ export class ApiPorts {
       if (!claims.isClaimed(port)) router.closePort(port)
     }
   }
-}
-
-function* listCandidates(previous: number): Generator<number> {
-  yield* candidatePorts(previous, Math.random, MAX_CANDIDATES)
-  for (const port of candidatePorts(0, Math.random, MAX_CANDIDATES)) yield port + OVERFLOW_OFFSET
 }

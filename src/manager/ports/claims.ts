@@ -56,9 +56,9 @@ export class PortClaims {
     return TRAFFIC_ROLES.flatMap((role) => this.getPort(role, cluster) ?? [])
   }
 
-  /** Whether nodes and ingress controllers may still send a tenant's application traffic to the port. */
-  wasReleased(port: number): boolean {
-    return this.#released.has(port)
+  /** The ports to which nodes and ingress controllers may still send a tenant's application traffic, oldest first. */
+  get released(): ReadonlySet<number> {
+    return this.#released
   }
 
   isClaimed(port: number): boolean {

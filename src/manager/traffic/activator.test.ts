@@ -23,7 +23,7 @@ function createPorts(t, { entries = new Map(), traffic = {}, servers = [] } = {}
   const slices = { listClustersAt: (port) => traffic[port] ?? [] }
   protectPublishedPorts({ ports, slices }, { isPortPublished: (port) => servers.includes(port) })
   let next = 0
-  t.mock.method(Math, 'random', () => (next++ + 0.5) / 10_000)
+  t.mock.method(Math, 'random', () => ((next++ % 2) + 0.5) / 10_000)
   return {
     entries,
     claims: ports.claims,
