@@ -18,11 +18,20 @@ interface AdminKubeconfig {
 }
 
 /** The manager compares the text with stored Secrets, so another layout would rewrite all of them. */
-const formatYaml = (config: object): string => dumpYaml(config, { lineWidth: -1, seqNoIndent: true })
+const formatYaml = (config: unknown): string => dumpYaml(config, { lineWidth: -1, seqNoIndent: true })
+
+/** The usual names and URLs, without the words that YAML reads as a boolean or as null. */
+const PLAIN_SCALAR = /^(?!(?:y|n|yes|no|on|off|true|false|null)$)(?:[a-z][-a-z\d]*|https:\/\/[\w.-]+(?::\d+)?)$/
+
+/** Every reconciliation formats a kubeconfig, and each call of the serializer allocates several times its size. */
+function formatScalar(text: string): string {
+  if (PLAIN_SCALAR.test(text)) return text
+  return text.includes('\n') ? JSON.stringify(text) : formatYaml(text).trimEnd()
+}
 
 /** Returns an admin kubeconfig with a different server URL. Every reconciliation calls this, so it parses nothing. */
 export function withServer(text: string, server: string): string {
-  return text.replace(/^( {4})server: .*\n/m, (_, indent: string) => indent + formatYaml({ server }))
+  return text.replace(/^( {4})server: .*\n/m, (_, indent: string) => `${indent}server: ${formatScalar(server)}\n`)
 }
 
 /** Returns an admin kubeconfig with a token in place of its certificate and key. */
@@ -34,15 +43,26 @@ export function withToken(text: string, token: string): string {
   return formatYaml(config)
 }
 
-export function formatAdminKubeconfig({ name, server, ca, certificate, key }: KubeconfigParts): string {
+export function formatAdminKubeconfig(parts: KubeconfigParts): string {
   const data = (pem: string) => Buffer.from(pem).toString('base64')
-  const user = `${name}-admin`
-  return formatYaml({
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [{ name, cluster: { server, 'certificate-authority-data': data(ca) } }],
-    users: [{ name: user, user: { 'client-certificate-data': data(certificate), 'client-key-data': data(key) } }],
-    contexts: [{ name, context: { cluster: name, user } }],
-    'current-context': name,
-  })
+  const [name, user] = [formatScalar(parts.name), formatScalar(`${parts.name}-admin`)]
+  return `apiVersion: v1
+kind: Config
+clusters:
+- name: ${name}
+  cluster:
+    server: ${formatScalar(parts.server)}
+    certificate-authority-data: ${data(parts.ca)}
+users:
+- name: ${user}
+  user:
+    client-certificate-data: ${data(parts.certificate)}
+    client-key-data: ${data(parts.key)}
+contexts:
+- name: ${name}
+  context:
+    cluster: ${name}
+    user: ${user}
+current-context: ${name}
+`
 }
