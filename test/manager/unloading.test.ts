@@ -165,6 +165,31 @@ suite('unloading', () => {
     assert.equal(await findService(), undefined)
   })
 
+  test('a changed quota does not start an unused cluster, and an unloaded one reports its excess', async () => {
+    const isolation = (services: number) => ({ isolation: { quota: { services } } })
+    const tenant = await create('lowered', isolation(5))
+    for (const name of ['a', 'b'])
+      await tenant.create(resources.services, { metadata: { name }, spec: { ports: [{ port: 80 }] } }, inDefault)
+    // The manager starts one unused cluster early.
+    for (const name of ['early', 'unused']) await create(name, isolation(5))
+    const lower = async (name: string) => {
+      await host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: isolation(1) } }, at)
+      await eventually(
+        'the quota applies',
+        async () => String((await host.get(name)).status.isolation.quota.services) === '1',
+      )
+    }
+    await lower('unused')
+    assert.equal((await getPlane('unused')).isDormant, true)
+    await leave('lowered')
+    await lower('lowered')
+    await eventually('the excess is reported', async () =>
+      (await host.client.list(resources.events, at)).items.some(({ reason }) => reason === 'QuotaExceeded'),
+    )
+    for (const name of ['lowered', 'early', 'unused']) await host.client.delete(resources.virtualclusters, name, at)
+    await eventually('the Services are gone', async () => (await listHost('services')).length === 0)
+  })
+
   test('the DNS server of an unloaded cluster answers', async () => {
     // The advertised address is never dialled.
     await restart({ advertised: ['10.244.0.5'] })

@@ -55,6 +55,8 @@ export interface Running {
   syncing: Syncing | undefined
   /** Only with `spec.engine: auto`. */
   load?: LoadHistory
+  /** Compares the usage with a changed quota, once the dormant control plane is used. */
+  reportQuota?: (() => void) | undefined
   /** The deletion of the Helm Job during a quarantine. It never rejects. */
   helmJobDeletion?: Promise<void> | undefined
 }

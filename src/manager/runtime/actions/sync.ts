@@ -71,6 +71,7 @@ export async function ensureSync(
       use === 'first',
     )
     dns.publish(dnsCluster)
+    running.reportQuota?.()
     if (use === 'first') await syncer.waitForMirroredObjects(id)
     if (use === 'loaded')
       await Promise.race([syncer.waitForMirroredObjects(id), delay(CATCH_UP_TIMEOUT_MS, undefined, { ref: false })])

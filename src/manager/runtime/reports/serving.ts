@@ -34,12 +34,23 @@ export async function describeServing(
   const { status } = object
   const hasOwnNodes = object.spec.nodes === 'own'
   const { quota } = isolation
-  if (status?.phase === 'Running' && !hasOwnNodes && quota !== undefined && !equalJson(status.isolation?.quota, quota))
-    reportExceededQuota(plane.client, quota, context.now()).then(
-      (message) => message !== undefined && context.event(object, 'Warning', 'QuotaExceeded', message),
-      // The control plane has stopped in the meantime.
-      () => undefined,
-    )
+  if (
+    status?.phase === 'Running' &&
+    !hasOwnNodes &&
+    quota !== undefined &&
+    !equalJson(status.isolation?.quota, quota)
+  ) {
+    running.reportQuota = () => {
+      running.reportQuota = undefined
+      reportExceededQuota(plane.client, quota, context.now()).then(
+        (message) => message !== undefined && context.event(object, 'Warning', 'QuotaExceeded', message),
+        // The control plane has stopped in the meantime.
+        () => undefined,
+      )
+    }
+    // A change of a class would otherwise start all of its clusters at once.
+    if (plane.isDormant !== true) running.reportQuota()
+  }
 
   const observed = { revision: await plane.revision(), ...(context.volatile && { volatile: true }) }
   // Following every revision would cost a write in each reconciliation.
