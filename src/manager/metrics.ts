@@ -22,6 +22,7 @@ export function syncerMetrics(registry: Registry): SyncerMetrics {
     help: "Time that a virtual cluster's work items waited in the syncer's queues, by direction (down: to the host, up: to the tenant).",
     labels: ['virtual_cluster', 'direction'],
     buckets: WAIT_BUCKETS_SECONDS,
+    series: Infinity,
   })
   const label = (tenant: Tenant): string => `${tenant.namespace}/${tenant.name}`
   return {

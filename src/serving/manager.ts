@@ -124,7 +124,7 @@ async function serve(
     dataDir,
     steady: systemClock.steady,
   })
-  const render = (): Promise<string> => updateHealth().then(() => runtime.registry.render())
+  const render = (): Promise<Iterable<string>> => updateHealth().then(() => runtime.registry.renderInPieces())
   const metrics: Server[] = []
   let reason: string | undefined
   const waiting = new AbortController()

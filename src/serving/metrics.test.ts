@@ -35,7 +35,7 @@ suite('serveGuardedMetrics', () => {
       port: 0,
       host: host.client,
       clock: systemClock,
-      render: () => 'up 1\n',
+      render: () => ['up', ' 1\n'],
       ...(token !== undefined && { token }),
     })
     return { port: (server.address() as AddressInfo).port, [Symbol.dispose]: () => void server.close() }

@@ -5,6 +5,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { createServer, type RequestListener, type Server } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
+import { pipeline } from 'node:stream/promises'
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { Client, Resource } from '../client/contract.ts'
 import { createCa, issueCertificate } from '../machinery/pki/certificate.ts'
 import { isReason } from '../machinery/status.ts'
@@ -12,6 +14,8 @@ import { CliError } from '../operations/errors.ts'
 import type { Clock } from '../client/clock.ts'
 
 const PATH = '/metrics'
+const HEADERS = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }
+const SLICE_MS = 5
 /** How long the result of a token review is cached. */
 const REVIEW_TTL_MS = 60_000
 /** Limits on cached tokens and on concurrent reviews, which bound the cost of requests with guessed tokens. */
@@ -34,7 +38,8 @@ const ACCESS_REVIEWS: Resource = {
   namespaced: false,
 }
 
-type Render = () => string | Promise<string>
+/** Returns the pieces of a scrape. */
+type Render = () => Iterable<string> | Promise<Iterable<string>>
 
 /** Authorizes a request. Returns undefined to allow it, else the status code and body of the response. */
 type Guard = (token: string) => Promise<readonly [code: number, text: string] | undefined>
@@ -79,17 +84,33 @@ async function listen(server: Server, port: number, address: string): Promise<Se
 function createHandler(render: Render, guard?: Guard): RequestListener {
   return (request, response) => {
     const end = (code: number, text: string): void => {
-      response.writeHead(code, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' })
-      response.end(text)
+      response.writeHead(code, HEADERS).end(text)
     }
     if (request.method !== 'GET' || request.url !== PATH) return end(404, `metrics are at ${PATH}\n`)
     const [, token = ''] = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
     Promise.resolve(guard?.(token)).then(
-      async (rejection) =>
-        rejection === undefined ? end(200, await render()) : end(rejection[0], `${rejection[1]}\n`),
+      async (rejection) => {
+        if (rejection !== undefined) return end(rejection[0], `${rejection[1]}\n`)
+        const pieces = await render()
+        // A failure closes the connection, so the scraper notices it.
+        await pipeline(joinInSlices(pieces), response.writeHead(200, HEADERS)).catch(() => undefined)
+      },
       () => end(503, 'the host cluster could not review the token'),
     )
   }
+}
+
+/** Each virtual cluster has several series, so a scrape takes many event-loop ticks. */
+async function* joinInSlices(pieces: Iterable<string>): AsyncGenerator<string> {
+  let [chunk, endsAt] = ['', performance.now() + SLICE_MS]
+  for (const piece of pieces) {
+    chunk += piece
+    if (performance.now() < endsAt) continue
+    yield chunk
+    await yieldToOthers()
+    ;[chunk, endsAt] = ['', performance.now() + SLICE_MS]
+  }
+  yield chunk
 }
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()

@@ -45,7 +45,16 @@ export class Registry {
 
   /** Renders all metrics in the text format 0.0.4, ordered by name. */
   render(): string {
-    return [...inOrder(this.texts())].join('')
+    return [...this.renderInPieces()].join('')
+  }
+
+  /** Like `render`, for a caller that lets other work run between the pieces. Some of them are empty. */
+  *renderInPieces(): Generator<string> {
+    for (const work of this.#before) {
+      work()
+      yield ''
+    }
+    for (const [, metric] of [...this.#metrics].toSorted(([a], [b]) => (a < b ? -1 : 1))) yield* metric.render()
   }
 }
 
