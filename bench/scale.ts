@@ -8,7 +8,7 @@
  * Usage: node bench/scale.ts [LARGE] [SMALL]     the numbers of virtual clusters, by default 10000 and 1000
  */
 import { getMedian } from './figure.ts'
-import { compare, format, report } from './report.ts'
+import { compare, compareWithItself, format, report } from './report.ts'
 import { interleave } from './rounds.ts'
 import { Installation, type Cost } from './scale/installation.ts'
 
@@ -42,13 +42,7 @@ const { small, large, again } = await interleave({
   again: () => measure(SMALL),
 })
 const sumCpuMs = (costs: Costs): number => steps.reduce((sum, step) => sum + costs[step].cpuMs, 0)
-compare({
-  name: `Control: CPU time per cluster in two installations of ${format(SMALL)}`,
-  unit: 'ms',
-  values: again.map(sumCpuMs),
-  references: small.map(sumCpuMs),
-  control: { min: 0.85, max: 1.15 },
-})
+compareWithItself(`CPU time per cluster of ${format(SMALL)}`, 'ms', again.map(sumCpuMs), small.map(sumCpuMs))
 for (const step of steps)
   compare({
     name: `${STEPS[step]}: CPU time per cluster, ${format(LARGE)} against ${format(SMALL)}`,

@@ -110,7 +110,9 @@ export class Installation implements AsyncDisposable {
     do await this.#waitUntilIdle()
     while ((await countStarted()) < this.#names.length)
     await forEach(this.#namesWithPods, (name) =>
-      this.#use(name, async (tenant) => assert.equal((await tenant.list(resources.pods)).items.length, PODS_PER_CLUSTER)),
+      this.#use(name, async (tenant) =>
+        assert.equal((await tenant.list(resources.pods)).items.length, PODS_PER_CLUSTER),
+      ),
     )
     assert.deepEqual(this.#listRunningPods(), pods)
   }

@@ -1,6 +1,6 @@
 /**
  * Runs inside a manager's process (`--import`), and appends observations to the file in BENCH_OBSERVATIONS. It starts at
- * the first connection to the host, because the process serves nothing while it loads its modules.
+ * the first listening socket, because the process serves nothing while it loads its modules.
  */
 import { channel } from 'node:diagnostics_channel'
 import { appendFileSync, openSync, readSync } from 'node:fs'
@@ -30,6 +30,7 @@ function observeBlocks(): void {
   }
   setInterval(check, INTERVAL_MS).unref()
   process.on('exit', () => {
+    check()
     const { user, system } = process.cpuUsage()
     append({ cpuMsAtExit: (user + system) / 1000 })
   })
@@ -37,10 +38,10 @@ function observeBlocks(): void {
 
 // Worker threads and child processes inherit the flag.
 if (isMainThread && process.argv.includes('manager')) {
-  const sockets = channel('net.client.socket')
+  const listens = channel('tracing:net.server.listen:asyncStart')
   const start = (): void => {
-    sockets.unsubscribe(start)
+    listens.unsubscribe(start)
     observeBlocks()
   }
-  sockets.subscribe(start)
+  listens.subscribe(start)
 }
