@@ -50,7 +50,7 @@ resources:
     memory: 2Gi
 # How much data a virtual cluster without spec.storeLimit may store, at least 1Mi.
 storeLimit: 256Mi
-# UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.
+# UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999 and 61000-62999.
 dnsPortRange: ''
 
 dns:
